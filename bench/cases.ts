@@ -152,6 +152,13 @@ export const CASES: readonly BenchCase[] = [
     at: 'follower',
     commands: publish(1024, 1000),
   },
-  { name: 'R3 file 128 B, 1 in flight', nodes: 3, count: 2_000, stream: {}, commands: publish(128, 1) },
+  { name: 'R3 file 128 B, 1 in flight', nodes: 3, count: 5_000, stream: {}, commands: publish(128, 1) },
+  {
+    name: 'R3 file 128 B, 16 clients, 1 in flight each',
+    nodes: 3,
+    count: 30_000,
+    stream: {},
+    commands: (count) => [['each', 'bench', count, '128', '16']],
+  },
   ...CONSUMER_CASES,
 ];

@@ -7,6 +7,7 @@
 //   loadgen ws     PORT SUBJECT COUNT SIZE FRAME             core publishes over a WebSocket, in frames of about FRAME
 //                                                            bytes, at least one message each
 //   loadgen js     PORT SUBJECT COUNT SIZE WINDOW [KEYS]     stream publishes, WINDOW of them unacknowledged
+//   loadgen each   PORT SUBJECT COUNT SIZE LINKS             stream publishes on LINKS connections, one at a time on each
 //   loadgen pull   PORT STREAM CONSUMER COUNT BATCH ACK      pull requests of BATCH, one after the other; ACK 1: ack each
 //   loadgen push   PORT COUNT CONSUMERS LINKS                what push consumers deliver to _PUSH.0, _PUSH.1 ..., a
 //                                                            subscription each, on LINKS connections
@@ -375,6 +376,42 @@ static int run_requests(const char *mode, int port, requests *r) {
   return report(mode, answered, answered, now() - start);
 }
 
+static requests *shared_requests;
+
+// Sends the next message on a connection. The number of the connection is that of its subscription and of its inbox.
+static void send_next(conn *c) {
+  requests *r = shared_requests;
+  if (r->sent == r->count) return;
+  r->sent++;
+  sent_at[c->sid] = now();
+  putf(c, "PUB %s _INBOX.%d.%d %d\r\n", r->subject, getpid(), c->sid, r->size);
+  put(c, r->payload, r->size);
+  put(c, "\r\n", 2);
+}
+
+static void on_own_answer(conn *c, char *subject, int subject_len, char *reply, int reply_len, char *body, long headers, long total) {
+  on_answer(c, subject, subject_len, reply, reply_len, body, headers, total);
+  send_next(c);
+}
+
+// As many connections as the window has room for.
+static int run_each(int port, requests *r) {
+  shared_requests = r;
+  latencies = malloc(sizeof(double) * (r->count + 1));
+  sent_at = malloc(sizeof(double) * window);
+  side sides[window];
+  for (int i = 0; i < window; i++) {
+    conn *c = dial(port);
+    putf(c, "SUB _INBOX.%d.%d %d\r\n", getpid(), i, i), barrier(c);
+    c->sid = i;
+    sides[i] = (side){c, on_own_answer};
+  }
+  double start = now();
+  for (int i = 0; i < window; i++) send_next(sides[i].c);
+  while (answered < r->count && !stalled(answered)) turns(sides, window);
+  return report("each", answered, answered, now() - start);
+}
+
 static void echo(conn *c, char *subject, int subject_len, char *reply, int reply_len, char *body, long headers, long total) {
   putf(c, "PUB %.*s %ld\r\n", reply_len, reply, total);
   put(c, body, total);
@@ -619,6 +656,10 @@ int main(int argc, char **argv) {
     if (!strcmp(mode, "js") && argc >= 7) {
       requests r = publishes(argv[3], argv[4], argv[5], argv[6], argc > 7 ? argv[7] : "0");
       return run_requests(mode, port, &r);
+    }
+    if (!strcmp(mode, "each") && argc >= 7) {
+      requests r = publishes(argv[3], argv[4], argv[5], argv[6], "0");
+      return run_each(port, &r);
     }
     if (!strcmp(mode, "req")) {
       const char *payload = argc > 6 ? argv[6] : "";

@@ -126,6 +126,11 @@ async function runCase(benchCase: BenchCase, loadgen: string, contestants: reado
   console.log(row([benchCase.name, Math.round(rate), `${of('p50_us', ours!)} us`, ...ratios]));
 }
 
+async function largestResident({ servers }: Contestant): Promise<string> {
+  const bytes = await Promise.all(servers.nodes.map((node) => node.residentBytes()));
+  return `${Math.round(Math.max(...bytes) / 2 ** 20)} MiB`;
+}
+
 async function runGroup(nodes: number, cases: readonly BenchCase[], loadgen: string): Promise<void> {
   const contestants = [await contestant('millrace', nodes)];
   try {
@@ -138,6 +143,8 @@ async function runGroup(nodes: number, cases: readonly BenchCase[], loadgen: str
     const peers = contestants.slice(1).map(({ label }) => (OURS.has(label) ? label : `peer ${label}`));
     console.log(row([`${nodes} node(s), messages/s`, 'millrace', 'p50', ...peers]));
     for (const benchCase of cases) await runCase(benchCase, loadgen, contestants);
+    const [ours = '', ...others] = await Promise.all(contestants.map(largestResident));
+    console.log(row(['resident afterwards, largest node', ours, '', ...others]));
   } finally {
     for (const { connection, servers } of contestants) {
       await connection.close();
