@@ -24,6 +24,9 @@ export const RECORD_HEADER_BYTES = 40;
 /** Room for the largest message and its batch. A longer record is damaged or malicious. */
 const MAX_RECORD_BYTES = 80 * 1024 * 1024;
 
+/** A record that fills at least this part of its buffer is not worth copying. */
+const VIEW_WORTH_KEEPING = 1 / 2;
+
 const FORMAT_VERSION = 1;
 const FLAG_COMPACTED = 1;
 const KIND_CODES: { readonly [kind in EntryKind]: number } = { normal: 1, empty: 2, membership: 3 };
@@ -42,10 +45,21 @@ const AT_ORIGINAL = 36;
 /** Why a record is invalid. */
 export type RecordDefect = 'length' | 'checksum' | 'version' | 'kind' | 'group' | 'index' | 'term';
 
-/** Allocates a record with room for `bodyBytes` after the header. The caller must fill the whole body. */
+/**
+ * Allocates a record with room for `bodyBytes` after the header. The caller must fill the whole body. The memory is not
+ * from Node's pool: records stay in caches and memory streams, where each would keep 8 KiB of the pool alive.
+ */
 export function allocateRecord(bodyBytes: number): Buffer {
-  const record = Buffer.allocUnsafe(RECORD_HEADER_BYTES + bodyBytes);
+  const record = Buffer.allocUnsafeSlow(RECORD_HEADER_BYTES + bodyBytes);
   record.fill(0, 0, RECORD_HEADER_BYTES);
+  return record;
+}
+
+/** Returns `view`, or a copy if keeping the view would keep much more memory alive than the record needs. */
+export function recordToKeep(view: Buffer): Buffer {
+  if (view.length >= view.buffer.byteLength * VIEW_WORTH_KEEPING) return view;
+  const record = Buffer.allocUnsafeSlow(view.length);
+  record.set(view);
   return record;
 }
 

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import type { LogIndex } from '../../src/raft/index.ts';
+import { allocateRecord, type LogIndex } from '../../src/raft/index.ts';
+import { recordToKeep } from '../../src/raft/record.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { RecordCache, type CachedGroup } from '../../src/raft/storage/record-cache.ts';
 
@@ -12,7 +13,7 @@ setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
 test('the record cache keeps the newest records up to its limit, and frees the memory of the others at once', async () => {
-  const cache = new RecordCache(4 * MIB);
+  const cache = new RecordCache(4.5 * MIB);
   const group: CachedGroup = new Map();
   collectGarbage();
   const before = process.memoryUsage().arrayBuffers;
@@ -26,3 +27,28 @@ test('the record cache keeps the newest records up to its limit, and frees the m
   cache.add(group, 65 as LogIndex, Buffer.alloc(MIB));
   assert.deepEqual([...group.keys()], [62, 63, 64, 65]);
 });
+
+const SMALL_RECORDS = {
+  proposed: () => allocateRecord(160),
+  received: () => recordToKeep(Buffer.allocUnsafe(300).subarray(100)),
+};
+
+for (const [origin, makeRecord] of Object.entries(SMALL_RECORDS)) {
+  test(`small ${origin} records take no more memory than the cache's limit`, async () => {
+    const used = (): number => {
+      collectGarbage();
+      const { arrayBuffers, heapUsed } = process.memoryUsage();
+      return arrayBuffers + heapUsed;
+    };
+    const cache = new RecordCache(4 * MIB);
+    const group: CachedGroup = new Map();
+    const before = used();
+    for (let index = 1; index <= 30_000; index++) {
+      cache.add(group, index as LogIndex, makeRecord());
+      // Between two records, a server takes keys, frames and packets from Node's pool.
+      Buffer.allocUnsafe(3000);
+    }
+    await waitFor('the memory being free', () => used() - before < 5 * MIB);
+    assert.ok(group.size > 5000, `${group.size} records`);
+  });
+}

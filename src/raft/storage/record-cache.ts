@@ -12,6 +12,8 @@ interface Slot {
   readonly record: Buffer;
 }
 
+/** Memory of the objects that describe a record. For a small record these are the larger part. */
+const OVERHEAD_BYTES = 512;
 /** Number of removed entries after which the array is shortened. */
 const COMPACT_AFTER = 1024;
 
@@ -32,7 +34,7 @@ export class RecordCache {
   add(group: CachedGroup, index: LogIndex, record: Buffer): void {
     group.set(index, record);
     this.#queue.push({ group, index, record });
-    this.#bytes += record.length;
+    this.#bytes += record.length + OVERHEAD_BYTES;
     while (this.#bytes > this.#maxBytes && this.#queue.length - this.#head > 1) this.#dropOldest();
   }
 
@@ -40,7 +42,7 @@ export class RecordCache {
     const { group, index, record } = this.#queue[this.#head]!;
     // The array is shortened later, but the record must be released now.
     this.#queue[this.#head++] = undefined;
-    this.#bytes -= record.length;
+    this.#bytes -= record.length + OVERHEAD_BYTES;
     // The record may have been replaced by one of a newer leader, which has its own slot.
     if (group.get(index) === record) group.delete(index);
     if (this.#head < COMPACT_AFTER || this.#head * 2 < this.#queue.length) return;

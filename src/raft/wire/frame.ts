@@ -9,7 +9,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { GroupMessage, InstallSnapshotReply, PeerMessage } from '../messages.ts';
-import { openRecord, recordBytesAt } from '../record.ts';
+import { openRecord, recordBytesAt, recordToKeep } from '../record.ts';
 import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../types.ts';
 
@@ -37,12 +37,6 @@ const OPEN_ENDED: ReadonlySet<PeerMessage['kind']> = new Set([
 /** Bytes of the fixed fields of each kind of message, by its code. */
 const FIXED_BYTES = [0, 32, 8, 56, 56, 8, 24, 24];
 const STAGES: readonly InstallSnapshotReply['stage'][] = ['accepted', 'progress', 'done', 'refused'];
-
-/**
- * A record that makes up at least this part of a frame stays a view of it. Smaller ones are copied: the log keeps
- * records in memory, and a small one must not keep a whole frame alive.
- */
-const VIEW_WORTH_KEEPING = 1 / 4;
 
 export type FrameDefect = 'version' | 'length' | 'kind' | 'number' | 'record' | 'order';
 
@@ -184,13 +178,14 @@ function readMessage(
   const term = readSafeInteger(frame, start + 12) as Term;
   const index = (at: number) => readSafeInteger(frame, fields + at) as LogIndex;
   const number = (at: number) => readSafeInteger(frame, fields + at);
-  const base = { from, to, term };
   switch (kind) {
     case 'requestVote': {
       const lastLogTerm = number(8) as Term;
       return {
         kind,
-        ...base,
+        from,
+        to,
+        term,
         lastLogIndex: index(0),
         lastLogTerm,
         preVote: flag,
@@ -200,13 +195,15 @@ function readMessage(
       };
     }
     case 'requestVoteReply':
-      return { kind, ...base, preVote: flag, voteGranted: secondFlag, journal: number(0) };
+      return { kind, from, to, term, preVote: flag, voteGranted: secondFlag, journal: number(0) };
     case 'appendEntries': {
       const entries = readEntries(frame, start, end);
       if (typeof entries === 'string') return entries;
       return {
         kind,
-        ...base,
+        from,
+        to,
+        term,
         prevLogIndex: index(0),
         prevLogTerm: number(8) as Term,
         leaderCommit: index(16),
@@ -222,7 +219,9 @@ function readMessage(
     case 'appendEntriesReply':
       return {
         kind,
-        ...base,
+        from,
+        to,
+        term,
         success: flag,
         prevLogIndex: index(0),
         matchIndex: flag ? index(8) : (0 as LogIndex),
@@ -234,13 +233,15 @@ function readMessage(
         journal: number(40),
       };
     case 'timeoutNow':
-      return { kind, ...base, round: number(0) };
+      return { kind, from, to, term, round: number(0) };
     case 'installSnapshot': {
       const body = frame.subarray(behind, end);
       const lastIncludedTerm = number(8) as Term;
       return {
         kind,
-        ...base,
+        from,
+        to,
+        term,
         lastIncludedIndex: index(0),
         lastIncludedTerm,
         transfer: number(16),
@@ -253,7 +254,9 @@ function readMessage(
       const body = frame.subarray(behind, end);
       return {
         kind,
-        ...base,
+        from,
+        to,
+        term,
         stage,
         lastIncludedIndex: index(0),
         transfer: number(8),
@@ -282,9 +285,7 @@ function readEntries(frame: Buffer, start: number, end: number): Entry[] | Frame
   for (let read = 0; read < count; read++) {
     const bytes = recordBytesAt(frame, at);
     if (bytes === undefined || at + bytes > end) return 'length';
-    const view = frame.subarray(at, at + bytes);
-    const kept = bytes >= frame.length * VIEW_WORTH_KEEPING ? view : Buffer.from(view);
-    const entry = openRecord(kept, { group });
+    const entry = openRecord(recordToKeep(frame.subarray(at, at + bytes)), { group });
     if (typeof entry === 'string') return 'record';
     if (entry.index !== ++index || entry.term < term) return 'order';
     term = entry.term;
