@@ -108,3 +108,15 @@ export function enlarged(buffer: Buffer, used: number, bytes: number): Buffer {
   buffer.copy(larger, 0, 0, used);
   return larger;
 }
+
+/** Writes a number that is not negative with seven bits per byte, lowest first. Returns where it ends. */
+export function writeVarint(target: Buffer, at: number, value: number): number {
+  let rest = value;
+  let to = at;
+  while (rest >= 0x80) {
+    target[to++] = (rest & 0x7f) | 0x80;
+    rest = Math.floor(rest / 0x80);
+  }
+  target[to] = rest;
+  return to + 1;
+}

@@ -6,6 +6,7 @@
 import './protobuf-setup.ts';
 import { millrace } from './generated/cluster.js';
 import type { NodeId } from '../base/brand.ts';
+import { copyBytes, writeVarint } from '../base/byte-writing.ts';
 import type { GroupId, Term } from '../raft/index.ts';
 import type { Ballot, FormationReply, FormationRequest, MetaGroup } from './formation-protocol.ts';
 import type { Description } from './links.ts';
@@ -96,11 +97,36 @@ function texts(values: readonly string[]): string[] {
 
 // --- frames ---
 
-/** Encodes the frames `[from, to)`, given as two arrays, as one gRPC message. */
+/** Protobuf tags of `Packet.frames`, `Frame.kind` and `Frame.body`. */
+const FRAMES_TAG = 0x0a;
+const KIND_TAG = 0x08;
+const BODY_TAG = 0x12;
+/** Three tags, each with a number of five bytes at most. */
+const MAX_FRAME_PREFIX_BYTES = 18;
+const frameFields = Buffer.alloc(MAX_FRAME_PREFIX_BYTES);
+
+/**
+ * Encodes the frames `[from, to)`, given as two arrays, as one gRPC message. All replicated bytes pass here, and the
+ * generated encoder would copy them four times.
+ */
 export function encodePacket(kinds: readonly number[], bodies: readonly Buffer[], from: number, to: number): Buffer {
-  const frames: { kind: number; body: Buffer }[] = [];
-  for (let i = from; i < to; i++) frames.push({ kind: kinds[i]!, body: bodies[i]! });
-  return encoded(millrace.Packet.encode({ frames }));
+  let bytes = 0;
+  for (let i = from; i < to; i++) bytes += MAX_FRAME_PREFIX_BYTES + bodies[i]!.length;
+  const packet = Buffer.allocUnsafe(bytes);
+  let at = 0;
+  for (let i = from; i < to; i++) {
+    const body = bodies[i]!;
+    const fieldBytes = writeField(frameFields, writeField(frameFields, 0, KIND_TAG, kinds[i]!), BODY_TAG, body.length);
+    at = writeField(packet, at, FRAMES_TAG, fieldBytes + body.length);
+    at = copyBytes(packet, at, frameFields, 0, fieldBytes);
+    at = copyBytes(packet, at, body, 0, body.length);
+  }
+  return packet.subarray(0, at);
+}
+
+function writeField(target: Buffer, at: number, tag: number, value: number): number {
+  target[at] = tag;
+  return writeVarint(target, at + 1, value);
 }
 
 /**

@@ -15,7 +15,7 @@
  * like any other. Messages that only ask their way, and must be delivered to nobody, go in frames of a version of their own,
  * which such nodes ignore.
  */
-import { copyBytes, enlarged } from '../../base/byte-writing.ts';
+import { copyBytes, enlarged, writeVarint } from '../../base/byte-writing.ts';
 import { type Message, NO_BYTES } from '../protocol/index.ts';
 
 const VERSION = 1;
@@ -217,15 +217,4 @@ export class FrameReader {
     this.#broken = true;
     return 0;
   }
-}
-
-function writeVarint(target: Buffer, at: number, value: number): number {
-  let rest = value;
-  let to = at;
-  while (rest >= 0x80) {
-    target[to++] = (rest & 0x7f) | 0x80;
-    rest = Math.floor(rest / 0x80);
-  }
-  target[to] = rest;
-  return to + 1;
 }
