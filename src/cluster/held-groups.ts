@@ -15,7 +15,7 @@ import type { Catalogue, StreamAssignment } from './types.ts';
  * Groups processed at the same time while a node starts: enough to keep the disk busy, few enough to serve clients
  * meanwhile.
  */
-const STEPS_AT_ONCE = 8;
+const STEPS_AT_ONCE = 64;
 
 export interface HeldGroupsOptions {
   readonly node: NodeId;

@@ -1,5 +1,6 @@
 /** Owns a node's LevelDB database, which is the index of its log: the options, and the interpretation of errors. */
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { exists } from '../../base/durable-files.ts';
@@ -40,9 +41,16 @@ class LevelBatch implements DiskBatch {
   }
 }
 
+interface GatheredReads {
+  readonly keys: Buffer[];
+  readonly values: Promise<(Buffer | undefined)[]>;
+}
+
 export class LevelDisk implements IndexDatabase {
   readonly #database: Database;
   readonly #onDamaged: (error: StorageError) => void;
+  /** Reads that have not begun yet. */
+  #reads: GatheredReads | undefined;
 
   private constructor(database: Database, onDamaged: (error: StorageError) => void) {
     this.#database = database;
@@ -85,12 +93,20 @@ export class LevelDisk implements IndexDatabase {
     await NativeLevel.repair(directory);
   }
 
+  /** Keys that are asked for in one turn are read by one call of the thread pool. A start asks for thousands. */
   async get(key: Buffer): Promise<Buffer | undefined> {
-    try {
-      return await this.#database.get(key);
-    } catch (error) {
-      throw this.#failure('STORAGE_READ', 'reading the database failed', error);
-    }
+    const reads = (this.#reads ??= this.#gatherReads());
+    const position = reads.keys.push(key) - 1;
+    return (await reads.values)[position];
+  }
+
+  #gatherReads(): GatheredReads {
+    const keys: Buffer[] = [];
+    const values = setImmediate().then(() => {
+      this.#reads = undefined;
+      return this.getMany(keys);
+    });
+    return { keys, values };
   }
 
   async getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {

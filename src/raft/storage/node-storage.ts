@@ -23,7 +23,7 @@ import {
   PEER_COUNTER_RANGE,
   peerCounterKey,
 } from './keys.ts';
-import type { KeyValueDisk } from './key-value-disk.ts';
+import type { KeyRange, KeyValueDisk } from './key-value-disk.ts';
 import { openValue, sealValue } from './sealed-value.ts';
 import { WriteBatch } from './write-batch.ts';
 
@@ -35,6 +35,8 @@ export type SyncInterval = 'always' | number;
 
 /** Keys deleted per batch when a group is deleted. */
 const DESTROY_SLICE = 512;
+/** Reading this many keys takes about as long as opening another iterator. */
+const KEYS_WORTH_A_JUMP = 64;
 
 export interface NodeStorageOptions {
   readonly disk: KeyValueDisk;
@@ -285,20 +287,24 @@ async function checkDatabase(disk: KeyValueDisk, expected: string, isSalvaged: b
   return false;
 }
 
-/** Finds the stored groups by jumping from one to the next, without reading all keys. */
+/** Finds the stored groups. It reads through the keys of small groups, and jumps over those of large ones. */
 async function findGroups(disk: KeyValueDisk): Promise<Set<GroupId>> {
   const groups = new Set<GroupId>();
-  let from = GROUPS_RANGE.from;
-  for (;;) {
-    let found: GroupId | undefined;
-    for await (const key of disk.keys({ from, to: GROUPS_RANGE.to })) {
-      found = groupOfKey(key);
+  let from: Buffer | undefined = GROUPS_RANGE.from;
+  while (from !== undefined) {
+    const range: KeyRange = { from, to: GROUPS_RANGE.to };
+    from = undefined;
+    let keysOfGroup = 0;
+    for await (const key of disk.keys(range)) {
+      const group = groupOfKey(key);
+      keysOfGroup = groups.has(group) ? keysOfGroup + 1 : 1;
+      groups.add(group);
+      if (keysOfGroup < KEYS_WORTH_A_JUMP) continue;
+      from = groupRange(group).to;
       break;
     }
-    if (found === undefined) return groups;
-    groups.add(found);
-    from = groupRange(found).to;
   }
+  return groups;
 }
 
 async function readPeerCounters(disk: KeyValueDisk): Promise<Map<NodeId, number>> {
