@@ -118,6 +118,12 @@ export interface StateMachine {
   staysLeader?(): void;
 
   /**
+   * True if followers may learn of the latest commit half a heartbeat late, because they answer no reads that depend on
+   * it. Only a leader asks. Default: false.
+   */
+  followersMayLag?(): boolean;
+
+  /**
    * Returns a running hash over all changes of the state, as of `lastApplied`: an unsigned 32-bit number that replicas
    * compare.
    */

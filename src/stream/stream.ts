@@ -175,6 +175,13 @@ class Stream implements StateMachine {
     this.#extension.canProposeAgain();
   }
 
+  /** Followers only show messages through direct gets. Operations, which change what a node monitors, never wait. */
+  followersMayLag(): boolean {
+    const { replica, leader } = this.#roles;
+    const { allowDirect, mirrorDirect } = replica.state.config;
+    return !allowDirect && !mirrorDirect && leader?.proposer.proposedMessagesLast === true;
+  }
+
   digest(): number {
     const digest = new StreamDigest();
     digest.value = this.#roles.replica.state.digest.value;

@@ -29,6 +29,16 @@ test('above its size limit, the log window drops entries from memory, but only t
   assert.equal(log.termAt(at(1)), 1, 'their terms stay');
 });
 
+test('below its size limit, the log window evicts entries on request, but only those that are on disk', () => {
+  const log = new LogWindow(100 * RECORD_BYTES);
+  for (let index = 1; index <= 10; index++) log.append(entry(index, 1));
+  log.persisted(at(5), 1 as Term);
+  log.evict(at(3));
+  assert.equal(log.firstInMemory, 4);
+  log.evict(at(8));
+  assert.equal(log.firstInMemory, 6);
+});
+
 test('a slice of the log respects its size limit, but has at least one entry', () => {
   const log = new LogWindow(10_000);
   for (let index = 1; index <= 5; index++) log.append(entry(index, 1));

@@ -42,6 +42,10 @@ export class WatchedMachine implements StateMachine {
     this.#inner.canProposeAgain();
   }
 
+  followersMayLag(): boolean {
+    return this.#inner.followersMayLag?.() ?? false;
+  }
+
   digest(): number {
     return this.#inner.digest();
   }

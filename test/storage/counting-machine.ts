@@ -35,6 +35,7 @@ export class CountingMachine implements StateMachine {
   checkpoints = 0;
   status: GroupStatus | undefined;
   closed = false;
+  followersMayLag = (): boolean => false;
   /** A restore does not end before this promise resolves. */
   restoreGate: Promise<void> = Promise.resolve();
   #restoring = false;

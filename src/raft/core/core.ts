@@ -124,6 +124,9 @@ export class RaftCore {
       case 'compact':
         this.#member.compactTo(input.index);
         return;
+      case 'evict':
+        this.#member.log.evict(input.index);
+        return;
       case 'readIndex':
         if (this.#asLeader === undefined) effects.abortedReads.push(input.context);
         else this.#asLeader.readIndex(input.context, effects);

@@ -42,6 +42,8 @@ export type Input =
   | { readonly kind: 'loaded'; readonly to: NodeId; readonly entries: readonly Entry[] }
   /** A durable checkpoint covers the log up to `index`: entries up to there can no longer be loaded. */
   | { readonly kind: 'compact'; readonly index: LogIndex }
+  /** The entries up to `index` were applied a while ago, and need not stay in memory. */
+  | { readonly kind: 'evict'; readonly index: LogIndex }
   /** Asks when reads at the current commit index are linearizable. Leader only; answered by a `read`. */
   | { readonly kind: 'readIndex'; readonly context: number }
   | { readonly kind: 'changeMembership'; readonly change: MembershipChange }

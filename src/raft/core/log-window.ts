@@ -133,14 +133,14 @@ export class LogWindow {
   persisted(index: LogIndex, term: Term): void {
     if (index <= this.#durableIndex || this.termAt(index) !== term) return;
     this.#durableIndex = index;
-    this.#evict();
+    this.evict();
   }
 
-  /** Evicts old entries when they take too much memory, but never one that is not on disk. */
-  #evict(): void {
-    while (this.#bytes > this.#maxBytes && this.#head < this.#entries.length) {
+  /** Evicts the entries up to `through`, and more if they take too much memory, but never one that is not on disk. */
+  evict(through = 0 as LogIndex): void {
+    while (this.#head < this.#entries.length) {
       const oldest = this.#entries[this.#head]!;
-      if (oldest.index > this.#durableIndex) break;
+      if (oldest.index > this.#durableIndex || (oldest.index > through && this.#bytes <= this.#maxBytes)) break;
       this.#dropOldest(oldest);
     }
     this.#cutOffHead();

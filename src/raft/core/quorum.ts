@@ -13,8 +13,14 @@ export function reachedByQuorum(membership: Membership, valueOf: (voter: NodeId)
 function reachedByMajority(voters: readonly NodeId[], valueOf: (voter: NodeId) => number): number {
   if (voters.length === 0) return Number.NEGATIVE_INFINITY;
   if (voters.length === 1) return valueOf(voters[0]!);
+  if (voters.length === 3) return middleOf(valueOf(voters[0]!), valueOf(voters[1]!), valueOf(voters[2]!));
   const values = voters.map(valueOf).sort((a, b) => b - a);
   return values[Math.floor(values.length / 2)]!;
+}
+
+/** Most groups have three voters, and each reply asks twice: sorting an array would show in profiles. */
+function middleOf(a: number, b: number, c: number): number {
+  return Math.max(Math.min(a, b), Math.min(Math.max(a, b), c));
 }
 
 export function isQuorum(membership: Membership, includes: (voter: NodeId) => boolean): boolean {

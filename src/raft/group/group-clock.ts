@@ -6,8 +6,16 @@ import type { NodeId } from '../../base/brand.ts';
 import { NO_ACTIONS, type Action, type Actions } from './actions.ts';
 import type { Input } from '../core/input.ts';
 import type { GroupView } from './group-view.ts';
+import type { RequestVote } from '../messages.ts';
 import type { NodeView } from './node-view.ts';
 import { TICKS_PER_HEARTBEAT } from '../timing.ts';
+
+/**
+ * After a start, a member leaves the election to its former leader for this long per group on the node. When thousands
+ * of groups elect at once, votes take longer than an election timeout, and rival candidates would split them again and
+ * again.
+ */
+const PRECEDENCE_MS_PER_GROUP = 5;
 
 export class GroupClock {
   readonly #node: NodeView;
@@ -15,9 +23,22 @@ export class GroupClock {
   /** Patience with the leader (see host/patience.ts) when `#electionTick` was drawn. */
   #drawnPatienceMs = 0;
   #quietBeats = 0;
+  /** The member that this one voted for before its start, as long as that one may campaign first. */
+  #precedence: { readonly node: NodeId; readonly sinceMs: number } | undefined;
 
   constructor(node: NodeView) {
     this.#node = node;
+  }
+
+  /** The group was read from disk, with this vote. */
+  recovered(votedFor: NodeId | undefined): void {
+    if (votedFor === undefined || votedFor === this.#node.node) return;
+    this.#precedence = { node: votedFor, sinceMs: this.#node.runtime.monotonicMs() };
+  }
+
+  /** A candidate with a shorter log can't get this member's vote, so the member may have to campaign itself. */
+  voteRequested({ lastLogIndex }: RequestVote, group: GroupView): void {
+    if (lastLogIndex < group.core.lastIndex) this.#precedence = undefined;
   }
 
   /** Notes activity, which keeps the group from hibernating. */
@@ -27,6 +48,7 @@ export class GroupClock {
 
   /** Restarts the wait before this member campaigns, because `leader` was heard from or for another reason. */
   restartElectionTimer(leader: NodeId | undefined): void {
+    if (leader !== undefined) this.#precedence = undefined;
     this.#electionTick = this.#node.drawElectionTick(leader);
     this.#drawnPatienceMs = this.#node.patienceMs(leader);
   }
@@ -36,12 +58,20 @@ export class GroupClock {
     const isDue = this.#electionTick < tick + 1 && !this.#hasMorePatience(group.core.leader);
     if (!isDue && !isBeat) return NO_ACTIONS;
     const actions: Action[] = [];
-    if (isDue) actions.push(this.#campaignAfter(this.#electionTick - tick, group));
+    if (isDue && this.#givesPrecedence()) this.restartElectionTimer(group.core.leader);
+    else if (isDue) actions.push(this.#campaignAfter(this.#electionTick - tick, group));
     if (isBeat) {
       const patienceMs = this.#node.patienceMs(group.core.leader);
       actions.push({ kind: 'step', input: { kind: 'heartbeatTimeout', patienceMs } });
     }
     return actions;
+  }
+
+  #givesPrecedence(): boolean {
+    if (this.#precedence === undefined) return false;
+    const { node, sinceMs } = this.#precedence;
+    const { runtime, groupCount } = this.#node;
+    return this.#node.isAlive(node) && runtime.monotonicMs() - sinceMs < groupCount * PRECEDENCE_MS_PER_GROUP;
   }
 
   /** Campaigns after this part of a tick, unless a leader is heard from before. */

@@ -8,8 +8,8 @@ import type { NodeFrame } from '../wire/node-frame.ts';
 export interface GroupHost<G> extends NodeView {
   /** Schedules work for `group`, in this turn or soon after. */
   markDirty(group: G): void;
-  /** Sends a message with this turn's frame. */
-  send(group: GroupId, message: PeerMessage): void;
+  /** Sends a message with this turn's frame, or if it `mayWait`, with the next tick at the latest. */
+  send(group: GroupId, message: PeerMessage, mayWait?: boolean): void;
   /**
    * Sends a message that makes a promise. It is withheld from peers that haven't confirmed this node's current process.
    */

@@ -18,6 +18,7 @@ import { Handle, type HandledGroup } from './group-handle.ts';
 import type { GroupHost } from './group-host.ts';
 import { GroupMembers } from './group-members.ts';
 import { LeaderContact } from './leader-contact.ts';
+import { MessageUrgency } from './message-urgency.ts';
 import type { AppendEntries, PeerMessage } from '../messages.ts';
 import { loadEntries } from './record-access.ts';
 import { GroupRepair } from './repair/group-repair.ts';
@@ -50,8 +51,11 @@ export class Group implements HandledGroup {
   readonly #disk: GroupDisk;
   readonly #clock: GroupClock;
   readonly #status: StatusReporter;
+  readonly #urgency: MessageUrgency;
   readonly #contact = new LeaderContact();
   #closed = false;
+  /** `lastApplied` at the previous call of `evictOldEntries`. */
+  #evictable = 0 as LogIndex;
   /**
    * Last index covered by the pages that outlived a memory loss. The log of a restarted memory group continues after
    * it.
@@ -82,6 +86,7 @@ export class Group implements HandledGroup {
     this.#checkpoints = checkpoints;
     this.#repair = new GroupRepair(host, { storage, applier, checkpoints, logger });
     this.#disk = new GroupDisk(storage, this.#effects, checkpoints.checkpointer);
+    this.#urgency = new MessageUrgency(machine);
     this.#clock = new GroupClock(host);
     this.#status = new StatusReporter(host, { machine, sender: checkpoints.sender, logger, contact: this.#contact });
   }
@@ -112,6 +117,8 @@ export class Group implements HandledGroup {
   async #recover({ staged, hasCheckpoint, state }: RecoveredGroup): Promise<void> {
     const { receiver, lasting } = this.#checkpoints;
     receiver.recovered(staged);
+    // The former leader of a memory group has lost its log, and may not be able to campaign.
+    if (this.storage.storage === 'file') this.#clock.recovered(state.hardState.votedFor);
     if (lasting !== undefined) {
       this.#repair.memoryLoss.found();
       this.startedAfterMemoryLoss = !this.#core.repairing;
@@ -243,8 +250,9 @@ export class Group implements HandledGroup {
       this.#receiveEntries(message);
       return;
     }
-    if (message.kind === 'requestVote' && this.#core.hibernating && this.#mustWakeFor(message.from)) {
-      this.step({ kind: 'wake' });
+    if (message.kind === 'requestVote') {
+      this.#clock.voteRequested(message, this);
+      if (this.#core.hibernating && this.#mustWakeFor(message.from)) this.step({ kind: 'wake' });
     }
     this.step({ kind: 'peer', message });
     if (message.kind === 'installSnapshot' || message.kind === 'installSnapshotReply') {
@@ -288,6 +296,19 @@ export class Group implements HandledGroup {
     this.handle.settleTransfers();
   }
 
+  /**
+   * Evicts the entries from the core's memory that were already applied at the previous call. Otherwise each of
+   * thousands of quiet groups would keep a full window.
+   */
+  evictOldEntries(): void {
+    const index = Math.min(this.#evictable, this.lastApplied) as LogIndex;
+    this.#evictable = this.lastApplied;
+    // The input has no effects, so an idle group needs no turn.
+    if (this.takesInputs && this.#core.cachedEntry(index) !== undefined) {
+      this.#core.step({ kind: 'evict', index }, this.#host.runtime.monotonicMs(), this.#effects);
+    }
+  }
+
   /** This node may have lost promises, and has marked all of its groups as repairing on disk. */
   promisesLost(): void {
     this.#performAll(this.#repair.marked());
@@ -307,7 +328,10 @@ export class Group implements HandledGroup {
       effects.restartElectionTimer = false;
       this.#clock.restartElectionTimer(core.leader);
     }
-    for (const message of effects.send) this.#host.send(this.id, message);
+    for (const message of effects.send) {
+      this.#host.send(this.id, message, this.#urgency.mayWait(message));
+      this.#urgency.sent(message);
+    }
     effects.send.length = 0;
     if (effects.apply.length > 0) {
       this.#clock.noteTraffic();
@@ -327,8 +351,15 @@ export class Group implements HandledGroup {
     if (effects.statusChanged) this.#statusChanged();
     // Without anything to write, messages need not wait for the disk.
     if (effects.sendOncePersisted.length > 0 && !this.#disk.isWriting && !this.needsDisk) {
-      for (const message of effects.sendOncePersisted) this.#host.sendPromise(this.id, message);
+      this.#sendPromises(effects.sendOncePersisted);
       effects.sendOncePersisted.length = 0;
+    }
+  }
+
+  #sendPromises(messages: readonly PeerMessage[]): void {
+    for (const message of messages) {
+      this.#host.sendPromise(this.id, message);
+      this.#urgency.sent(message);
     }
   }
 
@@ -473,7 +504,7 @@ export class Group implements HandledGroup {
     if (write.index > 0 || write.hardState !== undefined) {
       this.step({ kind: 'persisted', index: write.index, term: write.term, hardState: write.hardState });
     }
-    for (const message of write.send) this.#host.sendPromise(this.id, message);
+    this.#sendPromises(write.send);
     if (write.checkpointComplete) {
       const forgotten = this.#checkpoints.checkpointer.durable();
       if (forgotten > this.#core.snapshotIndex) this.step({ kind: 'compact', index: forgotten });

@@ -20,7 +20,7 @@ export interface BatchWriterOptions {
   readonly metrics: HostMetrics;
   /** Called when `writes` are on disk, before the next batch starts. */
   readonly written: (writes: Writes) => void;
-  /** Called when the disk is free again and some group still waits to write. */
+  /** Called when a write has ended, and the next one may start. */
   readonly free: () => void;
 }
 
@@ -29,7 +29,8 @@ export class BatchWriter {
   readonly #options: BatchWriterOptions;
   readonly #waiting = new Set<Group>();
   #writing = false;
-  #idle: (() => void)[] = [];
+  /** Callers of `exclusively` that wait for the disk, oldest first. */
+  readonly #queued: (() => void)[] = [];
 
   constructor(storage: NodeStorage, options: BatchWriterOptions) {
     this.#storage = storage;
@@ -59,19 +60,20 @@ export class BatchWriter {
   }
 
   async #commit(batch: WriteBatch, writes: Writes): Promise<void> {
-    const { runtime, metrics, written } = this.#options;
+    const { runtime, metrics, written, free } = this.#options;
     const startMs = runtime.monotonicMs();
+    this.#writing = true;
     try {
-      await this.exclusively(async () => {
-        await this.#storage.commit(batch);
-        metrics.wrote((runtime.monotonicMs() - startMs) / 1000, batch.bytes);
-        // The groups must be told before the next batch starts, or they would take that one for written.
-        written(writes);
-      });
+      await this.#storage.commit(batch);
+      metrics.wrote((runtime.monotonicMs() - startMs) / 1000, batch.bytes);
+      // The groups must be told before the next batch starts, or they would take that one for written.
+      written(writes);
     } catch (error) {
-      if (error instanceof StorageError) return; // The storage has already reported the failure to the host.
-      throw error;
+      // The storage has already reported its own failures to the host.
+      if (!(error instanceof StorageError)) throw error;
     }
+    this.#release();
+    free();
   }
 
   /** With a sync interval: makes all earlier writes durable. */
@@ -82,22 +84,22 @@ export class BatchWriter {
 
   /** Runs one write at a time. LevelDB would queue concurrent writes and block a thread for each. */
   async exclusively(run: () => Promise<void>): Promise<void> {
-    while (this.#writing) {
-      await new Promise<void>((resolve) => {
-        this.#idle.push(resolve);
-      });
-    }
+    if (this.#writing) await new Promise<void>((resolve) => this.#queued.push(resolve));
     this.#writing = true;
     try {
       await run();
     } finally {
-      this.#writing = false;
-      const idle = this.#idle;
-      this.#idle = [];
-      for (const resume of idle) resume();
+      this.#release();
       // Groups that asked to write meanwhile were refused, and may not ask again by themselves.
       if (this.#waiting.size > 0) this.#options.free();
     }
+  }
+
+  /** Hands the disk to the next caller of `exclusively`, so that busy groups can't keep it from that caller. */
+  #release(): void {
+    const next = this.#queued.shift();
+    if (next === undefined) this.#writing = false;
+    else next();
   }
 
   async whenWritten(): Promise<void> {

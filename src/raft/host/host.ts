@@ -118,11 +118,10 @@ class Host implements RaftHost, GroupHost<Group> {
             group.written(write);
           });
         }
-        // In this turn, not a later one: followers and clients wait for this write.
-        this.#turn();
       },
+      // Without delay: followers and clients wait for the last write, and the disk for the next one.
       free: () => {
-        this.#scheduleTurn();
+        this.#turn();
       },
     });
     this.#amnesia = new Amnesia({
@@ -282,11 +281,12 @@ class Host implements RaftHost, GroupHost<Group> {
     this.#scheduleTurn();
   }
 
-  send(group: GroupId, message: PeerMessage): void {
+  send(group: GroupId, message: PeerMessage, mayWait = false): void {
     if (message.kind === 'requestVoteReply' || message.kind === 'appendEntriesReply') {
       message.journal = this.#peers.hasAnswered(message.to) ? this.#storage.durableCounter : 0;
     }
-    this.#outbox.add({ group, message });
+    if (mayWait) this.#outbox.hold({ group, message });
+    else this.#outbox.add({ group, message });
   }
 
   sendPromise(group: GroupId, message: PeerMessage): void {
@@ -439,6 +439,7 @@ class Host implements RaftHost, GroupHost<Group> {
 
   #ticked(tick: number): void {
     const isBeat = tick % TICKS_PER_HEARTBEAT === 0;
+    if (this.#outbox.release()) this.#scheduleTurn();
     if (isBeat) {
       if (tick % (TICKS_PER_HEARTBEAT * BEATS_PER_REVIEW) === 0) this.#reviewGroups();
       for (const peer of this.#peerNodes) this.#beat(peer);
@@ -461,6 +462,7 @@ class Host implements RaftHost, GroupHost<Group> {
     }
     nodes.delete(this.node);
     this.#peerNodes = [...nodes].sort();
+    for (const group of this.#groups.values()) group.evictOldEntries();
     const { replayMsPerNode } = this.checkpointPolicy;
     for (const group of worthCheckpointing(this.#groups.values(), replayMsPerNode)) group.beginCheckpoint();
   }

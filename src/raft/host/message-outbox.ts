@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { encodedBytes, encodeFrame } from '../wire/frame.ts';
 import type { GroupMessage } from '../messages.ts';
-import type { RaftTransport } from '../types.ts';
+import type { GroupId, RaftTransport } from '../types.ts';
 
 /** A frame is sent at this size, so that none grows too large for a link. */
 const MAX_FRAME_BYTES = 4 * 1024 * 1024;
@@ -14,6 +14,8 @@ interface Queue {
   bytes: number;
   /** True if the queue contains a leader's messages. */
   leads: boolean;
+  /** Messages that wait for `release`, one per group at most. */
+  readonly held: Map<GroupId, GroupMessage>;
 }
 
 export class MessageOutbox {
@@ -25,17 +27,36 @@ export class MessageOutbox {
   }
 
   add(message: GroupMessage): void {
-    const { to } = message.message;
-    let queue = this.#queues.get(to);
-    if (queue === undefined) {
-      queue = { messages: [], bytes: 0, leads: false };
-      this.#queues.set(to, queue);
-    }
+    const { to, kind } = message.message;
+    const queue = this.#queueOf(to);
+    // A later message of the same kind says all that the held one does.
+    if (queue.held.get(message.group)?.message.kind === kind) queue.held.delete(message.group);
     const bytes = encodedBytes(message.message);
     if (queue.bytes > 0 && queue.bytes + bytes > MAX_FRAME_BYTES) this.#send(to, queue);
     queue.messages.push(message);
-    if (message.message.kind === 'appendEntries') queue.leads = true;
+    if (kind === 'appendEntries') queue.leads = true;
     queue.bytes += bytes;
+  }
+
+  /** Keeps a message until `release`. It is dropped if its group sends the peer another one of its kind before. */
+  hold(message: GroupMessage): void {
+    this.#queueOf(message.message.to).held.set(message.group, message);
+  }
+
+  /** Queues all held messages. Returns false if there were none. */
+  release(): boolean {
+    const held = [...this.#queues.values()].flatMap((queue) => [...queue.held.values()]);
+    for (const message of held) this.add(message);
+    return held.length > 0;
+  }
+
+  #queueOf(to: NodeId): Queue {
+    let queue = this.#queues.get(to);
+    if (queue === undefined) {
+      queue = { messages: [], bytes: 0, leads: false, held: new Map() };
+      this.#queues.set(to, queue);
+    }
+    return queue;
   }
 
   /**

@@ -85,7 +85,8 @@ export class LoggedDisk implements KeyValueDisk {
    */
   #durableNumber: number;
   #indexed: LogPosition & { readonly number: number };
-  #writing: Promise<void> = Promise.resolve();
+  /** Resolves when the latest append has ended. Undefined if it has. */
+  #writing: Promise<void> | undefined;
   #indexing = false;
   #settling: Promise<void> | undefined;
   #bytesSinceSettled = 0;
@@ -197,17 +198,19 @@ export class LoggedDisk implements KeyValueDisk {
     return new LogBatch(this.#options.mayBeLarge);
   }
 
-  async write(batch: DiskBatch, sync: boolean): Promise<void> {
+  write(batch: DiskBatch, sync: boolean): Promise<void> {
     invariant(batch instanceof LogBatch, 'a batch goes to the disk that made it');
-    await this.#append(batch.changes, sync);
+    return this.#append(batch.changes, sync);
   }
 
   /** Appends one batch at a time, because the cleaner writes as well. */
   async #append(changes: readonly Change[], sync: boolean): Promise<void> {
     const before = this.#writing;
     let done!: () => void;
-    this.#writing = new Promise((resolve) => (done = resolve));
-    await before;
+    const writing = new Promise<void>((resolve) => (done = resolve));
+    this.#writing = writing;
+    // An `await` would put off the write until the caller's turn is over, and the disk could work meanwhile.
+    if (before !== undefined) await before;
     try {
       while (this.#unindexedBytes > MAX_BEHIND_BYTES && this.#failure === undefined) await this.#nextProgress();
       if (this.#failure !== undefined) throw this.#failure;
@@ -221,10 +224,11 @@ export class LoggedDisk implements KeyValueDisk {
     } catch (error) {
       throw this.#fail(error);
     } finally {
+      if (this.#writing === writing) this.#writing = undefined;
       done();
     }
     if (this.#unindexedBytes > GATHERED_BYTES) this.#stopGathering?.();
-    void this.#keepIndexing();
+    if (!this.#indexing) void this.#keepIndexing();
   }
 
   /** Resolves when the changes are durable and in the index. */
@@ -235,7 +239,6 @@ export class LoggedDisk implements KeyValueDisk {
 
   /** Adds batches to the index as long as there are any, many at a time. */
   async #keepIndexing(): Promise<void> {
-    if (this.#indexing) return;
     this.#indexing = true;
     try {
       while (this.#unindexed.length > 0 && this.#failure === undefined) {

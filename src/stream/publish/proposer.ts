@@ -69,6 +69,7 @@ export class Proposer {
   #inFlight: OpenProposal[] = [];
   /** True once the term is over. Tasks that were waiting for something may still call. */
   #isOver = false;
+  #proposedMessagesLast = false;
 
   constructor(
     group: GroupHandle,
@@ -86,6 +87,11 @@ export class Proposer {
   get isSettled(): boolean {
     const nothingWaits = this.#queue.length === 0 && this.#operations.length === 0;
     return nothingWaits && this.#inFlight.every(({ kind }) => kind === 'progress');
+  }
+
+  /** True if publishes were proposed after the latest operation. */
+  get proposedMessagesLast(): boolean {
+    return this.#proposedMessagesLast;
   }
 
   /** Bytes of accepted messages whose result is not known yet. */
@@ -143,6 +149,7 @@ export class Proposer {
       const index = this.#group.propose(entryWith(operation.kind, this.#nowUs(), operation.payload));
       if (index === undefined) return;
       this.#operations.shift();
+      this.#proposedMessagesLast = false;
       this.#inFlight.push({ kind: 'operation', index, operation });
     }
     while (this.#queue.length > 0 && this.#group.canPropose) if (!this.#proposeQueued()) return;
@@ -206,6 +213,7 @@ export class Proposer {
     for (const { messages } of batch) at += messages.copy(record, at);
     const index = this.#group.propose(record);
     if (index === undefined) return false;
+    this.#proposedMessagesLast = true;
     this.#inFlight.push({ kind: 'batch', index, submissions: batch });
     return true;
   }

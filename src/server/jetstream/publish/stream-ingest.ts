@@ -14,8 +14,8 @@ import { LeaderTask, type Lane, type LeaderRoute } from '../leader-route.ts';
 import { OpenSubmission } from './open-submission.ts';
 import type { PublishAckWriter } from './publish-ack.ts';
 
-/** A submission of this size is sent immediately, even within a turn. */
-const MAX_SUBMISSION_BYTES = 1024 * 1024;
+/** A submission of this size is sent at once, so that the disk works while the rest of the socket is parsed. */
+const MAX_SUBMISSION_BYTES = 256 * 1024;
 /** If the stream's unanswered publishes on this node exceed this, its publishers are paused. */
 const PAUSE_AT_BYTES = 16 * 1024 * 1024;
 const RESUME_AT_BYTES = PAUSE_AT_BYTES / 2;

@@ -1,0 +1,80 @@
+/** Tests what hosts spend on frames and elections, with virtual time, a simulated network and simulated disks. */
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import type { GroupId } from '../../src/raft/index.ts';
+import { DEFAULT_TIMING } from '../../src/raft/timing.ts';
+import { HostCluster, type TestNode } from './host-cluster.ts';
+
+const HOP_MS = 0.1;
+const ENTRIES = 100;
+
+/** Commits entries one after the other. Returns the frames per entry, and how late followers applied the last one. */
+async function publishOneByOne(followersMayLag: boolean): Promise<{ frames: number; lagMs: number }> {
+  const cluster = new HostCluster({ nodes: 3 });
+  Object.assign(cluster.network.faults, { minDelayMs: HOP_MS, maxDelayMs: HOP_MS });
+  await cluster.startAll();
+  (await cluster.untilLeader()).machine!.followersMayLag = () => followersMayLag;
+  const before = cluster.network.framesDelivered;
+  await cluster.publish(...Array.from({ length: ENTRIES }, (_, number) => `entry ${number}`));
+  const committedMs = cluster.time.nowMs;
+  await cluster.untilEqual();
+  const frames = Math.round((cluster.network.framesDelivered - before) / ENTRIES);
+  return { frames, lagMs: cluster.time.nowMs - committedMs };
+}
+
+test('followers that answer reads learn of a commit at once, and do not reply to that', async () => {
+  const { frames, lagMs } = await publishOneByOne(false);
+  // For each follower: the entry, its reply, the leader's journal counter, and the commit index.
+  assert.equal(frames, 2 * 4);
+  assert.ok(lagMs < 2 * HOP_MS, `${lagMs} ms`);
+});
+
+test('followers that may lag learn of a commit with the next entry, or within half a heartbeat', async () => {
+  const { frames, lagMs } = await publishOneByOne(true);
+  assert.equal(frames, 2 * 3);
+  assert.ok(lagMs <= DEFAULT_TIMING.heartbeatMs / 2 + HOP_MS, `${lagMs} ms`);
+});
+
+const GROUPS = Array.from({ length: 400 }, (_, number) => (number + 1) as GroupId);
+
+async function startWithGroups(cluster: HostCluster, nodes: readonly TestNode[]): Promise<void> {
+  for (const node of nodes) await cluster.startHost(node);
+  for (const node of nodes) for (const group of GROUPS) await cluster.openGroup(node, group);
+}
+
+/** Waits until each group has a leader, and returns them in the order of the groups. */
+async function leadersOf(cluster: HostCluster): Promise<TestNode[]> {
+  const leaders: TestNode[] = [];
+  for (const group of GROUPS) {
+    const leader = () => cluster.nodes.find((node) => node.host?.group(group)?.status.ready === true);
+    await cluster.until(`group ${group} has a leader`, () => leader() !== undefined);
+    leaders.push(leader()!);
+  }
+  return leaders;
+}
+
+async function crashedCluster(): Promise<{ cluster: HostCluster; leaders: TestNode[] }> {
+  const cluster = new HostCluster({ nodes: 3 });
+  Object.assign(cluster.network.faults, { minDelayMs: 0, maxDelayMs: 0 });
+  await startWithGroups(cluster, cluster.nodes);
+  const leaders = await leadersOf(cluster);
+  await cluster.time.run(1000);
+  for (const node of cluster.nodes) cluster.crash(node);
+  return { cluster, leaders };
+}
+
+test('after a crash of all nodes with many groups, the former leaders are elected without rivals', async () => {
+  const { cluster, leaders } = await crashedCluster();
+  Object.assign(cluster.network.faults, { minDelayMs: 50, maxDelayMs: 50 });
+  await startWithGroups(cluster, cluster.nodes);
+  const moved = (await leadersOf(cluster)).filter((leader, at) => leader !== leaders[at]);
+  assert.equal(moved.length, 0);
+});
+
+test('after a crash of all nodes, groups do not wait for a former leader that stays down', async () => {
+  const { cluster } = await crashedCluster();
+  await startWithGroups(cluster, cluster.nodes.slice(1));
+  const startedMs = cluster.time.nowMs;
+  await leadersOf(cluster);
+  assert.ok(cluster.time.nowMs - startedMs < 1000, `it took ${cluster.time.nowMs - startedMs} ms`);
+});
