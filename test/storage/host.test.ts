@@ -679,3 +679,19 @@ function flipLastBit(value: Buffer): Buffer {
   value[value.length - 1]! ^= 1;
   return value;
 }
+
+test('a leader hands over only after its entries are committed, so that it can answer for them', async () => {
+  const cluster = new HostCluster({ nodes: 5 });
+  await cluster.startAll();
+  await cluster.publish('before');
+  await cluster.untilEqual();
+  const leader = await cluster.untilLeader();
+  const [heir, ...slow] = cluster.nodes.filter((node) => node !== leader);
+  for (const node of slow) cluster.network.cut(leader.id, node.id);
+  cluster.time.schedule(50, () => {
+    cluster.network.heal();
+  });
+  leader.group!.propose(recordOf('last'));
+  assert.equal(await cluster.settle('the transfer', leader.group!.transferLeadership(heir!.id)), true);
+  assert.deepEqual(leader.machine!.bodies, ['before', 'last']);
+});

@@ -100,6 +100,7 @@ export class Leader {
     if (termBecameDurable) this.#replicator.broadcast(effects);
     this.#advanceCommit(effects);
     this.#settleRounds(effects);
+    this.#continueTransfer(effects);
   }
 
   // --- Time ---
@@ -350,7 +351,10 @@ export class Leader {
   #continueTransfer(effects: Effects): void {
     if (this.#transfer === undefined || this.#transfer.told) return;
     const { to } = this.#transfer;
-    if (this.#peers.get(to)?.matchIndex !== this.#member.log.lastIndex) return;
+    const { log, commitIndex } = this.#member;
+    if (this.#peers.get(to)?.matchIndex !== log.lastIndex) return;
+    // The thesis does not wait for the commit. But a deposed leader can't tell clients the outcome of its last entries.
+    if (commitIndex !== log.lastIndex) return;
     this.#transfer.told = true;
     this.#tellToCampaign(to, effects);
   }
