@@ -95,9 +95,10 @@ export class Load {
       this.#work(async (number) => {
         const stream = streams[number % streams.length]!;
         const id = `${i}.${number}`;
-        const publish = (): Promise<unknown> => js.publish(`${stream}.${i}`, id, { msgID: id });
-        await this.#request(`publish into ${stream}`, publish);
-        this.#acked.get(stream)!.add(id);
+        await this.#request(`publish into ${stream}`, async () => {
+          await js.publish(`${stream}.${i}`, id, { msgID: id });
+          this.#acked.get(stream)!.add(id);
+        });
       });
     }
     const asking = await this.#connect();
