@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { connect as dial, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { PATIENT } from '../harness/patience.ts';
 import type { ServerProcess } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -160,4 +161,28 @@ test('planned stops', (t) =>
         Array.from({ length: published }, (_, number) => number),
       );
     });
+  }));
+
+test('the last member of a queue group leaves a stopping node only when another one has reconnected', () =>
+  withNodes(3, async ({ servers }) => {
+    const [stopping, other] = servers.nodes;
+    const members: NatsConnection[] = [];
+    const join = async ({ url }: ServerProcess): Promise<NatsConnection> => {
+      const member = await connect({ servers: url, reconnect: false });
+      members.push(member);
+      member.subscribe('service', { queue: 'q', callback: (_, message) => void message.respond('done') });
+      await member.flush();
+      return member;
+    };
+    try {
+      const leaving = [await join(stopping!), await join(stopping!)];
+      const stopped = stopping!.kill('SIGTERM');
+      await Promise.race(leaving.map((member) => member.closed()));
+      const last = leaving.find((member) => !member.isClosed())!;
+      assert.equal((await last.request('service', '', PATIENT)).string(), 'done');
+      await join(other!);
+      assert.equal(await stopped, 0);
+    } finally {
+      await Promise.all(members.map((member) => member.close()));
+    }
   }));

@@ -26,6 +26,7 @@ import {
 import { quoted } from '../logging/printable.ts';
 import type {
   AbsentClient,
+  QueueGroup,
   AccountSubjects,
   CompiledMapping,
   MatchResult,
@@ -334,6 +335,13 @@ export class ClientSession implements OperationHandler {
     const subjects: string[] = [];
     for (const { subject, queue } of this.subscriptions.all()) if (queue === undefined) subjects.push(subject);
     return { connectionId: this.#connection.connectionId, account: this.#account, echo, wantsNoResponders, subjects };
+  }
+
+  /** The queue groups of which the client is a member. */
+  queueGroups(): QueueGroup[] {
+    return [...this.subscriptions.all()].flatMap(({ subject, queue }) =>
+      queue === undefined ? [] : (this.#account.exact(subject)?.queues.get(queue) ?? []),
+    );
   }
 
   /** Call this when the connection has closed. It cancels a login that is being decided. */

@@ -30,7 +30,7 @@ import { ClientTrace } from './trace/client-trace.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
 import { TracedOperations } from './trace/traced-operations.ts';
 import type { Publisher } from '../router/types.ts';
-import type { Flushable, StandIn, Subscription } from '../router/index.ts';
+import type { Flushable, QueueGroup, StandIn, Subscription } from '../router/index.ts';
 
 /** If more output than this is collected, it is written immediately, not at the end of the turn. */
 const FLUSH_BYTES = 256 * 1024;
@@ -251,6 +251,10 @@ export class ClientConnection implements SessionConnection, Flushable {
    */
   watchQuestions({ isNew = false } = {}): OpenQuestions {
     return (this.#questions ??= new OpenQuestions(this.#context.runtime, { isNew }));
+  }
+
+  queueGroups(): QueueGroup[] {
+    return this.#session.queueGroups();
   }
 
   /** Calls `task` once, after the client's next input was processed. */

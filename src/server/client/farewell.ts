@@ -2,6 +2,7 @@
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClientConnection } from './connection.ts';
 import { QUIET_MS } from './open-questions.ts';
+import type { QueueDepartures } from './queue-departures.ts';
 import type { CloseReason } from '../protocol/index.ts';
 
 /** How long the server waits for such a moment, and serves the client meanwhile. A busy client may never have one. */
@@ -26,21 +27,22 @@ export function closeOnceAnswered(
   connection: ClientConnection,
   options: {
     readonly runtime: Runtime;
+    readonly departures: QueueDepartures;
     readonly isAlone: boolean;
     readonly reason: CloseReason;
     /** 0: the connection may be closed as soon as the client sends something. */
     readonly servingMs?: number;
   },
 ): Promise<void> {
-  const { runtime, isAlone, reason, servingMs = SERVING_MS } = options;
+  const { runtime, departures, isAlone, reason, servingMs = SERVING_MS } = options;
   const questions = connection.watchQuestions();
   const servedUntilMs = runtime.monotonicMs() + servingMs;
   let isRead = true;
   return new Promise((resolve) => {
     const end = (): void => {
       if (isAlone) connection.close(reason);
-      else connection.handOver(reason);
-      resolve();
+      else if (departures.tryLeave(connection.queueGroups())) connection.handOver(reason);
+      if (connection.closed) resolve();
     };
     const closeIfAnswered = (): void => {
       if (!connection.closed && questions.areAnswered()) end();
@@ -53,10 +55,8 @@ export function closeOnceAnswered(
       closeIfAnswered();
       const overtimeMs = runtime.monotonicMs() - servedUntilMs;
       const isTimeUp = overtimeMs >= 0;
-      if (connection.closed || (!isAlone && overtimeMs >= SPEAKING_WITHIN_MS)) {
-        end();
-        return;
-      }
+      if (connection.closed || (!isAlone && overtimeMs >= SPEAKING_WITHIN_MS)) end();
+      if (connection.closed) return;
       if (isTimeUp && !isAlone) connection.afterNextRead(end);
       if (isRead && isTimeUp && isAlone) {
         isRead = false;
@@ -80,7 +80,7 @@ export function closeOnceAnswered(
  */
 export async function sendOn(
   connection: ClientConnection,
-  options: { readonly runtime: Runtime; readonly reason: CloseReason },
+  options: { readonly runtime: Runtime; readonly departures: QueueDepartures; readonly reason: CloseReason },
 ): Promise<void> {
   const { runtime } = options;
   const pause = (ms: number): Promise<void> => new Promise((resolve) => void runtime.after(ms, resolve));

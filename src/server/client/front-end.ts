@@ -19,6 +19,7 @@ import {
 } from './connection-context.ts';
 import { ConnectionHistory } from './connection-history.ts';
 import { closeOnceAnswered, sendOn } from './farewell.ts';
+import { QueueDepartures } from './queue-departures.ts';
 import type { ConnectionReport, TrafficCounters } from './connection-report.ts';
 import { ClientConnection, type ConnectionOrigin, HANDOVER_MS } from './connection.ts';
 import { NO_PROTOCOL_LOG, type ProtocolLog } from '../logging/protocol-log.ts';
@@ -104,6 +105,7 @@ export class FrontEnd {
   readonly #listener: ClientListener;
   /** For each additional listener: the limits in force, and those that it sets itself. */
   readonly #entranceLimits: { readonly inForce: ConnectionLimits; readonly own: Partial<ConnectionLimits> }[] = [];
+  readonly #departures: QueueDepartures;
   readonly #connections = new Map<number, ClientConnection>();
   /** Traffic of closed connections, by account. */
   readonly #past = new Map<string, AccountTraffic>();
@@ -118,6 +120,7 @@ export class FrontEnd {
 
   constructor(options: FrontEndOptions, { router, turnEnd }: Routing) {
     this.#options = options;
+    this.#departures = new QueueDepartures(options.runtime);
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
     const { runtime, protocolLog = NO_PROTOCOL_LOG } = options;
     this.router = router;
@@ -256,7 +259,11 @@ export class FrontEnd {
     this.#tickLater();
     if (this.#sendsOn && !full) {
       connection.watchQuestions({ isNew: true });
-      void sendOn(connection, { runtime: this.#options.runtime, reason: 'Server Shutdown' });
+      void sendOn(connection, {
+        runtime: this.#options.runtime,
+        departures: this.#departures,
+        reason: 'Server Shutdown',
+      });
     }
     return connection;
   }
@@ -368,7 +375,8 @@ export class FrontEnd {
   }
 
   #closeOnceAnswered(connection: ClientConnection, reason: CloseReason): Promise<void> {
-    return closeOnceAnswered(connection, { runtime: this.#options.runtime, isAlone: this.#isAlone, reason });
+    const { runtime } = this.#options;
+    return closeOnceAnswered(connection, { runtime, departures: this.#departures, isAlone: this.#isAlone, reason });
   }
 
   /** Closes the listener, and all connections after their pending output. Resolves within about a second. */
