@@ -22,7 +22,7 @@ const MAX_CHUNK_BYTES = MAX_BLOCK_BYTES + MAX_BLOCK_BYTES / 8;
 /** A chunk is stored uncompressed if compression saves less than this part. */
 const LEAST_GAIN = 1 / 8;
 
-export class FrameEncoder {
+export class S2Encoder {
   #begun = false;
 
   /** Encodes `data`, at most 4 MiB, as a chunk. The compression runs outside the event loop. */
@@ -64,7 +64,7 @@ function maskedChecksum(data: Buffer): number {
   return (((crc >>> 15) | (crc << 17)) + 0xa282_ead8) >>> 0;
 }
 
-export class FrameDecoder {
+export class S2Decoder {
   #rest: Buffer = Buffer.alloc(0);
   #begun = false;
 

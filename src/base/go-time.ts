@@ -20,7 +20,7 @@ const MAX_FRACTION_DIGITS = 9;
 
 /** Parses a time, or describes the error. Never throws. */
 export function parseGoTime(text: string): GoTime {
-  const parser = new Parser(text);
+  const parser = new GoTimeParser(text);
   const timeUs = parser.parse();
   if (timeUs === null) return { ok: false, error: parser.error };
   return { ok: true, timeUs: timeUs as TimestampUs, text: parser.shown };
@@ -54,7 +54,7 @@ const MINUTE: NumberForm = { element: '04', name: 'minute', min: 0, max: 59 };
 const SECOND: NumberForm = { element: '05', name: 'second', min: 0, max: 59 };
 
 /** Parses from left to right. A method that fails sets `error` and returns null, and parsing stops. */
-class Parser {
+class GoTimeParser {
   readonly #text: string;
   #rest: string;
   error = '';

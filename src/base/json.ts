@@ -40,20 +40,20 @@ const SIMPLE_ESCAPES: ReadonlyMap<string, string> = new Map([
 
 /** Parses one JSON value, with optional white space around it. Never throws. */
 export function parseJson(text: string): JsonResult {
-  const parser = new Parser(text);
+  const parser = new JsonParser(text);
   const value = parser.parse();
   return value === null ? { ok: false, error: parser.error } : { ok: true, value };
 }
 
 /** Like `parseJson`, with the error texts of the reference server's older parser. */
 export function parsePlainJson(text: string): JsonResult {
-  const parser = new Parser(text);
+  const parser = new JsonParser(text);
   const value = parser.parsePlain();
   return value === null ? { ok: false, error: plainJsonError(parser.error) } : { ok: true, value };
 }
 
 /** Recursive descent parser. A method that fails sets `error` and returns null, and parsing stops. */
-class Parser {
+class JsonParser {
   readonly #text: string;
   #at = 0;
   #depth = 0;

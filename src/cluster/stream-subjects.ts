@@ -1,18 +1,18 @@
 /** Owns finding the streams of an account that could capture the same messages as a new one. */
-import { SubjectIndex } from '../base/subject-index.ts';
+import { SubjectOwners } from '../base/subject-owners.ts';
 import type { StreamAssignment } from './types.ts';
 
 const NO_SUBJECTS: readonly string[] = [];
 
 export class StreamSubjects {
-  readonly #accounts = new Map<string, SubjectIndex>();
+  readonly #accounts = new Map<string, SubjectOwners>();
 
   /** `previous` undefined: the stream is new here. `current` undefined: it is removed. */
   change(previous: StreamAssignment | undefined, current: StreamAssignment | undefined): void {
     if (previous?.config === current?.config) return;
     const { account, name } = (current ?? previous)!;
     let index = this.#accounts.get(account);
-    if (index === undefined) this.#accounts.set(account, (index = new SubjectIndex()));
+    if (index === undefined) this.#accounts.set(account, (index = new SubjectOwners()));
     if (previous !== undefined) index.remove(name, subjectsOf(previous));
     if (current !== undefined) index.add(name, subjectsOf(current));
     if (index.isEmpty) this.#accounts.delete(account);

@@ -3,14 +3,14 @@ import { createInterface } from 'node:readline/promises';
 import type { JetStreamClient, JetStreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import {
-  Api,
+  ApiClient,
   connectionSettings,
   type CommonOptions,
   type ConnectionSettings,
   type Environment,
 } from './connection/index.ts';
 import { ToolError } from './failure.ts';
-import { harmlessLine, Output, Progress, styleFor, type ProgressOptions } from './output/index.ts';
+import { harmlessLine, Output, ProgressBar, styleFor, type ProgressOptions } from './output/index.ts';
 
 /** The process's streams and environment. */
 export interface Surroundings {
@@ -39,7 +39,7 @@ export class Context {
   exitCode: number | undefined;
   readonly #interruption = new AbortController();
   #connection: Promise<NatsConnection> | undefined;
-  #progress: Progress | undefined;
+  #progress: ProgressBar | undefined;
   #endsByInterruption = false;
   #settings: ConnectionSettings | undefined;
 
@@ -84,7 +84,7 @@ export class Context {
     return openConnection(settings, { lasting, complain });
   }
 
-  async api(): Promise<Api> {
+  async api(): Promise<ApiClient> {
     return this.apiOf(await this.connect(), this.settings);
   }
 
@@ -93,11 +93,11 @@ export class Context {
     connection: NatsConnection,
     { apiPrefix: prefix, timeoutMs, inboxPrefix }: ConnectionSettings,
     name?: string,
-  ): Api {
+  ): ApiClient {
     const trace = (line: string): void => {
       this.note(harmlessLine(line));
     };
-    return new Api(connection, { prefix, timeoutMs, inboxPrefix, name, ...(this.options.trace && { trace }) });
+    return new ApiClient(connection, { prefix, timeoutMs, inboxPrefix, name, ...(this.options.trace && { trace }) });
   }
 
   async jetstream(connection?: NatsConnection): Promise<JetStreamClient> {
@@ -116,9 +116,9 @@ export class Context {
     this.surroundings.stderr.write(`${line}\n`);
   }
 
-  progress(options: Omit<ProgressOptions, 'destination' | 'visible'>): Progress {
+  progress(options: Omit<ProgressOptions, 'destination' | 'visible'>): ProgressBar {
     const visible = this.options.progress !== false;
-    this.#progress = new Progress({ ...options, visible, destination: this.surroundings.stderr });
+    this.#progress = new ProgressBar({ ...options, visible, destination: this.surroundings.stderr });
     return this.#progress;
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { ArchiveError, ArchiveReader, ArchiveWriter, FrameDecoder, FrameEncoder } from '../../src/archive/index.ts';
+import { ArchiveError, ArchiveReader, ArchiveWriter, S2Decoder, S2Encoder } from '../../src/archive/index.ts';
 
 interface Message {
   readonly seq: number;
@@ -21,7 +21,7 @@ const MAX_MESSAGE_BYTES = 64 * 1024;
 
 async function write({ state, consumers, messages }: Content, blockMessages = 3): Promise<Buffer> {
   const writer = new ArchiveWriter();
-  const encoder = new FrameEncoder();
+  const encoder = new S2Encoder();
   const frames: Buffer[] = [];
   writer.state(state);
   for (const [name, json] of consumers) writer.consumer(name, json);
@@ -58,7 +58,7 @@ function read(archive: Buffer, step: number): Content & { readonly complete: boo
     },
   };
   const reader = new ArchiveReader(listener, MAX_MESSAGE_BYTES);
-  const decoder = new FrameDecoder();
+  const decoder = new S2Decoder();
   for (let at = 0; at < archive.length; at += step) {
     decoder.decode(archive.subarray(at, at + step), (data) => {
       reader.read(data);
@@ -158,7 +158,7 @@ test('a compressed block can copy from nearby and distant positions, and repeat 
 /** Puts a compressed block with known content into a chunk, and decodes it. */
 function decodeChunk(block: Buffer, expected: string): string {
   let found = '';
-  const decoder = new FrameDecoder();
+  const decoder = new S2Decoder();
   const chunk = (crc: number): Buffer => {
     const header = Buffer.from('ff060000' + Buffer.from('S2sTwO').toString('hex') + '00000000', 'hex');
     header.writeUIntLE(block.length + 4, header.length - 3, 3);

@@ -8,7 +8,7 @@ import {
   harmlessLine,
   NO_STYLE,
   Output,
-  Progress,
+  ProgressBar,
   progressLine,
   styleFor,
   table,
@@ -111,7 +111,7 @@ describe('progress bars', () => {
 
   test('without a terminal no progress bar is drawn', () => {
     const destination = Object.assign(new PassThrough(), { isTTY: false }) as unknown as NodeJS.WriteStream;
-    const progress = new Progress({ label: 'x', total: 1, unit: 'messages', visible: true, destination });
+    const progress = new ProgressBar({ label: 'x', total: 1, unit: 'messages', visible: true, destination });
     progress.add(1);
     progress.end();
     assert.equal((destination as unknown as PassThrough).readableLength, 0);
@@ -119,7 +119,7 @@ describe('progress bars', () => {
 
   test('on a terminal the progress bar is drawn, and cleared at the end', () => {
     const destination = Object.assign(new PassThrough(), { isTTY: true }) as unknown as NodeJS.WriteStream;
-    const progress = new Progress({ label: 'x', total: 1, unit: 'messages', visible: true, destination });
+    const progress = new ProgressBar({ label: 'x', total: 1, unit: 'messages', visible: true, destination });
     progress.add(1);
     progress.end();
     const drawn = String((destination as unknown as PassThrough).read());

@@ -27,10 +27,10 @@ export interface ParseInputs {
  * continues. A syntax error ends the parsing of its file, because the rest can't be understood reliably.
  */
 export function parseConfig(text: string, file: string, inputs: ParseInputs, problems: Problems): ConfigMap {
-  return new Parser(new Scanner(text, file), inputs, problems, [resolve(file)]).parse();
+  return new ConfigParser(new Scanner(text, file), inputs, problems, [resolve(file)]).parse();
 }
 
-class Parser {
+class ConfigParser {
   readonly #scanner: Scanner;
   readonly #inputs: ParseInputs;
   readonly #problems: Problems;
@@ -273,7 +273,10 @@ class Parser {
       this.#problems.error(position, `environment variable "${name}" refers to itself`);
       return undefined;
     }
-    const parser = new Parser(new Scanner(text, source), this.#inputs, this.#problems, [...this.#sources, source]);
+    const parser = new ConfigParser(new Scanner(text, source), this.#inputs, this.#problems, [
+      ...this.#sources,
+      source,
+    ]);
     try {
       const value = parser.parseLone(this.#scopes);
       return value === undefined ? undefined : { ...value, position };
@@ -310,7 +313,7 @@ class Parser {
       return;
     }
     // An included file gets its own parser, so that it can't use variables of the file that includes it.
-    const parser = new Parser(new Scanner(text, path), this.#inputs, this.#problems, [...this.#sources, path]);
+    const parser = new ConfigParser(new Scanner(text, path), this.#inputs, this.#problems, [...this.#sources, path]);
     for (const [key, entry] of parser.parse().entries) {
       entries.delete(key);
       entries.set(key, entry);

@@ -3,7 +3,7 @@
  * modes, because each can read all of them.
  */
 import { Duplex } from 'node:stream';
-import { FrameDecoder, FrameEncoder } from '../../archive/index.ts';
+import { S2Decoder, S2Encoder } from '../../archive/index.ts';
 import { translateSocket } from '../../base/translating-stream.ts';
 import type { LeafCompression } from '../config/index.ts';
 
@@ -37,8 +37,8 @@ export class CompressedStream extends Duplex {
   readonly mode: string;
   readonly #socket: Duplex;
   readonly #compress: Compress;
-  readonly #encoder = new FrameEncoder();
-  readonly #decoder = new FrameDecoder();
+  readonly #encoder = new S2Encoder();
+  readonly #decoder = new S2Decoder();
   #compresses: boolean;
 
   constructor(socket: Duplex, mode: string, compress: Compress) {

@@ -1,5 +1,5 @@
 /** Owns the result of a measurement: messages and bytes per second, and a sample of response times. */
-import type { Output, Progress } from '../output/index.ts';
+import type { Output, ProgressBar } from '../output/index.ts';
 import { formatBytes, formatCount, formatCountOf, formatDuration } from '../units.ts';
 
 /** Largest number of response times kept. Of more, every second one is dropped. */
@@ -7,7 +7,7 @@ const LATENCIES_KEPT = 1_000_000;
 const PERCENTILES = [50, 90, 99, 99.9] as const;
 
 /** Counts messages and bytes, and the time from the first message to the last. */
-class Tally {
+class Throughput {
   messages = 0;
   bytes = 0;
   #begin: number | undefined;
@@ -34,7 +34,7 @@ class Tally {
 }
 
 export class Measurement {
-  readonly tally = new Tally();
+  readonly throughput = new Throughput();
   #latencies = new Float64Array(1024);
   #latencyCount = 0;
   /** One of this many response times is kept. */
@@ -62,7 +62,7 @@ export class Measurement {
   }
 
   result(name: string, shares: readonly Share[]): Result {
-    const { messages, bytes, seconds, messagesPerSecond } = this.tally;
+    const { messages, bytes, seconds, messagesPerSecond } = this.throughput;
     const sorted = this.#latencies.slice(0, this.#latencyCount).sort();
     return {
       name,
@@ -72,7 +72,7 @@ export class Measurement {
       seconds,
       messages_per_second: messagesPerSecond,
       bytes_per_second: bytes / seconds,
-      messages_per_second_of_clients: shares.map(({ tally }) => tally.messagesPerSecond),
+      messages_per_second_of_clients: shares.map(({ throughput }) => throughput.messagesPerSecond),
       ...(sorted.length > 0 && { latency_ms: latencySummary(sorted) }),
     };
   }
@@ -80,25 +80,25 @@ export class Measurement {
 
 /** Counts the work of one client: its own, the total, and on the progress bar. */
 export class Share {
-  readonly tally = new Tally();
+  readonly throughput = new Throughput();
   readonly #measurement: Measurement;
-  readonly #progress: Progress;
+  readonly #progress: ProgressBar;
 
-  constructor(measurement: Measurement, progress: Progress) {
+  constructor(measurement: Measurement, progress: ProgressBar) {
     this.#measurement = measurement;
     this.#progress = progress;
   }
 
   /** The first call starts the clock. */
   begin(): void {
-    this.tally.begin();
-    this.#measurement.tally.begin();
+    this.throughput.begin();
+    this.#measurement.throughput.begin();
   }
 
   /** `since`: when the request was sent, to record the response time. */
   done(messages: number, bytes: number, since?: number): void {
-    this.tally.add(messages, bytes);
-    this.#measurement.tally.add(messages, bytes);
+    this.throughput.add(messages, bytes);
+    this.#measurement.throughput.add(messages, bytes);
     this.#progress.add(messages);
     if (since !== undefined) this.answered(since);
   }

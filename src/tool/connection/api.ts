@@ -23,7 +23,7 @@ export interface ApiOptions {
   readonly trace?: (line: string) => void;
 }
 
-export class Api {
+export class ApiClient {
   readonly connection: NatsConnection;
   readonly inboxPrefix: string | undefined;
   readonly #name: string | undefined;

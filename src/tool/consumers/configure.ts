@@ -2,7 +2,7 @@
 import type { ConsumerInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import { differences, differencesText, writeConfigFile } from '../config-file.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { flag, nameArgument, optional, text } from '../parameters/index.ts';
 import { FORCE, NAME as STREAM } from '../streams/configure.ts';
@@ -13,7 +13,7 @@ import { consumerText } from './info-text.ts';
 export { FORCE, STREAM };
 export const NAME = nameArgument('CONSUMER', 'Name of the consumer');
 
-export async function consumerInfo(api: Api, stream: string, consumer: string): Promise<ConsumerInfo> {
+export async function consumerInfo(api: ApiClient, stream: string, consumer: string): Promise<ConsumerInfo> {
   return api.request<ConsumerInfo>(`CONSUMER.INFO.${stream}.${consumer}`);
 }
 

@@ -1,7 +1,7 @@
 /** Owns the commands that receive messages from a consumer. */
 import type { ConsumerMessages, JetStreamClient, JsMsg } from '@nats-io/jetstream';
 import { command } from '../command.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import { onInterruption } from '../context.ts';
 import { ToolError, UsageError } from '../failure.ts';
 import { MESSAGE_FORM, printerOf, type PrintMessage } from '../message-form.ts';
@@ -50,7 +50,7 @@ async function settle(message: JsMsg, outcome: Outcome, nakDelay: number | undef
 type Outcome = 'ack' | 'nak' | 'term' | 'none';
 
 /** Chooses `none` if the consumer has no acknowledgements, as the server would confirm none. @throws {UsageError} */
-async function outcomeOf(input: ReceivingInput, api: Api): Promise<Outcome> {
+async function outcomeOf(input: ReceivingInput, api: ApiClient): Promise<Outcome> {
   const { ack, nak, nakDelay, term } = input;
   if ([ack === true, nak, term].filter(Boolean).length > 1)
     throw new UsageError('--ack, --nak and --term exclude each other');

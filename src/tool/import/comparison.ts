@@ -1,6 +1,6 @@
 /** Owns comparing a copied stream with its source. */
 import type { ArchivedMessage } from '../../archive/index.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import { ToolError } from '../failure.ts';
 import { archivedMessages, withoutOrigin, type Messages } from '../streams/archives.ts';
 import { streamInfo } from '../streams/configure.ts';
@@ -47,7 +47,7 @@ export async function compareAll({ from, to }: Sides, name: string): Promise<num
   return compareMessages(await messagesOf(from, name), await messagesOf(to, name), name);
 }
 
-export async function messagesOf(api: Api, name: string): Promise<Messages> {
+export async function messagesOf(api: ApiClient, name: string): Promise<Messages> {
   const { chunks } = await openSnapshot(api, name, { consumers: false });
   return archivedMessages(chunks, `the snapshot of ${name}`);
 }

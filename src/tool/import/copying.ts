@@ -4,7 +4,7 @@
  */
 import type { StreamInfo, StreamState } from '@nats-io/jetstream';
 import { ArchiveError, type ArchivedMessage } from '../../archive/index.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import { ApiError, apiCode, ToolError } from '../failure.ts';
 import {
   archivedMessages,
@@ -134,7 +134,7 @@ export class MirrorCopy {
 
 /** Adds messages and consumers to the mirror. */
 export async function load(
-  to: Api,
+  to: ApiClient,
   { name }: Pick<Move, 'name'>,
   content: {
     readonly state: StreamState;

@@ -1,7 +1,7 @@
 /** Owns the plan of an import: which streams to copy, the progress of earlier attempts, and conflicts. Changes nothing. */
 import type { JetStreamAccountStats, StreamInfo, StreamState } from '@nats-io/jetstream';
 import { SubjectOverlap } from '../../base/subject-overlap.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import { apiCode, MESSAGE_NOT_FOUND, ToolError } from '../failure.ts';
 import { isClosed } from '../streams/closed-stream.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
@@ -12,8 +12,8 @@ import { microseconds } from './single-messages.ts';
 
 /** The source and the target of an import. */
 export interface Sides {
-  readonly from: Api;
-  readonly to: Api;
+  readonly from: ApiClient;
+  readonly to: ApiClient;
 }
 
 export interface Move {
@@ -39,7 +39,7 @@ export interface Selection {
   readonly link: string | undefined;
 }
 
-export function streamsOf(api: Api): Promise<readonly StreamInfo[]> {
+export function streamsOf(api: ApiClient): Promise<readonly StreamInfo[]> {
   return api.list<StreamInfo>('STREAM.LIST', 'streams');
 }
 
@@ -72,7 +72,7 @@ export function choose<S extends { readonly config: StreamDocument }>(
 }
 
 async function planMove(
-  to: Api,
+  to: ApiClient,
   { config: before, state, created }: StreamInfo,
   existing: StreamInfo | undefined,
   { replicas, link }: Selection,
@@ -104,7 +104,7 @@ async function planMove(
 
 /** True if the stream on the target is a copy: it has the source's first or last message, with the same time. */
 export async function hasCome(
-  to: Api,
+  to: ApiClient,
   name: string,
   { first_seq, first_ts, last_seq, last_ts }: StreamState,
 ): Promise<boolean> {
@@ -117,7 +117,7 @@ export async function hasCome(
   return false;
 }
 
-async function timeOf(api: Api, stream: string, seq: number): Promise<number | undefined> {
+async function timeOf(api: ApiClient, stream: string, seq: number): Promise<number | undefined> {
   try {
     const { message } = await api.request<StoredMessage>(`STREAM.MSG.GET.${stream}`, { seq });
     return microseconds(message.time);
@@ -142,7 +142,7 @@ export function overlaps(
   });
 }
 
-async function lackOfRoom(to: Api, coming: readonly Move[]): Promise<readonly string[]> {
+async function lackOfRoom(to: ApiClient, coming: readonly Move[]): Promise<readonly string[]> {
   const { limits, storage, memory } = await to.request<JetStreamAccountStats>('INFO');
   const news = coming.filter(({ standing }) => standing === 'new');
   const lacks = [

@@ -1,6 +1,6 @@
 /** Owns the transfer of consumers with their configuration, position and unacknowledged messages. */
 import type { ConsumerInfo, StreamState } from '@nats-io/jetstream';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import { archivedMessages, type ArchivedConsumer } from '../streams/archives.ts';
 import { consumersOf, isClients, withoutPause } from '../streams/closed-stream.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
@@ -14,7 +14,7 @@ const NO_STATE = { last_seq: 0 } as StreamState;
 
 /** Reads the consumers of clients. `pauses`: end of the pauses that users had set before the stream was closed. */
 export async function positionsOf(
-  api: Api,
+  api: ApiClient,
   name: string,
   pauses: Readonly<Record<string, string>>,
 ): Promise<readonly ArchivedConsumer[]> {
@@ -33,7 +33,7 @@ function isOrdered({ config }: ConsumerInfo): boolean {
 }
 
 /** Undefined if the server's snapshots have another format. */
-async function archivedConsumers(api: Api, name: string): Promise<readonly ArchivedConsumer[] | undefined> {
+async function archivedConsumers(api: ApiClient, name: string): Promise<readonly ArchivedConsumer[] | undefined> {
   const consumers: ArchivedConsumer[] = [];
   const { chunks } = await openSnapshot(api, name, { consumers: true, windowBytes: WINDOW_BYTES });
   const messages = archivedMessages(chunks, `the snapshot of ${name}`, consumers);
@@ -89,7 +89,11 @@ interface Progress {
 }
 
 /** Drops unacknowledged messages that were removed from the stream after the position was read. */
-async function withoutMissing(to: Api, stream: string, { name, json }: ArchivedConsumer): Promise<ArchivedConsumer> {
+async function withoutMissing(
+  to: ApiClient,
+  stream: string,
+  { name, json }: ArchivedConsumer,
+): Promise<ArchivedConsumer> {
   const { state, ...rest } = json as { readonly state?: Progress };
   const found: [string, unknown][] = [];
   for (const [seq, delivery] of Object.entries(state?.pending ?? {})) {

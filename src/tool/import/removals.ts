@@ -1,6 +1,6 @@
 /** Owns deleting copied messages that the source has removed since: acknowledged, purged, deleted or expired ones. */
 import type { StreamInfo } from '@nats-io/jetstream';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import { ApiError } from '../failure.ts';
 import { streamInfo } from '../streams/configure.ts';
 import type { Sides } from './moves.ts';
@@ -25,13 +25,13 @@ export async function removeGone({ from, to }: Sides, name: string): Promise<voi
   }
 }
 
-async function deletedOf(api: Api, name: string): Promise<readonly number[]> {
+async function deletedOf(api: ApiClient, name: string): Promise<readonly number[]> {
   const { state } = await api.request<StreamInfo>(`STREAM.INFO.${name}`, { deleted_details: true });
   return (state as { readonly deleted?: readonly number[] | null }).deleted ?? [];
 }
 
 /** Ignores errors of the API, because the message may have expired meanwhile. */
-async function remove(api: Api, name: string, seq: number): Promise<void> {
+async function remove(api: ApiClient, name: string, seq: number): Promise<void> {
   try {
     await api.request(`STREAM.MSG.DELETE.${name}`, { seq, no_erase: true });
   } catch (error) {

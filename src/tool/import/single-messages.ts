@@ -1,6 +1,6 @@
 /** Owns reading messages one by one. This works with all servers and all kinds of streams, and needs no consumer. */
 import type { ArchivedMessage } from '../../archive/index.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import { apiCode, MESSAGE_NOT_FOUND } from '../failure.ts';
 import type { StoredMessage } from '../streams/stored-message.ts';
 
@@ -10,7 +10,7 @@ const NONE = Buffer.alloc(0);
 
 /** Yields the existing messages from `first` to `last` in order. */
 export async function* singleMessages(
-  api: Api,
+  api: ApiClient,
   stream: string,
   first: number,
   last: number,
@@ -34,7 +34,7 @@ export async function* singleMessages(
 
 /** Undefined if the message does not exist. */
 export async function singleMessage(
-  api: Api,
+  api: ApiClient,
   stream: string,
   query: { readonly seq: number; readonly next_by_subj?: string },
 ): Promise<ArchivedMessage | undefined> {

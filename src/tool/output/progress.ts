@@ -16,7 +16,7 @@ export interface ProgressOptions {
   readonly destination: NodeJS.WriteStream;
 }
 
-export class Progress {
+export class ProgressBar {
   readonly #options: ProgressOptions;
   readonly #begin = performance.now();
   readonly #visible: boolean;

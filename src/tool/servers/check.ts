@@ -1,7 +1,7 @@
 /** Owns `server check` without a further command: a check of server and streams, for people. */
 import type { ConsumerInfo, JetStreamAccountStats, StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { describe, ToolError } from '../failure.ts';
 import type { Column } from '../output/index.ts';
@@ -67,12 +67,12 @@ async function runChecks(context: Context, limits: Limits): Promise<readonly Che
   return checks;
 }
 
-async function streamsOf(api: Api, { stream }: Limits): Promise<readonly StreamInfo[]> {
+async function streamsOf(api: ApiClient, { stream }: Limits): Promise<readonly StreamInfo[]> {
   if (stream === undefined) return api.list<StreamInfo>('STREAM.LIST', 'streams');
   return [await streamInfo(api, stream)];
 }
 
-async function consumerChecks(api: Api, stream: string, limits: Limits): Promise<readonly Check[]> {
+async function consumerChecks(api: ApiClient, stream: string, limits: Limits): Promise<readonly Check[]> {
   const { maxPending = Infinity, maxAckPending = Infinity } = limits;
   if (maxPending === Infinity && maxAckPending === Infinity) return [];
   const consumers = await api.list<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');

@@ -7,8 +7,8 @@ import {
   ArchiveError,
   ArchiveReader,
   ArchiveWriter,
-  FrameDecoder,
-  FrameEncoder,
+  S2Decoder,
+  S2Encoder,
   type ArchivedMessage,
 } from '../../archive/index.ts';
 import { ToolError } from '../failure.ts';
@@ -45,7 +45,7 @@ export async function* archivedMessages(
     },
     MOST_MESSAGE_BYTES,
   );
-  const decoder = new FrameDecoder();
+  const decoder = new S2Decoder();
   try {
     for await (const chunk of chunks) {
       decoder.decode(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length), (data) => {
@@ -70,7 +70,7 @@ export interface ArchiveContent {
 
 /** Yields an archive in the form that servers restore. */
 export async function* encodeArchive({ state, consumers, messages }: ArchiveContent): AsyncGenerator<Buffer> {
-  const [encoder, writer] = [new FrameEncoder(), new ArchiveWriter()];
+  const [encoder, writer] = [new S2Encoder(), new ArchiveWriter()];
   writer.state({ ...state, consumer_count: consumers.length });
   for (const { name, json } of consumers) writer.consumer(name, json);
   for await (const some of messages) {
@@ -84,7 +84,7 @@ export async function* encodeArchive({ state, consumers, messages }: ArchiveCont
 }
 
 /** Splits the data, as a message can be larger than a block. */
-async function* blocks(encoder: FrameEncoder, data: Buffer): AsyncGenerator<Buffer> {
+async function* blocks(encoder: S2Encoder, data: Buffer): AsyncGenerator<Buffer> {
   for (let at = 0; at < data.length; at += BLOCK_BYTES) yield await encoder.encode(data.subarray(at, at + BLOCK_BYTES));
 }
 

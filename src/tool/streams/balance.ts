@@ -1,7 +1,7 @@
 /** Owns `stream cluster balance`: moves leaders until all servers lead about the same number of streams. */
 import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import { describe } from '../failure.ts';
 import { flag } from '../parameters/index.ts';
 import { stepDownBody } from './preference.ts';
@@ -33,7 +33,7 @@ export const BALANCE = command({
 });
 
 /** Moves one leader. Returns the error if that fails, so that the other streams are still moved. */
-async function carryOut(api: Api, { stream, to }: Move): Promise<string | undefined> {
+async function carryOut(api: ApiClient, { stream, to }: Move): Promise<string | undefined> {
   try {
     await api.request<object>(`STREAM.LEADER.STEPDOWN.${stream}`, stepDownBody(to, undefined));
     return undefined;

@@ -1,6 +1,6 @@
 /** Owns `stream close` and `stream reopen`, for moving streams to another server without loss. */
 import { command } from '../command.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { ToolError, UsageError } from '../failure.ts';
 import { harmlessLine } from '../output/index.ts';
@@ -60,7 +60,7 @@ export function unacknowledged(stream: string, count: number): string {
 
 async function namesOf(
   { streams, all }: { readonly streams: readonly string[]; readonly all: boolean },
-  api: Api,
+  api: ApiClient,
 ): Promise<readonly string[]> {
   if (all === streams.length > 0) throw new UsageError('give names of streams, or --all');
   if (!all) return streams;

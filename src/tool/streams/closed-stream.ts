@@ -4,7 +4,7 @@
  * of the stream and its consumers changes.
  */
 import type { ConsumerInfo, StreamInfo, StreamSource } from '@nats-io/jetstream';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import { isNoResponders, ToolError } from '../failure.ts';
 import type { StreamDocument } from './stream-config.ts';
 
@@ -58,7 +58,7 @@ export function isClients({ config }: Pick<ConsumerInfo, 'config'>): boolean {
   return !isServers && (policy as string) !== 'flow_control';
 }
 
-export function consumersOf(api: Api, stream: string): Promise<readonly ConsumerInfo[]> {
+export function consumersOf(api: ApiClient, stream: string): Promise<readonly ConsumerInfo[]> {
   return api.list<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
 }
 
@@ -66,7 +66,7 @@ export function consumersOf(api: Api, stream: string): Promise<readonly Consumer
  * Pauses all consumers. Clients can still acknowledge delivered messages. Resolves with the end of pauses that users had
  * set before.
  */
-export async function holdDeliveries(api: Api, stream: string): Promise<Readonly<Record<string, string>>> {
+export async function holdDeliveries(api: ApiClient, stream: string): Promise<Readonly<Record<string, string>>> {
   const consumers = (await consumersOf(api, stream)).filter(isClients);
   const pauses = consumers.flatMap(({ name, config }) => {
     const { pause_until: until } = config;
@@ -80,7 +80,7 @@ function isOurPause(until: string): boolean {
   return Date.parse(until) === Date.parse(FOR_EVER);
 }
 
-async function pause(api: Api, stream: string, consumer: string, until: string | undefined): Promise<void> {
+async function pause(api: ApiClient, stream: string, consumer: string, until: string | undefined): Promise<void> {
   try {
     await api.request(`CONSUMER.PAUSE.${stream}.${consumer}`, until === undefined ? {} : { pause_until: until });
   } catch (error) {
@@ -93,7 +93,7 @@ async function pause(api: Api, stream: string, consumer: string, until: string |
 }
 
 /** Waits until all delivered messages are acknowledged, or for `patienceMs`. Resolves with the number of the others. */
-export async function awaitAcks(api: Api, stream: string, patienceMs: number): Promise<number> {
+export async function awaitAcks(api: ApiClient, stream: string, patienceMs: number): Promise<number> {
   const deadline = performance.now() + patienceMs;
   for (;;) {
     const consumers = (await consumersOf(api, stream)).filter(isClients);
@@ -108,7 +108,7 @@ export async function awaitAcks(api: Api, stream: string, patienceMs: number): P
  * sources where it stopped. Mirrors have no subjects, and continue.
  */
 export async function refusePublishes(
-  api: Api,
+  api: ApiClient,
   stream: string,
   pauses: Readonly<Record<string, string>> = {},
 ): Promise<void> {
@@ -133,7 +133,7 @@ export async function refusePublishes(
  * @throws {ToolError} if they are not confirmed in time
  */
 export async function closeSharedQueues(
-  api: Api,
+  api: ApiClient,
   names: readonly string[],
   pauses: ReadonlyMap<string, Readonly<Record<string, string>>>,
 ): Promise<void> {
@@ -152,7 +152,7 @@ function isOpenQueue(config: StreamDocument): boolean {
   return config.retention === 'workqueue' && config.mirror === undefined && !isClosed(config);
 }
 
-async function awaitConfirmed(api: Api, stream: string): Promise<void> {
+async function awaitConfirmed(api: ApiClient, stream: string): Promise<void> {
   const deadline = performance.now() + CONFIRMED_MS;
   for (;;) {
     const late = (await consumersOf(api, stream)).filter(
@@ -169,7 +169,7 @@ async function awaitConfirmed(api: Api, stream: string): Promise<void> {
   }
 }
 
-async function awaitQuiet(api: Api, stream: string): Promise<void> {
+async function awaitQuiet(api: ApiClient, stream: string): Promise<void> {
   let last = -1;
   for (;;) {
     const { state } = await api.request<StreamInfo>(`STREAM.INFO.${stream}`);
@@ -180,7 +180,7 @@ async function awaitQuiet(api: Api, stream: string): Promise<void> {
 }
 
 /** Restores subjects and sources, and ends the pauses of `holdDeliveries`. */
-export async function reopen(api: Api, stream: string): Promise<StreamInfo> {
+export async function reopen(api: ApiClient, stream: string): Promise<StreamInfo> {
   const info = await api.request<StreamInfo>(`STREAM.INFO.${stream}`);
   const { pauses = {} } = formerOf(info.config) ?? {};
   const opened = isClosed(info.config)

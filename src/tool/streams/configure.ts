@@ -2,7 +2,7 @@
 import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import { differences, differencesText, writeConfigFile } from '../config-file.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { flag, nameArgument, numberArgument, optional, text } from '../parameters/index.ts';
@@ -13,7 +13,7 @@ import { streamText } from './info-text.ts';
 export const NAME = nameArgument('STREAM', 'Name of the stream');
 export const FORCE = flag('Skip the confirmation', { short: 'f' });
 
-export async function streamInfo(api: Api, name: string): Promise<StreamInfo> {
+export async function streamInfo(api: ApiClient, name: string): Promise<StreamInfo> {
   return api.request<StreamInfo>(`STREAM.INFO.${name}`);
 }
 

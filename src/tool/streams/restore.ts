@@ -2,7 +2,7 @@
 import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import { readConfigFile } from '../config-file.ts';
-import { parseAnswer, type Api } from '../connection/index.ts';
+import { parseAnswer, type ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { argument, count, list, text } from '../parameters/index.ts';
 import { readBackup, readPart, type Backup } from './backup-files.ts';
@@ -78,7 +78,7 @@ async function archiveOf(directory: string, backup: Backup): Promise<AsyncIterab
 
 /** Has the server load an archive into `stream`. `sent` is told how many bytes have arrived. */
 export async function sendArchive(
-  api: Api,
+  api: ApiClient,
   stream: string,
   request: object,
   chunks: AsyncIterable<Uint8Array>,

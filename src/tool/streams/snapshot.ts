@@ -4,7 +4,7 @@
  */
 import type { StreamState } from '@nats-io/jetstream';
 import type { Msg, Subscription } from '@nats-io/transport-node';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import { ToolError } from '../failure.ts';
 import type { StreamDocument } from './stream-config.ts';
 
@@ -31,7 +31,7 @@ export interface SnapshotRequest {
 
 /** Starts the transfer. Leaving the loop over `chunks` ends it. */
 export async function openSnapshot(
-  api: Api,
+  api: ApiClient,
   stream: string,
   { consumers, check = false, startSeq = 0, windowBytes = WINDOW_BYTES }: SnapshotRequest,
 ): Promise<{ readonly snapshot: Snapshot; readonly chunks: AsyncGenerator<Uint8Array> }> {

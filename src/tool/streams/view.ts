@@ -1,6 +1,6 @@
 /** Owns `stream view`: prints the messages of a stream in pages. */
 import { command } from '../command.ts';
-import type { Api } from '../connection/index.ts';
+import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { apiCode, MESSAGE_NOT_FOUND, UsageError } from '../failure.ts';
 import { MESSAGE_FORM, printerOf } from '../message-form.ts';
@@ -50,7 +50,7 @@ type Query = { readonly seq: number } | { readonly start_time: string };
 
 /** Returns the next message; undefined at the end of the stream. */
 async function next(
-  api: Api,
+  api: ApiClient,
   stream: string,
   query: Query & { readonly next_by_subj: string },
 ): Promise<StoredMessage | undefined> {

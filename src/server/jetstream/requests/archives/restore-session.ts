@@ -4,7 +4,7 @@
 import { byteString } from '../../../../base/byte-string.ts';
 import type { Seq, TimestampUs } from '../../../../base/brand.ts';
 import type { Runtime, Timer } from '../../../../base/runtime.ts';
-import { ArchiveError, ArchiveReader, FrameDecoder } from '../../../../archive/index.ts';
+import { ArchiveError, ArchiveReader, S2Decoder } from '../../../../archive/index.ts';
 import type { ArchivedMessage } from '../../../../archive/index.ts';
 import type { StreamAssignment } from '../../../../cluster/index.ts';
 import {
@@ -42,7 +42,7 @@ export interface RestoreSessionOptions {
 
 export class RestoreSession {
   readonly #options: RestoreSessionOptions;
-  readonly #decoder = new FrameDecoder();
+  readonly #decoder = new S2Decoder();
   readonly #reader: ArchiveReader;
   readonly #unsubscribe: () => void;
   #writer = new PlacedBatchWriter();

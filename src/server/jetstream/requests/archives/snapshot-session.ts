@@ -5,7 +5,7 @@
 import { byteString } from '../../../../base/byte-string.ts';
 import type { Seq } from '../../../../base/brand.ts';
 import type { Runtime, Timer } from '../../../../base/runtime.ts';
-import { ArchiveWriter, FrameEncoder } from '../../../../archive/index.ts';
+import { ArchiveWriter, S2Encoder } from '../../../../archive/index.ts';
 import type { StreamCursor } from '../../../../stream/index.ts';
 import { archivedConsumerJson, streamStateJson, type LocalStream, type SnapshotRequest } from '../../../api/index.ts';
 import type { Router } from '../../../router/types.ts';
@@ -43,7 +43,7 @@ export interface SnapshotSessionOptions {
 
 export class SnapshotSession {
   readonly #options: SnapshotSessionOptions;
-  readonly #encoder = new FrameEncoder();
+  readonly #encoder = new S2Encoder();
   readonly #writer = new ArchiveWriter();
   readonly #ackSubject: string;
   /** Compressed bytes that do not fill a chunk yet. */

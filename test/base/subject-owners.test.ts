@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { SubjectIndex } from '../../src/base/subject-index.ts';
+import { SubjectOwners } from '../../src/base/subject-owners.ts';
 import { subjectsCollide } from '../../src/base/subjects.ts';
 
 const token = fc.constantFrom('a', 'b', '*', 'c');
@@ -14,7 +14,7 @@ const owner = fc.constantFrom('A', 'B', 'C', 'D');
 test('an owner is found exactly if a comparison of all subjects finds one, also after subjects were removed', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(owner, subjects), { maxLength: 12 }), subjects, owner, (changes, wanted, ignored) => {
-      const index = new SubjectIndex();
+      const index = new SubjectOwners();
       const current = new Map<string, readonly string[]>();
       for (const [name, next] of changes) {
         index.remove(name, current.get(name) ?? []);
@@ -33,7 +33,7 @@ test('an owner is found exactly if a comparison of all subjects finds one, also 
 });
 
 test('subjects chosen to make the search slow are found to collide instead of blocking the event loop', () => {
-  const index = new SubjectIndex();
+  const index = new SubjectOwners();
   for (let i = 0; i < 20_000; i++) index.add('A', [`a${i}.x`]);
   const isA = (name: string): boolean => name === 'A';
   assert.equal(index.find(['*.y'], isA), undefined);
@@ -42,7 +42,7 @@ test('subjects chosen to make the search slow are found to collide instead of bl
 });
 
 test('a subject may have any number of tokens', () => {
-  const index = new SubjectIndex();
+  const index = new SubjectOwners();
   const long = Array.from({ length: 100_000 }, () => 'a').join('.');
   index.add('A', [long]);
   assert.equal(

@@ -20,7 +20,7 @@ function newBranch(): Branch {
   return { next: new Map(), owners: NO_OWNERS };
 }
 
-export class SubjectIndex {
+export class SubjectOwners {
   readonly #root = newBranch();
 
   get isEmpty(): boolean {
