@@ -92,7 +92,7 @@ export class MirrorCopy {
         reached = state.last_seq;
         since = performance.now();
       } else if (performance.now() - since > LINK_PATIENCE_MS) {
-        const reason = mirror?.error?.description ?? `nobody answers on ${origin}`;
+        const reason = mirror?.error?.description ?? `no server answers on ${origin}`;
         throw new ToolError(`${name} gets nothing over the leaf link: ${reason}`);
       }
     }

@@ -60,7 +60,7 @@ const COLUMNS: readonly Column<Row>[] = [
 export const IMPORT = command({
   summary: 'Take over streams with their consumers from another server, or from a backup',
   details:
-    'The same command goes on where an earlier one was broken off. Buckets and object stores are streams, whose names begin with KV_ and OBJ_. "docs/migration.md" has the whole way.',
+    'Run the same command again to resume an interrupted import. Buckets and object stores are streams, whose names begin with KV_ and OBJ_. "docs/migration.md" describes all steps.',
   parameters: PARAMETERS,
   examples: [
     'import --from nats://old:4222 --dry-run',
