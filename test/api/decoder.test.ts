@@ -76,7 +76,7 @@ test('an empty body sets nothing', () => {
   assert.deepEqual(decode(' \n'), { ok: true, value: {} });
 });
 
-test('names of members match in any case, and the last of several equal ones counts', () => {
+test('JSON member names are case-insensitive, and the last duplicate wins', () => {
   const result = decode('{"NAME":"a","Name":"b"}');
   assert.deepEqual(result, { ok: true, value: { name: 'b' } });
 });

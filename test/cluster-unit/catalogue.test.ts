@@ -419,7 +419,7 @@ test("a change of a stream's replicas is complete when its group has exactly the
   const other = NODES.find((node) => !created.members.includes(node))!;
   const moved = await applied(meta.writer.change(update([other], 2)));
   assert.deepEqual([moved.generation, moved.reconfiguration!.origin.members], [2, created.members]);
-  assert.deepEqual(moved.reconfiguration!.holders, NODES, 'nobody lets go before it is settled');
+  assert.deepEqual(moved.reconfiguration!.holders, NODES, 'no node drops its replica before the move is settled');
   assert.equal((await meta.writer.change(settle(1))).kind, 'conflict');
   const settled = await applied(meta.writer.change(settle(2)));
   assert.deepEqual([settled.members, settled.reconfiguration, settled.revision], [[other], undefined, 3]);

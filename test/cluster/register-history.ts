@@ -46,7 +46,7 @@ export function violations(operations: readonly Operation[], stored: Stored): st
   for (const operation of complete) {
     const { kind, revision, end } = operation;
     if (kind === 'write' || revision === undefined || revision === 0) continue;
-    if (!began.has(revision)) found.push(`${shown(operation)}: nobody wrote it`);
+    if (!began.has(revision)) found.push(`${shown(operation)}: no client wrote it`);
     else if (began.get(revision)! > end) found.push(`${shown(operation)}: its write began later`);
   }
   for (const key of new Set(complete.map((each) => each.key))) {

@@ -109,7 +109,7 @@ export async function heard(
 
 /** Waits until a message gets through, because interest reaches other nodes only after some time. */
 export async function listens(subscription: Subscription, sender: RawClient, subject: string): Promise<void> {
-  await waitFor(`somebody listening to ${subject}`, () => {
+  await waitFor(`a subscriber to ${subject}`, () => {
     if (subscription.received.length > 0) return true;
     sender.publish(subject, 'anybody?');
     return false;

@@ -108,7 +108,7 @@ function streamImports(sharers: () => Sharers): void {
     assert.equal(await lonely(), false);
     subscription.close();
     await b.flush();
-    await waitFor('nobody being there', lonely);
+    await waitFor('no responder being left', lonely);
   });
 }
 
@@ -223,7 +223,7 @@ function serviceImports(sharers: () => Sharers): void {
       [b, 's.nobody'],
       [c, 'c.help'],
     ] as const) {
-      await waitFor(`nobody serving ${subject}`, async () => {
+      await waitFor(`no responder serving ${subject}`, async () => {
         const [reply] = await client.request(subject, '', { timeoutMs: 500 });
         return reply?.headers === NO_RESPONDERS(subject);
       });

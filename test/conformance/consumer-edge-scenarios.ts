@@ -194,7 +194,7 @@ export const CONSUMER_EDGE_SCENARIOS: readonly Scenario[] = [
     ],
   ),
   scenario(
-    'nobody listens to answers to flow control of a consumer that asks for none',
+    'flow-control answers have no responder if the consumer has no flow control',
     ['C'],
     [
       C,

@@ -48,7 +48,7 @@ const BODIES: readonly Scenario[] = [
     [C, THREE, D, gets({ batch: 0 }, '1'), gets({ batch: -3, no_wait: true }, '2'), gets({ no_wait: true }, '3')],
   ),
   scenario(
-    'members of a pull request may be null or unknown, and match in any case',
+    'members of a pull request may be null or unknown, and their names are case-insensitive',
     ['C'],
     [
       C,

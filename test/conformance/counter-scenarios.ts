@@ -211,7 +211,7 @@ const SHARES: readonly Scenario[] = [
     holds({ last_by_subj: 'c.b' }, 'Nats-Incr: 1', '{"val":"2"}'),
   ),
   on(
-    'shares that nobody can read break the counter, until it is purged',
+    'unreadable shares break the counter, until it is purged',
     adds('c.a', '1', '1', 'Nats-Counter-Sources: bad'),
     refuses('c.a', '', 'Nats-Incr: 1', BROKEN),
     adds('c.b', '1', '1'),

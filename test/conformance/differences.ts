@@ -241,7 +241,7 @@ export const DIFFERENCES: readonly Difference[] = [
     what: 'A stream that changes to `interest` retention at once removes messages that match no consumer.',
     why: 'The reference server keeps them for ever, although no consumer can get them.',
     scenario: scenario(
-      'a stream that begins to keep by interest loses what nobody filters for',
+      'a stream that changes to interest retention loses messages that match no consumer',
       ['R'],
       [
         stream('R', { subjects: ['r.>'], num_replicas: 1 }),
@@ -286,7 +286,7 @@ export const DIFFERENCES: readonly Difference[] = [
     what: 'The advisory MAX_DELIVERIES comes when the ack wait of the last attempt ends, also if no client pulls.',
     why: 'With more than one attempt, the reference server waits for the next pull request.',
     scenario: scenario(
-      'a message is out of attempts when the last of them was not acked in time, even if nobody pulls',
+      'a message is out of attempts when the last of them was not acked in time, even if no client pulls',
       ['C'],
       [
         stream('C', { subjects: ['c.>'] }),

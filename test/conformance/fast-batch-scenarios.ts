@@ -141,7 +141,7 @@ const GOOD: readonly Scenario[] = [
 
 const GAPS: readonly Scenario[] = [
   on(
-    'a batch that allows gaps goes on behind them',
+    'a batch that allows gaps continues after a gap',
     batch('a', 3, 'ok', [
       [1, 'start', [ack(0, 3)]],
       [2, 'append', []],
@@ -189,7 +189,7 @@ const GAPS: readonly Scenario[] = [
 
 const ERRORS: readonly Scenario[] = [
   on(
-    'a batch that allows gaps goes on behind what is refused',
+    'a batch that allows gaps continues after a refused message',
     batch('a', 3, 'ok', [
       [1, 'start', [ack(0, 3)]],
       [2, 'append', []],

@@ -19,7 +19,7 @@ const caughtUp: Step = comesToShow(MIRROR, { state: { messages: 3, last_seq: 3 }
 /** Waits until the call has no responders. Each node learns that at a different time. */
 function comesToHaveNoResponders(call: string, body: object | '' = ''): Step {
   return async (client) => {
-    await waitFor(`nobody answering ${call}`, async () => {
+    await waitFor(`no server answering ${call}`, async () => {
       const [reply] = await client.request(`$JS.API.${call}`, body === '' ? '' : JSON.stringify(body));
       return /^NATS\/1\.0 503/.test(reply?.headers ?? '');
     });

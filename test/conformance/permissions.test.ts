@@ -105,7 +105,7 @@ runSessions('permissions', CONFIG, [
     ['allow', '', 'MSG in.open 1 1\nc\nMSG in.low 1 1\nd\n'],
   ),
   session(
-    'a message that nobody may receive has no responders for its requester only if nobody subscribed',
+    'a request that no client may receive gets "no responders" only if no client subscribed',
     ['denied', 'SUB orders.* 1\n', ''],
     ['all', 'SUB _INBOX.a 1\nPUB orders.nobody _INBOX.a 0\n\n', ''],
     ['denied', '', 'MSG orders.nobody 1 _INBOX.a 0\n\n'],

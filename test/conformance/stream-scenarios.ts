@@ -118,7 +118,7 @@ const STRICTNESS: readonly Scenario[] = [
   ),
   badJson('an unknown compression is refused', '{"compression":"zip"}', 'unknown compression algorithm'),
   scenario(
-    'names of members match in any case, and the last of several equal ones counts',
+    'JSON member names are case-insensitive, and the last duplicate wins',
     ['CFG'],
     [
       answers('STREAM.CREATE.CFG', '{"NAME":"X","Name":"CFG","Discard":"NEW"}', {
@@ -204,7 +204,7 @@ const CONFIGURATION: readonly Scenario[] = [
     { deny_purge: true, allow_rollup_hdrs: true },
     'roll-ups require the purge permission',
   ),
-  invalid('nobody creates a sealed stream', { sealed: true }, 'stream configuration for create can not be sealed'),
+  invalid('a stream cannot be created sealed', { sealed: true }, 'stream configuration for create can not be sealed'),
   invalid('mirror direct needs a mirror', { mirror_direct: true }, 'stream has no mirror but does have mirror direct'),
   invalid(
     'a preferred server is not part of a placement',

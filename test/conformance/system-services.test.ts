@@ -119,7 +119,7 @@ runSessions('system services', CONFIG, [
     ],
   ),
   session(
-    'a server reports its numbers while somebody listens',
+    'a server reports its statistics while a client subscribes to them',
     ['sys', 'SUB $SYS.SERVER.*.STATSZ 1\n', ''],
     ['sys', '', /^MSG \$SYS\.SERVER\.N[A-Z0-9]+\.STATSZ 1 .*\n\{"server":.*"statsz":\{"start"/],
   ),

@@ -88,7 +88,7 @@ runOver(
       clear: REQUIRED,
       secure: LOGGED_IN,
     },
-    { title: 'a client that goes on in clear is closed without a word', client: { tls: 'never' }, clear: REQUIRED },
+    { title: 'a client that continues without TLS is closed silently', client: { tls: 'never' }, clear: REQUIRED },
     {
       title: 'a client that says nothing is closed when time is up',
       client: { tls: 'never', silent: true },
@@ -291,7 +291,7 @@ runOver(
     const clear = /"tls_available":true/;
     return [
       {
-        title: 'nobody becomes the user of a certificate by its name alone',
+        title: 'a client cannot log in as the user of a certificate by name alone',
         client: { tls: 'never', connect: { user: 'CN=part' } },
         clear: /\r\n-ERR 'Authorization Violation'\r\n$/,
       },

@@ -137,7 +137,7 @@ test('a trace shows which account a message goes to, and not who gets it there',
   b.closeSubscriptions();
 });
 
-test('a trace goes on in another account that allows it', async () => {
+test('a trace continues in another account that allows it', async () => {
   const subscription = b.subscribe('open');
   const responder = a.subscribe('open.help');
   await Promise.all([a.flush(), b.flush()]);

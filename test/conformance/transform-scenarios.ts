@@ -65,7 +65,7 @@ const REFUSALS: readonly Scenario[] = [
   refusesDestination('an open end on one side only', 'a.>', 'b', 'invalid subject'),
   refusesDestination('a wildcard that is not there', 'a.*', 'b.$2', `${WRONG} wildcard index out of range in $2: [2]`),
   refusesDestination('a wildcard of a literal', 'a.x', 'b.$1', `${WRONG} wildcard index out of range in $1`),
-  refusesDestination('a function nobody knows', 'a.*', 'b.{{foo(1)}}', `${WRONG} unknown function in {{foo(1)}}`),
+  refusesDestination('an unknown function', 'a.*', 'b.{{foo(1)}}', `${WRONG} unknown function in {{foo(1)}}`),
   refusesDestination('a number that is none', 'a.*', 'b.{{wildcard(x)}}', `${BAD_ARGUMENT} {{wildcard(x)}}`),
   refusesDestination(
     'a number too high',

@@ -10,7 +10,7 @@
  *     record                 writes the noted progress to the log, and reports it as recorded
  *     advance 1000           advances the clock by 1000 ms; the core is called when it asked for that
  *     leave inbox | return inbox   the client unsubscribes or subscribes again
- *     refuse inbox           from now on, messages to `inbox` reach nobody
+ *     refuse inbox           from now on, messages to `inbox` reach no client
  *     flow                   answers the last flow-control request
  *
  * Events: `inbox <- …` is something sent to a client. `asks for a turn`, `record within` and `wake at` are what the
@@ -196,7 +196,7 @@ export class ConsumerScript implements ScriptRun {
     const taken = !this.#refusing.has(subject);
     this.#delivered.set(Number(seq), { attempts: Number(attempts), consumerSeq: Number(consumerSeq) });
     const facts = `attempt=${attempts!} consumerSeq=${consumerSeq!} pending=${pending!}`;
-    this.#events.push(`${subject} <- ${payload} ${facts}${taken ? '' : ' (reached nobody)'}`);
+    this.#events.push(`${subject} <- ${payload} ${facts}${taken ? '' : ' (reached no client)'}`);
     return taken;
   }
 

@@ -8,7 +8,7 @@ import { createServer, type Server } from 'node:net';
 const LOOPBACK = '127.0.0.1';
 const FIRST_BLOCK = 10_240;
 const BLOCKS = 351;
-/** This process keeps the first port of a block open. Whoever holds that port owns the rest of the block. */
+/** This process keeps the first port of a block open. Holding that port reserves the rest of the block. */
 const BLOCK_PORTS = 64;
 
 const unused: number[] = [];

@@ -38,7 +38,7 @@ test('a file that ran out of time after its last test is reported as such', () =
   assert.deepEqual(timedOut([['only', 0]], [['only', 0]]), ['a.test.ts timed out with no test under way']);
 });
 
-test('nothing is reported of files that ended, or failed otherwise', () => {
+test('a test file that ended or failed without a timeout is not reported as unfinished', () => {
   const events = new EventEmitter();
   const running = new RunningTests(events as unknown as TestsStream);
   events.emit('test:dequeue', { file: FILE, name: 'open', nesting: 0 });

@@ -119,7 +119,7 @@ test('a call that arrives during an election is handled by the new leader, on an
   assert.deepEqual(bench.asked.slice(-4), [SELF, OTHER, OTHER, OTHER]);
 });
 
-test('a call without a leader asks nobody, and goes to the next leader at once', async () => {
+test('a call without a leader is sent to no node, and goes to the next leader at once', async () => {
   const bench = new Bench();
   bench.target = undefined;
   bench.says.there = [answer('done')];

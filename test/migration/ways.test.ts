@@ -30,7 +30,7 @@ const ran = new Set<string>();
 const former = process.cwd();
 let directory: string;
 
-// If the runner was stopped, nobody else ends this process.
+// If the runner was stopped, no other process ends this one.
 setTimeout(() => process.exit(1), LIMIT_MS).unref();
 
 before(async () => {

@@ -140,7 +140,7 @@ test('lowered limits hold for connections that exist, and surplus ones are close
   await server.frontEnd.close();
 });
 
-test('a paused connection parses nothing more, and goes on where it stopped', async () => {
+test('a paused connection parses nothing more, and resumes where it stopped', async () => {
   const server = startServer();
   const client = await TestClient.connected(server);
   await client.roundTrip('SUB a 1\r\n');

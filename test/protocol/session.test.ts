@@ -34,7 +34,7 @@ const ANSWERED: readonly (readonly [title: string, input: string, answer: string
     'MSG fo*o 5 0\r\n\r\nMSG foo> 6 0\r\n\r\n',
   ],
   [
-    'a request that nobody can answer',
+    'a request without responders',
     'SUB inb 1\r\nPUB nobody inb 2\r\nhi\r\n',
     'HMSG inb 1 38 38\r\nNATS/1.0 503\r\nNats-Subject: nobody\r\n\r\n\r\n',
   ],
@@ -57,7 +57,7 @@ const ANSWERED: readonly (readonly [title: string, input: string, answer: string
     'HMSG foo.e 7 18 20\r\nNATS/1.0\r\nA: b\r\n\r\nhi\r\nMSG foo.e 7 r 2\r\nhi\r\nHMSG foo.e 7 5 5\r\nabcde\r\n',
   ],
   [
-    'a message that only asks for its way, with a reply or without: nobody gets it, and nothing is answered',
+    'a trace-only message, with or without a reply subject, is neither delivered nor answered',
     ['true', '1', 'ON']
       .map((value) => `NATS/1.0\r\nA: b\r\nNats-Trace-Only: ${value}\r\n\r\n`)
       .map((headers) => `HPUB foo in ${headers.length} ${headers.length + 2}\r\n${headers}hi\r\n`)
@@ -173,7 +173,7 @@ test('operations work without CONNECT, with its defaults', async () => {
   assert.equal(output, `${GREETING}+OK\r\n+OK\r\nMSG foo 1 2\r\nhi\r\nPONG\r\n`);
 });
 
-test('CONNECT keys match in any case, null means the default, and __proto__ is an ordinary key', async () => {
+test('CONNECT keys are case-insensitive, null means the default, and __proto__ is an ordinary key', async () => {
   const { output } = await session('CONNECT {"VERBOSE":false,"name":null,"__proto__":{"pedantic":false,"x":1}}\r\n');
   assert.equal(output, `${GREETING}PONG\r\n`);
   assert.equal((Object.prototype as Record<string, unknown>)['x'], undefined);

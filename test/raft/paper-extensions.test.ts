@@ -380,7 +380,7 @@ describe('repair', () => {
     assert.equal(cluster.core('n2').currentTerm, voteFloor + 1);
   });
 
-  test('a delayed message from before its repair does not exclude a repaired replica for good', () => {
+  test('a delayed message from before its repair does not exclude a repaired replica permanently', () => {
     const cluster = ledByFirst();
     cluster.loseDisk('n3', 0);
     const late: PeerMessage[] = [];

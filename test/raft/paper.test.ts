@@ -59,7 +59,7 @@ describe('elections', () => {
     cluster.timeout('n1');
     cluster.run();
     assert.equal(cluster.core('n1').role, 'candidate');
-    assert.ok(!cluster.network.some(kind('requestVote')), 'the candidate asks nobody before its own vote is on disk');
+    assert.ok(!cluster.network.some(kind('requestVote')), 'the candidate asks no peer before its own vote is on disk');
     cluster.write('n1');
     cluster.deliver(to('n2'));
     assert.ok(!cluster.network.some(kind('requestVoteReply')));

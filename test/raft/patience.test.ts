@@ -15,7 +15,7 @@ function repeated(count: number, ...gaps: readonly number[]): number[] {
   return Array.from({ length: count }, () => gaps).flat();
 }
 
-test('while heartbeats arrive on time, a silent node counts as failed after the shortest wait', () => {
+test('while heartbeats arrive on time, the timeout for detecting a failed node stays at its minimum', () => {
   assert.equal(after(repeated(100, 90, 100, 110, 130)).ms, SHORTEST_MS);
 });
 

@@ -9,7 +9,7 @@
  *     change n1 voters=n1,n2 [learners=n3]          asks n1 for a membership change
  *     transfer n1 [to=n2]  asks n1 to transfer its leadership
  *     hibernate n1 .. | wake n1 .. | crash n1 .. | restart n1 ..
- *     alone n1             tells n1, as an operator would, that all other members are lost for good
+ *     alone n1             tells n1, as an operator would, that all other members are lost permanently
  *     lose n1 keep=3       n1 loses its term and vote, and its log after entry 3
  *     write n1 ..          completes the oldest disk write of each node
  *     deliver [kind] [to=n2] [from=n1]   delivers all such messages that have been sent so far

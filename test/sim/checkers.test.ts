@@ -111,7 +111,7 @@ const BAD: Readonly<Record<string, History>> = {
   'an ack that names the wrong sequence': (complain) => {
     published(complain).acknowledged('a', { kind: 'stored', seq: 2 });
   },
-  'a publish that nobody sent': (complain) => {
+  'a publish that no client sent': (complain) => {
     published(complain).committed('c', { kind: 'stored', seq: 3 });
   },
   'a publish that was refused, and stored': (complain) => {
@@ -148,7 +148,7 @@ const BAD: Readonly<Record<string, History>> = {
   'a lost message': (complain) => {
     shows(complain, message(1), message(3));
   },
-  'a message that nobody expects': (complain) => {
+  'an unexpected message': (complain) => {
     shows(complain, message(1), message(2), message(3), message(4));
   },
   'swapped payloads': (complain) => {

@@ -182,7 +182,7 @@ export class PublishChecker {
 
   /** The committed log contains this publish, possibly repeated, with this result. */
   committed(id: string, outcome: PublishOutcome): void {
-    if (!this.#sentAfter.has(id)) this.#complain(`${id} is in the log, and nobody sent it`);
+    if (!this.#sentAfter.has(id)) this.#complain(`${id} is in the log, and no client sent it`);
     if (this.#refused.has(id)) this.#complain(`${id} is in the log, and its publish was refused`);
     const known = this.#committed.get(id);
     if (known === undefined) this.#committed.set(id, [outcome]);

@@ -158,7 +158,7 @@ export class ConsumerClient {
   /** According to the log, message `seq` is acked. `through`: also all messages before it. */
   finished(seq: number, through: boolean): void {
     if (through !== (this.config.ackPolicy !== 'explicit')) this.#complain(`${seq} was acked in the wrong way`);
-    if (!this.model.isFinished(seq)) this.#complain(`the log says that ${seq} is acked, and nobody acked it`);
+    if (!this.model.isFinished(seq)) this.#complain(`the log says that ${seq} is acked, and no client acked it`);
   }
 
   // ---- what replicas show --------------------------------------------------------------------------------------

@@ -67,7 +67,7 @@ function faithfulTaker(instance: StreamInstance): StreamInstance {
 
 export const PLANTED_TAKER_BUGS: readonly PlantedBug[] = [
   {
-    what: 'a delivery from upstream that nobody misses',
+    what: 'a delivery from upstream that is lost unnoticed',
     interference: () => ({ port: leakyPort }),
     change: (plan) => plan,
   },

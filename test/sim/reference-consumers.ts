@@ -85,7 +85,7 @@ export class ReferenceConsumers {
         this.#delete(operation.name, operation.id);
         return;
       case 'restore':
-        this.#complain('the log restores a consumer, and nobody asked for that');
+        this.#complain('the log restores a consumer, and no client asked for that');
     }
   }
 
@@ -168,7 +168,7 @@ export class ReferenceConsumers {
     if (deliverPolicy === 'all') return { start: Math.max(1, firstSeq), initial: [] };
     if (deliverPolicy === 'new') return { start: lastSeq + 1, initial: [] };
     if (deliverPolicy !== 'last_per_subject' || filterSubjects.length > 0) {
-      this.#complain(`the log creates a consumer with deliver policy ${deliverPolicy}, and nobody asked for that`);
+      this.#complain(`the log creates a consumer with deliver policy ${deliverPolicy}, and no client asked for that`);
     }
     const last = new Map([...this.#stream.messages].map(([seq, { subject }]) => [subject, seq]));
     const initial = [...last.values()].sort((a, b) => a - b);

@@ -154,7 +154,7 @@ export class ReferenceStream implements Origin {
         this.consumers.applyProgress(entryPayload(body));
         return;
       case undefined:
-        this.#complain('the log holds an entry that nobody understands');
+        this.#complain('the log holds an entry that the model does not understand');
     }
   }
 
@@ -310,7 +310,7 @@ export class ReferenceStream implements Origin {
     const sent = this.#sent.get(id);
     const same = sent?.payload === shown.payload && sent.subject === shown.subject;
     if (sent !== undefined && same && headerBlock(sent.headers) === shown.headers) return sent;
-    this.#complain(`the log holds ${id} with bytes that nobody sent`);
+    this.#complain(`the log holds ${id} with bytes that no client sent`);
     return undefined;
   }
 

@@ -133,7 +133,7 @@ test('if its origin is replaced by another stream of the same name, a mirror sta
   assert.deepEqual(payloads(taking), ['101', '102', '103', '104', '105', '106', '107']);
   assert.equal(stream.state().lastSeq, 7);
   assert.ok(extension.events.includes('again'));
-  assert.notEqual(await stream.identity(), identity, 'whoever takes from the mirror starts again, too');
+  assert.notEqual(await stream.identity(), identity, 'streams that copy from the mirror start again, too');
   upstream.messages = numbered(9, 101);
   upstream.changeLeader();
   await pass(3000);

@@ -86,7 +86,7 @@ async function lifeOnAFullDisk(disk: SmallDisk): Promise<void> {
     disk.fill(0);
     const { pid } = node;
     await waitFor('publishes being refused', async () => !(await publish(client, promised)));
-    for (let count = 0; count < 20; count++) assert.ok(await deleteOne(patient, promised), 'deleting goes on');
+    for (let count = 0; count < 20; count++) assert.ok(await deleteOne(patient, promised), 'deleting still works');
     await checkPromises(patient, promised);
     assert.ok(existsSync(`/proc/${pid}`), 'a write without room waits for some, and does not end the process');
     assert.ok(!existsSync(reserve), 'the reserve was given up for it');
@@ -114,7 +114,7 @@ function findReserve(disk: SmallDisk): string | undefined {
   return existsSync(path) && statSync(path).size >= reserveBytes ? path : undefined;
 }
 
-test('a server on a full disk refuses publishes, goes on with everything else, and keeps all that it promised', async (t) => {
+test('a server on a full disk refuses publishes, serves all other requests, and keeps all that it promised', async (t) => {
   const disk = SmallDisk.mount(DISK_BYTES);
   if (disk === undefined) {
     t.skip('needs root, to mount a small file system');

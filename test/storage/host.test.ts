@@ -400,7 +400,7 @@ test('a damaged log entry is replaced by the copy of another replica', async () 
   assert.equal((await hurt.group!.readRecord(index)).toString('utf8', 40), 'b');
 });
 
-test('after a failed write, the host stops for good and reports the error once', async () => {
+test('after a failed write, the host stops permanently and reports the error once', async () => {
   const cluster = new HostCluster({ nodes: 3 });
   await cluster.startAll();
   await cluster.publish('a');

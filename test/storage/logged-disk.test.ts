@@ -88,7 +88,7 @@ for (let seed = 1; seed <= SEEDS; seed++) {
         await disk.close();
         continue;
       }
-      // One that nobody was told of: all of it is there, or none.
+      // A write that was never confirmed must survive completely or not at all.
       const before = new Map(model);
       void disk.write(change(disk, random, model), true);
       for (let turns = random.below(4); turns > 0; turns--) await new Promise((resolve) => setImmediate(resolve));

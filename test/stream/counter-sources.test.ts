@@ -211,7 +211,7 @@ test('an invalid message stops its own source, but not the other sources', () =>
   assert.equal(lastTotal(fixture), 13);
 });
 
-test('a message from a source is skipped for good if its message id was stored before', () => {
+test('a message from a source is skipped permanently if its message id was stored before', () => {
   const id = { 'Nats-Msg-Id': 'm' };
   for (const together of [true, false]) {
     const fixture = open();

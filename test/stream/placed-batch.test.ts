@@ -183,7 +183,7 @@ async function becomeNormal({ stream, group }: Fixture, changes: Partial<StreamC
   await configured;
 }
 
-test('a mirror that becomes a normal stream knows the message ids of its duplicate window, and of no time before', async () => {
+test('a mirror that becomes a normal stream remembers only the message ids within its duplicate window', async () => {
   const fixture = openFixture({ mirror: MIRROR, subjects: [], duplicateWindowMs: 1000 });
   fixture.runtime.advance(5000);
   await place(fixture, [

@@ -40,7 +40,7 @@ describe('auth', () => {
       const denied = await shop.run(['pub', 'orders.new', 'x', ...credentials('SHOP-mail')]);
       assert.deepEqual([denied.code, /Permissions Violation/i.test(denied.stderr)], [1, true]);
       assert.match(await shop.output(['server', 'report', 'accounts', ...credentials('SYS-admin')]), /^Account /);
-      assert.equal((await shop.run(['stream', 'ls'])).code, 1, 'nobody gets in without credentials');
+      assert.equal((await shop.run(['stream', 'ls'])).code, 1, 'no client logs in without credentials');
     } finally {
       await servers.stop();
     }

@@ -272,7 +272,7 @@ describe('import', () => {
     assert.deepEqual(names, ['OTHER']);
   });
 
-  test('without the permission to read snapshots the source goes on as it was', async () => {
+  test('without the permission to read snapshots the source is left unchanged', async () => {
     await add({ name: 'DENIED', subjects: ['denied.>'] });
     await publish('denied.a', 5);
     await (

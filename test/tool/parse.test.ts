@@ -69,7 +69,7 @@ describe('parsing the command line', () => {
     assert.equal(values('S', '-d', '--x').description, '--x');
   });
 
-  test('a number without unit is seconds for an interval, but refused for a duration', () => {
+  test('an interval option reads a number without a unit as seconds; a duration option requires a unit', () => {
     assert.equal(values('S', '--delay', '2').delay, 2000);
     assert.equal(values('S', '--delay', '250ms').delay, 250);
     assert.match(complaint('S', '--max-age', '2'), /"2" is not a duration/);

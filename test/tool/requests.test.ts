@@ -138,7 +138,7 @@ test('a service of the command line is found, answers, and counts', async () => 
   assert.equal((await millrace.run(['service', 'serve', 'a.b'])).code, 2);
 });
 
-test('listening with a durable consumer goes on where it stopped', async () => {
+test('listening with a durable consumer resumes where it stopped', async () => {
   const stream = uniqueName('D');
   await millrace.output(['stream', 'add', stream]);
   await millrace.output(['pub', stream, 'm{{Count}}', '--count', '5', '-J', '-q']);
