@@ -20,7 +20,7 @@ export interface AttemptFacts {
   readonly deliveries: number;
 }
 
-/** What an advisory says. `terminated`: the reason is empty if the client gave none. */
+/** Content of a consumer's advisory. `terminated`: the reason is empty if the client gave none. */
 export type Advisory =
   | { readonly kind: 'created' | 'deleted' }
   /** The consumer was paused until `untilUs`, or (`paused` false) delivers again. */

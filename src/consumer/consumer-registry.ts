@@ -34,7 +34,7 @@ import { NO_LIST, startPosition, type StartPosition } from './delivery/start-pos
 import type { ConsumerConfig, ConsumerResult } from './types.ts';
 import { checkConsumerUpdate, consumerConfigsEqual, withPause } from './config/index.ts';
 
-/** What an operation did to a consumer. `restarted`: its state was replaced by one with another start position. */
+/** Effect of an operation on a consumer. `restarted`: its state was replaced by one with another start position. */
 export interface Change {
   readonly kind: 'added' | 'configured' | 'restarted' | 'deleted';
   readonly member: Member;

@@ -1,4 +1,7 @@
-/** Public interface of consumer/: delivery of a stream's messages to clients, with acks, redelivery and replicated progress. */
+/**
+ * Public interface of consumer/: delivery of a stream's messages to clients, with acks, redelivery and replicated
+ * progress.
+ */
 export type * from './types.ts';
 export * from './config/index.ts';
 export { createConsumers, type ConsumerSetOptions } from './consumer-set.ts';

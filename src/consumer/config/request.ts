@@ -13,7 +13,10 @@ export interface ConsumerConfigRequest extends Omit<ConsumerConfig, 'singleFilte
   readonly filterSubject: string;
 }
 
-/** The stream, consumers and limits that the server checks a new configuration against. A limit of 0 or less means no limit. */
+/**
+ * The stream, consumers and limits that the server checks a new configuration against. A limit of 0 or less means no
+ * limit.
+ */
 export interface ConsumerSurroundings {
   readonly stream: StreamConfig;
   /** The stream's other consumers. A function, because there may be thousands and few checks need them. */

@@ -9,7 +9,7 @@
  * yet (`MessageSource`), which clients wait (`PullQueue`, `PushTarget`). `Dispatcher` brings messages and clients
  * together: it answers when a pull request gets its next message.
  *
- * The ledger is ahead of the replicated state. What was not recorded when a leader fails is repeated by the next one.
+ * The ledger is ahead of the replicated state. If a leader fails, the next one repeats the unrecorded work.
  */
 import { subjectFilter } from '../../stream/index.ts';
 import { expireAcks, lastAckMs } from '../acks/ack-deadlines.ts';
@@ -96,7 +96,7 @@ export class ConsumerCore {
     return this.#draining;
   }
 
-  /** When the core needs the input `time`. */
+  /** The consumer's earliest deadline, at which the caller must call `time()`. */
   get wakeAtMs(): number {
     const { retryAtMs, push } = this.dispatcher;
     const deliveryMs = Math.min(this.ledger.ackDueMs, retryAtMs, (push ?? this.#pulls).dueMs);
@@ -152,7 +152,7 @@ export class ConsumerCore {
 
   // ---- clients --------------------------------------------------------------------------------------------------
 
-  /** A pull request whose client receives at `target`. */
+  /** Handles a pull request whose client receives at `target`. */
   pull(target: DeliveryTarget, headers: Buffer, body: Buffer): void {
     this.#used();
     const nowMs = this.#surroundings.nowMs();
@@ -179,7 +179,7 @@ export class ConsumerCore {
     this.#effects.turn = true;
   }
 
-  /** An ack whose kind stands in payload[start, end). `reply` is empty if the client wants no answer. */
+  /** Handles an ack whose kind is in payload[start, end). `reply` is empty if the client wants no answer. */
   ack(tokens: AckTokens, payload: Buffer, start: number, end: number, reply: string): void {
     // According to the log, this message was never delivered: the ack gets no answer.
     const { deliveredStreamSeq, pending } = this.ledger.state;
@@ -190,7 +190,7 @@ export class ConsumerCore {
   }
 
   /**
-   * An answer to the flow-control request with reply subject `subject`. `upTo`: the messages that the client
+   * Handles an answer to the flow-control request with reply subject `subject`. `upTo`: the messages that the client
    * acknowledges with it, if any.
    */
   flowControl(subject: string, upTo: { readonly consumerSeq: number; readonly seq: number } | undefined): void {
@@ -306,7 +306,7 @@ export class ConsumerCore {
     this.#source.removedBelow(seq);
   }
 
-  /** Progress is about to be recorded: adds the steps that are noted only then. */
+  /** Call this just before progress is recorded: it adds the steps that are noted once per entry. */
   beforeRecord(): void {
     const { held, state, log } = this.ledger;
     held.beforeRecord();
@@ -322,7 +322,7 @@ export class ConsumerCore {
     if (this.#isAwaited) this.#effects.turn = true;
   }
 
-  /** `wakeAtMs` has come. */
+  /** Handles the deadlines that have passed. Call it at `wakeAtMs`. */
   time(nowMs: number): void {
     const { dispatcher, ledger } = this;
     if (ledger.ackDueMs <= nowMs && expireAcks(ledger, nowMs)) this.#effects.turn = true;
@@ -389,7 +389,7 @@ export class ConsumerCore {
     }
   }
 
-  /** The delivery of the message at position `at` of the pending ones. */
+  /** Describes the delivery attempt of the pending message at position `at`. */
   #attemptAt(at: number): AttemptFacts {
     const { pending } = this.ledger.state;
     return {

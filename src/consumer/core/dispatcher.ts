@@ -36,7 +36,7 @@ const CONGESTION_RETRY_MS = 5;
 /** Burst allowed by a rate limit if the stream has no `max_msg_size`. */
 const DEFAULT_BURST_BYTES = 1024 * 1024;
 
-/** Results of a search for a message, instead of the number of its attempt. */
+/** Values that the search for a message returns instead of an attempt number. */
 const NO_MESSAGE = 0;
 /** The message must be loaded from disk first. */
 const LOADING = -1;
@@ -59,10 +59,10 @@ export class Dispatcher {
   readonly #source: MessageSource;
   readonly #pulls: PullQueue;
   readonly #sampling: AckSampling;
-  /** Where a push consumer delivers; undefined for a pull consumer. */
+  /** Target of a push consumer; undefined for a pull consumer. */
   push: PushTarget | undefined;
   #pacing: Pacing | undefined;
-  /** When a postponed delivery may be tried again. */
+  /** Time at which a postponed delivery may be tried again. */
   retryAtMs = Infinity;
   readonly #reply: AckReplyWriter;
   /** The message that is delivered again. */
@@ -77,7 +77,7 @@ export class Dispatcher {
   #nowUs = 0 as TimestampUs;
   /** Wall time of the last delivery; 0 if none. Always a number, so that storing it allocates nothing. */
   #lastUs = 0 as TimestampUs;
-  /** What `next` and `nextRecorded` prepared. */
+  /** The delivery that `next` or `nextRecorded` prepared. */
   readonly delivery: Delivery;
   /** The pull request that gets `delivery`; undefined for a push consumer. */
   #request: WaitingPull | undefined;
@@ -120,8 +120,8 @@ export class Dispatcher {
   }
 
   /**
-   * Chooses the next delivery and notes it. `send`: send `delivery`, then call `sent`. `held`: it is sent when its
-   * attempt is recorded. `none`: nothing can be delivered now.
+   * Chooses the next delivery and notes it. `send`: send `delivery`, then call `sent`. `held`: the message is sent when
+   * its attempt is recorded. `none`: nothing can be delivered now.
    */
   next(): 'send' | 'held' | 'none' {
     if (!this.#hasClient()) return 'none';
@@ -180,7 +180,7 @@ export class Dispatcher {
       if (step === 'message') return attempts + 1;
       if (step === 'wait') return LOADING;
       redelivery.take(seq);
-      // This replica can't read the message. Another may have repaired it when the ack wait has passed again.
+      // This replica can't read the message. Another replica may have repaired it when the ack wait has passed again.
       if (step === 'lost') this.#ledger.touch(seq, this.#nowMs);
     }
     return NO_MESSAGE;
@@ -205,7 +205,7 @@ export class Dispatcher {
 
   // ---- the delivery ---------------------------------------------------------------------------------------------
 
-  /** Assigns `message` to the client whose turn it is. Returns `none` if it can't have the message now. */
+  /** Assigns `message` to the client whose turn it is. Returns `none` if that client can't receive it now. */
   #assign(message: StoredMessage, attempt: number): 'send' | 'held' | 'none' {
     const nowMs = this.#nowMs;
     const ledger = this.#ledger;

@@ -7,12 +7,14 @@ import type { DeliveryTarget } from '../types.ts';
  * it is lost, messages are redelivered.
  */
 export const RECORD_MS = 4;
-/** For deliveries without acks, where frequent entries would slow down a replay. */
+/** Recording delay for deliveries without acks, where frequent entries would slow down a replay. */
 export const RECORD_UNACKED_MS = 20;
-/** For pull requests that ended: if this is lost, the next leader notifies clients that no longer wait. */
+/**
+ * Recording delay for ended pull requests. If the record is lost, the next leader notifies clients that no longer wait.
+ */
 export const RECORD_ENDED_PULLS_MS = 100;
 
-/** Something to send. `tell` is for an inbox without an open target. */
+/** An output of the core other than a delivery. `tell` is for an inbox without an open target. */
 export type Outgoing =
   | {
       readonly kind: 'status';
@@ -31,11 +33,11 @@ export type Outgoing =
   | { readonly kind: 'lost'; readonly seq: number };
 
 /**
- * What must happen next. Filled by any number of inputs, and carried out by `Consumer`. Deliveries are not in it: the
+ * Actions that the core requests. Inputs add to them, and `Consumer` carries them out. Deliveries are not included: the
  * core prepares one at a time, because the next one depends on whether a client received it.
  */
 export class Effects {
-  /** To be sent in this order, and before the next delivery. */
+  /** Outputs that `Consumer` sends in this order, before the next delivery. */
   readonly out: Outgoing[] = [];
   /** The consumer may have something to deliver: give it a turn. */
   turn = false;

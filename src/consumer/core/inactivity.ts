@@ -10,7 +10,7 @@ const RETRY_MS = 30_000;
 
 export class Inactivity {
   readonly #surroundings: Surroundings;
-  /** When `expired` should be called; Infinity for never. */
+  /** Time at which the core must call `expired`; Infinity for never. */
   dueMs = Infinity;
 
   constructor(surroundings: Surroundings) {

@@ -10,7 +10,7 @@ const US_PER_MS = 1000;
 const MAX_LOOK_MS = 1000;
 
 export class Pause {
-  /** When to call `ended`. */
+  /** Time at which the core must call `ended`. */
   dueMs = Infinity;
   readonly #surroundings: Surroundings;
   #untilUs: TimestampUs | undefined;

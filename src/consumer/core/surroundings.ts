@@ -1,6 +1,6 @@
 /**
- * Owns what the core of a consumer may read while it handles an input: time, chance, the stream and the load of
- * clients. Reading changes nothing there; everything that does is an effect.
+ * Owns what the core of a consumer may read while it handles an input: time, random numbers, the stream and the load of
+ * clients. The core only reads these; it requests every change as an effect.
  */
 import type { Runtime } from '../../base/runtime.ts';
 import type { ExtensionHost } from '../../stream/index.ts';

@@ -124,7 +124,7 @@ export class MessageSource {
     return this.#numPending;
   }
 
-  /** The same without the message that `next` found. */
+  /** Number of matching messages that were never delivered, excluding the one that `next` found. */
   numAfterNext(): number {
     return this.#numPending === UNCOUNTED ? this.#count() : Math.max(0, this.#numPending - 1);
   }

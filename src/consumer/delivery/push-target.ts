@@ -106,8 +106,8 @@ export class PushTarget {
   }
 
   /**
-   * Subscribers came or left. Returns true if the consumer has subscribers again: its window and counters start from
-   * zero.
+   * Call this when subscribers came or left. Returns true if the consumer has subscribers again. Flow control then
+   * restarts with the initial window size and no outstanding bytes.
    */
   interestChanged(nowMs: number): boolean {
     if (this.active === this.#wasActive && this.#heartbeatAtMs !== Infinity) return false;

@@ -1,6 +1,6 @@
 /**
  * Owns carrying out what the core of one consumer decides, on the stream's leader. Each call is an input to the core;
- * then the messages are sent, progress is noted for the log, and turns and timers are asked for.
+ * this class then sends the messages, notes progress for the log, and requests turns and timers.
  */
 import { byteString } from '../../base/byte-string.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -40,9 +40,9 @@ export class Consumer implements Delivering, Due, Recorded {
   awake = false;
   readonly #services: ConsumerServices;
   readonly #effects = new Effects();
-  /** Replaced when the replicated state is: see `restart`. */
+  /** The consumer's core. `restart` replaces it together with the replicated state. */
   #core: ConsumerCore;
-  /** Where a push consumer delivers. */
+  /** Target of a push consumer's deliveries. */
   #pushTarget: DeliveryTarget | undefined;
   #isSending = false;
   #closed = false;
@@ -250,7 +250,7 @@ export class Consumer implements Delivering, Due, Recorded {
 
   // ---- effects --------------------------------------------------------------------------------------------------
 
-  /** Does what the core has asked for since the last call, and has it called again in time. */
+  /** Carries out the effects that the core has requested since the last call, and sets the core's timer. */
   #carryOut(): void {
     this.#perform();
     if (this.#closed) return;
@@ -294,7 +294,7 @@ export class Consumer implements Delivering, Due, Recorded {
   }
 
   #sendOut(): void {
-    // What is sent may cause an input at once, which adds to the list.
+    // Sending may synchronously cause another input, which appends to `out`.
     if (this.#isSending) return;
     this.#isSending = true;
     const { out } = this.#effects;

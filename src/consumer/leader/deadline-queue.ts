@@ -10,7 +10,7 @@ const MAX_TIMER_MS = 0x7fff_ffff;
 export interface Due {
   /** This owner's earliest entry in the queue; Infinity if none. Only the queue writes it. */
   armedAtMs: number;
-  /** Does what is due and returns the time of the next call; Infinity for none. */
+  /** Handles the owner's expired deadlines and returns the time of the next call; Infinity for none. */
   due(nowMs: number): number;
 }
 
@@ -48,7 +48,7 @@ export class DeadlineQueue {
   close(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    // No timer is set before this time, so none ever again.
+    // No deadline is earlier than -Infinity, so `#setTimer` never sets a timer again.
     this.#timerAtMs = -Infinity;
     this.#heap.length = 0;
   }

@@ -1,5 +1,5 @@
 /**
- * Owns the order in which consumers deliver. Those with something to deliver form a ring; each gets a bounded slice,
+ * Owns the order in which consumers deliver. Consumers with messages to deliver form a ring; each gets a bounded slice,
  * and each turn of the event loop a bounded number of slices.
  *
  * Only a confirmed leader delivers. A leader that was replaced without knowing it also doesn't know which acks its

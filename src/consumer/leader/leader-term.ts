@@ -27,7 +27,7 @@ const EMPTY = Buffer.alloc(0);
 /** Longest wait, before leadership is handed over, for the last acks to be replicated. */
 const HANDOVER_PATIENCE_MS = 2_000;
 
-/** What outlives a term. */
+/** Services that a leader's term uses and that outlive it. */
 export interface TermServices {
   readonly host: ExtensionHost;
   readonly registry: ConsumerRegistry;
@@ -106,7 +106,7 @@ export class LeaderTerm {
   /** Starts deliveries, and continues what the previous leader had not finished. */
   begin(): void {
     for (const member of this.#services.registry.members()) this.#lead(member);
-    // Filter changes for which the previous leader was still waiting for acks.
+    // Resume the filter changes for which the previous leader was still waiting for acks.
     for (const { replicated } of this.#services.registry.members()) {
       if (replicated.formerFilters === undefined) continue;
       this.passedOver.deliverSkipped(replicated.name).catch(ignoreLostLeadership);
@@ -123,7 +123,7 @@ export class LeaderTerm {
       if (replicated.config.direct) consumer.close();
       else consumer.deposed(replicated.waiting);
     }
-    // Last, because closing consumers may still ask for a turn to deliver.
+    // The turns are closed last, because closing consumers may still ask for a turn to deliver.
     this.#turns.close();
     this.#deadlines.close();
   }
@@ -247,7 +247,7 @@ export class LeaderTerm {
       return; // Leadership was lost. The next leader continues from the same record.
     }
     const member = this.#services.registry.get(consumer.name);
-    // Otherwise the consumer was deleted or restarted meanwhile.
+    // The consumer may have been deleted or restarted during the wait.
     const isWaiting = member !== undefined && this.#consumers.get(member) === consumer && consumer.draining;
     if (isWaiting) consumer.restart(member.replicated);
   }

@@ -27,7 +27,7 @@ export interface Recorded {
   afterRecord(): void;
 }
 
-/** Where consumers report their progress. */
+/** Receives the progress that consumers report. */
 export interface ProgressSink {
   /** `consumer` has steps to record within this time; 0: at the end of this turn of the event loop. */
   note(consumer: Recorded, withinMs: number): void;
