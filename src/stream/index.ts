@@ -1,4 +1,7 @@
-/** Public interface of stream/: the stored messages of a stream, replicated, with publishes, limits, expiry and schedules. */
+/**
+ * Public interface of stream/: the stored messages of a stream, replicated, with publishes, limits, expiry and
+ * schedules.
+ */
 export type * from './types.ts';
 export * from './config/config.ts';
 export * from './messages/message-format.ts';

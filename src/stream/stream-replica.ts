@@ -99,8 +99,8 @@ export class StreamReplica {
   }
 
   /**
-   * Applies an entry. `isOwn`: whether this node proposed it in its current term. Returns the result for the proposer: a
-   * `BatchResult` for publishes, otherwise that of the operation.
+   * Applies an entry. `isOwn`: whether this node proposed it in its current term. Returns the result for the proposer:
+   * a `BatchResult` for publishes, otherwise that of the operation.
    */
   apply(entry: Entry, isOwn: boolean): unknown {
     const { state } = this;

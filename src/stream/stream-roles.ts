@@ -1,6 +1,6 @@
 /**
- * Owns what this node is for a stream: always a replica, and in each term that it wins also a leader, which ends with the
- * term.
+ * Owns this node's roles for a stream: always a replica, and in each term that it wins also a leader, which ends with
+ * the term.
  */
 import { UnavailableError } from '../base/errors.ts';
 import type { GroupStatus } from '../raft/index.ts';
@@ -58,7 +58,7 @@ export class StreamRoles {
   /** Ends the current term, if this node leads. */
   end(): void {
     const leader = this.#leader;
-    // First, because callers that are refused now may try again at once.
+    // The leader is cleared first, because callers that are refused now may try again at once.
     this.#leader = undefined;
     leader?.end();
   }

@@ -243,8 +243,8 @@ class Stream implements StateMachine {
   }
 
   /**
-   * A former mirror, or a stream restored from a backup, has messages with the times of another stream. Its own ones must
-   * not be older.
+   * A former mirror, or a stream restored from a backup, has messages with the times of another stream. Its own ones
+   * must not be older.
    */
   #continueTime(): void {
     const { config, store } = this.#roles.replica.state;

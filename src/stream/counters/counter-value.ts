@@ -5,7 +5,7 @@
 
 export type Count = number | bigint;
 
-/** What each source has contributed so far, by stream and subject in that stream. */
+/** Each source's contribution so far, by stream and subject in that stream. */
 export type CounterSources = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 /** State of a counter, as the last message of its subject describes it. */
@@ -61,7 +61,7 @@ export function counterPayload(total: Count): Buffer {
   return Buffer.from(`{"val":"${total}"}`);
 }
 
-/** What a source's subject has contributed so far. An unreadable value counts as zero, as with the reference server. */
+/** Contribution of a source's subject. An unreadable value counts as zero, as with the reference server. */
 export function shareOf({ sources }: Counter, origin: string, subject: string): Count {
   // Clients choose these names, so they must not match properties that every object inherits.
   if (sources === undefined || !Object.hasOwn(sources, origin)) return 0;

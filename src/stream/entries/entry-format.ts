@@ -4,8 +4,8 @@
  * Every body starts with `u8 kind | u8 version | f64 timestampUs`, big-endian. What follows depends on the kind:
  * batch (1): `u32 count`, then `count` messages in stored form; operation (2): JSON; extension operation (3) and
  * extension progress (4): defined by the extension; atomic batch (5): like a batch; placed batch (6): see
- * placed-batch.ts; produced batch (7): see produced-batch.ts; prefix batch (8): like a batch; placed batch whose message
- * ids are remembered (9): like a placed batch.
+ * placed-batch.ts; produced batch (7): see produced-batch.ts; prefix batch (8): like a batch; placed batch whose
+ * message ids are remembered (9): like a placed batch.
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../raft/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Owns what this node does for a stream as its leader, in one term: it takes publishes and operations, proposes them and
- * answers when they are applied, and starts the tasks that are due by themselves. The next term has a new leader.
+ * Owns what this node does for a stream as its leader, in one term: it takes publishes and operations, proposes them
+ * and answers when they are applied, and starts background tasks. Each term has a new `StreamLeader`.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
@@ -33,7 +33,7 @@ import type { OperationResult, StreamConfig, StreamOperation, StreamReader, Subm
 import type { UpkeepContext } from './upkeep-context.ts';
 import { Upkeep } from './upkeep.ts';
 
-/** What a leader uses, and what outlives its term. */
+/** Objects that a stream's leader uses and that outlive its term. */
 export interface LeaderSurroundings {
   readonly createdUs: TimestampUs;
   readonly group: GroupHandle;
@@ -61,11 +61,11 @@ export class StreamLeader {
   readonly #surroundings: LeaderSurroundings;
   readonly #state: ReplicatedState;
   readonly #intake: PublishIntake;
-  /** Undefined unless the stream consists of counters, which it does from its creation or never. */
+  /** Computes the values of counters; undefined unless the stream was created as a counter stream. */
   readonly #counters: CounterSink | undefined;
   /** Proposes publishes that need no further changes, except for the values of counters. */
   readonly #sink: PublishSink;
-  /** Undefined until this leader has applied everything acknowledged by earlier ones. */
+  /** Background tasks; undefined until this leader has applied everything acknowledged by earlier ones. */
   #upkeep: Upkeep | undefined;
   /** Settles when the stream's identity is recorded. */
   #identified: Promise<unknown> = Promise.resolve();
@@ -117,7 +117,7 @@ export class StreamLeader {
     this.#counters?.ready();
   }
 
-  /** Entries were applied. */
+  /** Call this after the replica has applied entries. */
   applied(): void {
     this.#counters?.pump();
     this.#upkeep?.schedule();
@@ -144,7 +144,7 @@ export class StreamLeader {
   /** See `StreamInstance.execute`. */
   execute(operation: StreamOperation): Promise<OperationResult> {
     if (operation.op !== 'purge') return this.#log(operation);
-    // Without all earlier entries it would miss some messages (found by a random simulation run).
+    // Without all earlier entries a purge would miss some messages (found by a random simulation run).
     if (this.#upkeep === undefined)
       return Promise.reject(new UnavailableError('notLeader', 'the new leader is not ready yet'));
     return this.#upkeep.purges.run(operation);

@@ -1,4 +1,4 @@
-/** Owns the interface of a stream's leader to the tasks that it does by itself. */
+/** Owns the interface of a stream's leader to its background tasks. */
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { LoggedOperation } from '../entries/operation-applier.ts';

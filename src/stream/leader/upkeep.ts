@@ -1,5 +1,5 @@
 /**
- * Owns the tasks that a stream's leader does by itself: expiring messages, firing schedules, removing what a changed
+ * Owns the background tasks of a stream's leader: expiring messages, firing schedules, removing what a changed
  * configuration no longer allows, and completing purges. The leader only proposes; replicas apply.
  */
 import { ExpiryKeeper } from '../expiry/expiry-keeper.ts';

@@ -82,7 +82,8 @@ export class Proposer {
   }
 
   /**
-   * True if every proposal of this leader has been applied, so that the next entry will be applied to the current state.
+   * True if every proposal of this leader has been applied, so that the next entry will be applied to the current
+   * state.
    */
   get isSettled(): boolean {
     const nothingWaits = this.#queue.length === 0 && this.#operations.length === 0;

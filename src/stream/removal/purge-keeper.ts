@@ -1,4 +1,6 @@
-/** Owns the purges that a leader carries out: new ones that clients request, and those that an earlier leader started. */
+/**
+ * Owns the purges that a leader carries out: new ones that clients request, and those that an earlier leader started.
+ */
 import { BAD_REQUEST } from '../../base/api-errors.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { OpenPurges } from './open-purges.ts';

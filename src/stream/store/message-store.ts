@@ -102,8 +102,8 @@ export class MessageStore {
   }
 
   /**
-   * Sets whether new messages are linked to the previous one of their subject, which is useful when subjects are limited
-   * to more than one message.
+   * Sets whether new messages are linked to the previous one of their subject, which is useful when subjects are
+   * limited to more than one message.
    */
   linkSubjects(wanted: boolean): void {
     this.#hasLinks = wanted;

@@ -68,23 +68,24 @@ export async function nextSeqOf(
       return next > store.lastSeq ? 0 : next;
     }
     const found = scanForNext(store, store.subjects.select(filter), position);
-    if (!found.goesOn) return found.seq;
+    if (!found.unfinished) return found.seq;
     position = found.seq;
     await pause();
   }
 }
 
 /**
- * `goesOn`: no match below `seq`, where the search must continue. Otherwise `seq` is the result, 0 if there is none.
+ * `unfinished`: no match below `seq`, where the search must continue. Otherwise `seq` is the result, 0 if there is
+ * none.
  */
-function scanForNext(store: MessageStore, wanted: IdSet, from: number): { seq: number; goesOn: boolean } {
+function scanForNext(store: MessageStore, wanted: IdSet, from: number): { seq: number; unfinished: boolean } {
   if (wanted.isFew) {
     let least = Infinity;
     for (const id of wanted.few) {
       const next = store.positions.next(id, from);
       if (next !== 0 && next < least) least = next;
     }
-    return { seq: least === Infinity ? 0 : least, goesOn: false };
+    return { seq: least === Infinity ? 0 : least, unfinished: false };
   }
   const ref = new BlockRef();
   let looked = 0;
@@ -92,15 +93,15 @@ function scanForNext(store: MessageStore, wanted: IdSet, from: number): { seq: n
     const { chunk, row } = ref;
     const first = chunk.firstSeq[row]!;
     const end = chunk.endSeq(row);
-    if (looked > SEQS_PER_TURN) return { seq: Math.max(first, from), goesOn: true };
+    if (looked > SEQS_PER_TURN) return { seq: Math.max(first, from), unfinished: true };
     for (let seq = Math.max(first, from); seq < end; seq++) {
       if (wanted.has(chunk.subjectAt(row, seq - first)) && chunk.isLive(row, seq - first)) {
-        return { seq, goesOn: false };
+        return { seq, unfinished: false };
       }
     }
     looked += end - first;
   }
-  return { seq: 0, goesOn: false };
+  return { seq: 0, unfinished: false };
 }
 
 /** Number of matching live messages at or after `from`. */
