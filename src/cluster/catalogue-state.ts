@@ -42,7 +42,7 @@ export interface CatalogueContent {
 
 type Storage = StreamAssignment['storage'];
 
-/** Number of stream replicas per node, of streams that the node was chosen to lead first, and the space they reserve. */
+/** Load per node: its stream replicas, the streams that it was chosen to lead first, and the reserved space. */
 export class Load {
   readonly #held = new Map<NodeId, number>();
   readonly #replicated = new Map<NodeId, number>();
@@ -89,7 +89,9 @@ export class CatalogueState implements Catalogue {
   readonly #nodes = new Set<NodeId>();
   /** Nodes that were removed and not admitted again. */
   readonly #removed = new Set<NodeId>();
-  /** Sorted streams by account, for `streams`. A change makes another list, because callers may still read the old one. */
+  /**
+   * Sorted streams by account, for `streams`. A change makes another list, because callers may still read the old one.
+   */
   readonly #sorted = new Map<string, readonly StreamAssignment[]>();
   /** Built when the first stream is created here, because only the meta leader needs it. */
   #subjects: StreamSubjects | undefined;

@@ -45,8 +45,8 @@ interface InFlight {
 }
 
 /**
- * What to do with a change: propose it, answer at once, or wait for proposals in flight and check again. `outcome`: the
- * stream after the record is applied; undefined if it is deleted, or if the record is about a node.
+ * The leader's decision about a change: propose it, answer at once, or wait for proposals in flight and check again.
+ * `outcome`: the stream after the record is applied; undefined if it is deleted, or if the record is about a node.
  */
 type Decision =
   | { readonly kind: 'propose'; readonly record: CatalogueRecord; readonly outcome: StreamAssignment | undefined }

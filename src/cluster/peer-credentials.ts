@@ -47,8 +47,8 @@ export class PeerCredentials {
 }
 
 /**
- * Undefined: the certificate is for this name. Node.js refuses wildcards for names of two words, which are public domains
- * elsewhere. Here `*.nats-headless` is how certificates name the pods of a StatefulSet.
+ * Returns undefined if the certificate is valid for this name. Node.js refuses wildcards for names of two labels, which
+ * are public domains elsewhere. Here `*.nats-headless` is how certificates name the pods of a StatefulSet.
  */
 function nameProblem(name: string, certificate: PeerCertificate): Error | undefined {
   const problem = checkServerIdentity(name, certificate);

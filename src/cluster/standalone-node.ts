@@ -68,7 +68,7 @@ export class StandaloneNode implements ClusterNode {
     await this.#meta.open({ voters: [this.node], learners: [] });
     const { voters, learners } = this.#meta.status!;
     if (voters.length + learners.length > 1 || voters[0] !== this.node) {
-      // Alone, the group would wait for its other members forever.
+      // The stored meta group has other members, for which a standalone server would wait forever.
       throw new StorageError('STORAGE_IDENTITY', `the store is that of a node of a cluster: ${voters.join(', ')}`);
     }
     await ready;

@@ -106,7 +106,7 @@ export interface InstallSnapshotReply extends Addressed {
   readonly transfer: number;
   /** Progress of the receiver, in units defined by the host. */
   readonly position: number;
-  /** What the receiver already has, or why it refused; defined by the host. */
+  /** Describes the data that the receiver already has, or its reason for refusing. The host defines the format. */
   readonly body: Buffer;
 }
 

@@ -3,7 +3,7 @@
  * the same state and the same inputs give the same effects. "§" is the extended Raft paper, "thesis" Ongaro's
  * dissertation.
  *
- * What is here
+ * Implemented here
  * - Leader election (§5.2, §5.4.1) with PreVote (thesis §9.6) and CheckQuorum (§6.2): election.ts, and the transitions
  *   between roles below.
  * - Log replication (§5.3, §5.4.2), pipelined (thesis §10.2.1): leader.ts, replicator.ts, progress.ts, follower.ts,
@@ -42,8 +42,8 @@
  * - An idle group may stop its heartbeats (hibernate). Only timers rest: votes and leases follow the same rules as
  *   always, and a member that suspects a failure wakes the others by campaigning.
  *
- * What is left out: reads and proposals forwarded by followers, and the transport of checkpoints. Both belong to the
- * host.
+ * Not implemented here: reads and proposals forwarded by followers, and the transport of checkpoints. Both belong to
+ * the host.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { AppendEntries, PeerMessage, RequestVote, RequestVoteReply, TimeoutNow } from '../messages.ts';

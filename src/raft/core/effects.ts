@@ -14,7 +14,7 @@ export interface LoadRequest {
 }
 
 /**
- * What the host must do next. Filled by any number of steps, then carried out in this order:
+ * Actions that the core requests. Steps add to them, then the host carries them out in this order:
  * 1. `send` at once;
  * 2. `install`, `hardState`, `append` and `repaired` in one durable batch, then step `persisted`. Entries stored at or
  *    after `append[0]` are replaced;

@@ -80,7 +80,7 @@ export interface SnapshotPoint {
   readonly membership: Membership;
 }
 
-/** What a node keeps in memory about a stored entry, without its body. */
+/** Metadata of a stored entry, which a node keeps in memory without the body. */
 export interface StoredEntry {
   readonly index: LogIndex;
   readonly term: Term;

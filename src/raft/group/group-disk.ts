@@ -6,7 +6,7 @@ import type { GroupStorage } from '../storage/group-storage.ts';
 import type { WriteBatch } from '../storage/write-batch.ts';
 import type { LogIndex, Term } from '../types.ts';
 
-/** What a batch contains of one group, and what must happen when the batch is durable. */
+/** One group's part of a batch, and the actions that follow when the batch is durable. */
 export interface GroupWrite {
   readonly index: LogIndex;
   readonly term: Term;

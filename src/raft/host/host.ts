@@ -37,7 +37,7 @@ const APPLY_BUDGET_MS = 4;
 /** A candidate waits for votes for this fraction (1/3) of the time for which a leader may be silent. */
 const VOTES_IN_PATIENCE = 3;
 /**
- * Every so many beats the host looks at all its groups. Looking at thousands of idle ones with every beat would take a
+ * Number of beats between two reviews of all groups. Reviewing thousands of idle ones with every beat would take a
  * sixth of a core.
  */
 const BEATS_PER_REVIEW = 10;
@@ -86,7 +86,10 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly #appliers = new Set<Group>();
   /** Groups that need ticks. Idle groups are not in this set and cost nothing. */
   readonly #awake = new Set<Group>();
-  /** Nodes that share a group with this one, sorted. After a group was closed, it may have too many until the next review. */
+  /**
+   * Nodes that share a group with this one, sorted. After a group was closed, the list may have stale nodes until the
+   * next review.
+   */
   #peerNodes: readonly NodeId[] = [];
   #turnScheduled = false;
   #inTurn = false;
@@ -187,7 +190,7 @@ class Host implements RaftHost, GroupHost<Group> {
     });
     const group = new Group(this, options, storage, this.#amnesia.stateOf(recovered, membership, firstLeader));
     group.put((batch) => {
-      // Both in one batch: if one of them is missing later, the group is damaged.
+      // Both writes go into one batch: if one of them is missing later, the group is damaged.
       if (recovered?.isDescribed !== true) {
         storage.putInfo(batch, { name: options.name, storage: options.storage, membership });
       }

@@ -1,12 +1,12 @@
 /**
- * Owns the keys of a node's database. All are binary and big-endian, so that their order is the order of what they name:
+ * Owns the keys of a node's database. All are binary and big-endian, so that they sort in numeric order:
  *
- *     00 01                               which database this is
+ *     00 01                               the database's identity
  *     00 02                               the journal's base: what was trimmed
  *     00 03 <u64 counter>                 the journal: one record per batch
  *     00 04 <node>                        the highest journal counter seen of a peer
  *     00 05 <u32 group>                   which checkpoint root is the group's latest
- *     01 <u32 group> 01                   what the group is: name, kind of storage, first membership
+ *     01 <u32 group> 01                   the group's description: name, kind of storage, first membership
  *     01 <u32 group> 02                   hard state: term, vote, marks
  *     01 <u32 group> 03                   checkpoint root
  *     01 <u32 group> 04                   a snapshot is being received
@@ -111,12 +111,12 @@ export function entryKey(group: GroupId, index: LogIndex): Buffer {
   return key;
 }
 
-/** Entries in [from, to]. */
+/** Key range of the entries in [from, through]. */
 export function entryRange(group: GroupId, from: LogIndex, through: LogIndex): KeyRange {
   return { from: entryKey(group, from), to: entryKey(group, (through + 1) as LogIndex) };
 }
 
-/** All entries at or behind `from`. */
+/** Key range of all entries at or after `from`. */
 export function entriesFrom(group: GroupId, from: LogIndex): KeyRange {
   return { from: entryKey(group, from), to: groupKey(group, PAGE) };
 }
@@ -125,12 +125,12 @@ export function indexOfEntryKey(key: Buffer): LogIndex | undefined {
   return key.length === ENTRY_KEY_BYTES ? (readSafeInteger(key, GROUP_PREFIX_BYTES) as LogIndex) : undefined;
 }
 
-/** Their values are records, which are of any size. */
+/** True for the key of a log entry. Its value is a record, which may have any size. */
 export function isEntryKey(key: Buffer): boolean {
   return key.length === ENTRY_KEY_BYTES && key[0] === GROUP_SPACE && key[GROUP_PREFIX_BYTES - 1] === ENTRY;
 }
 
-/** A zero byte inside becomes 00 FF, so that 00 01 ends the key and no key is the beginning of another. */
+/** Key of a checkpoint page. Zero bytes become 00 FF, so that 00 01 ends `page` and no key is a prefix of another. */
 export function pageKey(group: GroupId, page: Buffer, version: number): Buffer {
   let zeros = 0;
   for (const byte of page) if (byte === 0) zeros++;
@@ -164,7 +164,7 @@ export function pagesRange(group: GroupId): KeyRange {
   return { from: groupKey(group, PAGE), to: groupKey(group, PAGE + 1) };
 }
 
-/** Undefined when `key` is none that `pageKey` made. */
+/** Splits a key made by `pageKey`. Returns undefined for any other key. */
 export function partsOfPageKey(key: Buffer): { readonly page: Buffer; readonly version: number } | undefined {
   const end = key.length - 10;
   if (end < GROUP_PREFIX_BYTES || key[end] !== 0 || key[end + 1] !== 1) return undefined;

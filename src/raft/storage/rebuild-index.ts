@@ -32,7 +32,7 @@ export interface RebuildOptions {
   readonly directory: string;
   readonly databaseId: string;
   readonly logger: Logger;
-  /** What was wrong with the old index, for the log. */
+  /** The old index's defect, for the log line. */
   readonly reason: string;
   /** The old index can be opened but lacks data, so it is only replaced by an exact one. */
   readonly onlyIfExact: boolean;

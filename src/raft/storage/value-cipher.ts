@@ -6,9 +6,9 @@
  *    16  u64  number of the value among all that were encrypted with this salt
  *    24       the encrypted value, then 16 B that authenticate it together with the database key it is stored under
  *
- * The store's key and the salt make the key for the cipher, and the number is the nonce. So no nonce is used twice with one
- * key: not after a crash, not where a file is written again, and not if copies of a store go separate ways. One value
- * holds a whole batch of messages, so the cost per message is small.
+ * The store's key and the salt make the key for the cipher, and the number is the nonce. So no nonce is used twice with
+ * one key: not after a crash, not where a file is written again, and not if copies of a store diverge. One value holds
+ * a whole batch of messages, so the cost per message is small.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, type CipherGCMTypes } from 'node:crypto';
 import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';

@@ -1,15 +1,15 @@
 /**
- * Owns the index of the batch log: a database with every small value, and for each large one the place in the log where
- * it lies. It is brought up to date behind the log and without sync: what it loses when the power fails, the log still
- * has. Under keys of its own (they begin with ff) it also keeps
+ * Owns the index of the batch log: a database with every small value, and the log position of each large one. The
+ * index is updated after the log and without sync: updates lost in a power failure are still in the log. Under its
+ * own keys, which begin with ff, the index also keeps:
  *
- *     ff 01 <u32 segment>   how many bytes of values in this segment are still meant by some key
- *     ff 02                 u64 number of the last batch that is in here
- *     ff 03                 u64 number | u32 segment | u32 offset: up to here everything is in tables, here replaying begins
+ *     ff 01 <u32 segment>   how many bytes of values in this segment are still referenced by a key
+ *     ff 02                 u64 number of the last batch in the index
+ *     ff 03                 u64 number | u32 segment | u32 offset: start of replay; earlier batches are in tables
  *
  * Each update is one batch of the database, with the counts that follow from it: applying a logged batch again changes
- * nothing. Only a power cut that takes an update out of the middle can leave a count wrong, so nothing is ever removed
- * because of a count alone.
+ * nothing. Only a power cut that loses an update but keeps later ones can leave a count wrong, so nothing is ever
+ * removed because of a count alone.
  */
 import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
 import type { LoggedBatch, LogPosition } from './batch-log.ts';

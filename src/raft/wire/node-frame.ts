@@ -1,7 +1,7 @@
 /**
  * Owns the frames that nodes exchange besides those of groups (frame.ts), told apart by their first byte:
  *
- *     81  beat            u64 incarnation | u64 the receiver's incarnation, 0 unknown | u64 counter seen of the receiver
+ *     81  beat            u64 incarnation | u64 receiver's incarnation, 0 unknown | u64 counter seen of the receiver
  *     82  snapshot chunk  u32 group | u64 transfer | u32 number | u8 last | item*
  *           item          u8 1 | u16 key bytes | u32 value bytes | key | value        a checkpoint page
  *                         u8 2 | u32 record bytes | record                            an entry
@@ -35,7 +35,7 @@ const JOURNAL_BYTES = 9;
 const DIGEST_BYTES = 18;
 const LASTING_HEADER_BYTES = 29;
 const LASTING_PAGE_HEADER_BYTES = 6;
-/** Ordered by their numbers in the frame. */
+/** Purposes of a digest notice, ordered by their numbers in the frame. */
 const DIGEST_PURPOSES = ['own', 'wanted', 'verdict', 'undecidable'] as const;
 const PAGE_ITEM = 1;
 const ENTRY_ITEM = 2;
@@ -84,8 +84,8 @@ export interface NothingLeft {
 }
 
 /**
- * The lasting pages of a memory group on the sender's disk, from which the group may start again. Sent with
- * `nothingLeft`, first without pages. The pages follow if the receiver's are older.
+ * The lasting pages of a memory group on the sender's disk, from which the group may start again. The notice sent with
+ * `nothingLeft` has only their log position. A second notice carries the pages if the receiver's are older.
  */
 export interface LastingNotice {
   readonly kind: 'lasting';

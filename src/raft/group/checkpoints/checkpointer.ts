@@ -17,8 +17,8 @@ export interface CheckpointPolicy {
   readonly afterBytes: number;
   readonly afterEntries: number;
   /**
-   * The same limit for all groups of a node together, about a second of replay: with many groups, each gets a smaller
-   * share.
+   * Limit of bytes to replay for all groups of a node together, about a second of replay: with many groups, each gets a
+   * smaller share.
    */
   readonly replayBytesPerNode: number;
   /** Limit of the estimated time to replay all groups of a node at its next start, idle ones included. */

@@ -13,7 +13,7 @@ const SAVINGS_TO_PAY = 4;
 /** Cost of the smallest checkpoint: its batches and its root page. */
 const LEAST_COST_MS = 2;
 
-/** What a group applied since its last checkpoint. */
+/** Amount of log that a group has applied since its last checkpoint. */
 export interface AppliedSince {
   readonly entries: number;
   readonly bytes: number;

@@ -1,6 +1,6 @@
 /**
- * Owns the offer with which the transfer of a checkpoint starts, and the answer that names what the receiver lacks. Both
- * are JSON in the body of a message.
+ * Owns the offer with which the transfer of a checkpoint starts, and the answer that names what the receiver lacks.
+ * Both are JSON in the body of a message.
  */
 import type { SnapshotPoint } from '../../core/input.ts';
 import { decodeMembership, encodeMembership } from '../../core/membership.ts';

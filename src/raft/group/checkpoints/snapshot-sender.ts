@@ -205,7 +205,7 @@ export class SnapshotSender {
         if (chunk !== undefined) yield chunk;
       }
     } catch (error) {
-      // What an ended transfer still reads may be deleted, and there may be another one to the same node.
+      // Ignore errors of an ended transfer: its data may be deleted, and a new transfer to the node may be running.
       if (transfer.ended) return;
       this.#node.logger.warn({ group: this.#parts.storage.group, to: transfer.to, error }, 'snapshot.unreadable');
       yield* this.#end(transfer, false);

@@ -96,7 +96,9 @@ export class GroupRepair {
     ];
   }
 
-  /** The log and state of a memory group were dropped. Its log may start again with other entries at the same indexes. */
+  /**
+   * The log and state of a memory group were dropped. Its log may start again with other entries at the same indexes.
+   */
   memoryDropped(): void {
     const { storage, checkpoints } = this.#group;
     storage.clearMemory();

@@ -3,8 +3,8 @@
  *
  * A restarted member neither votes nor counts until a leader has repaired it, and that leader needs a majority of
  * members that were not restarted. So if half of the voters lose their memory at about the same time, the others can't
- * elect a leader. They then drop their data as a restart of their process would, and the group starts again by the rules
- * in memory-loss.ts. Dropping is therefore as safe as a restart, even if the decision was wrong.
+ * elect a leader. They then drop their data as a restart of their process would, and the group starts again by the
+ * rules in memory-loss.ts. Dropping is therefore as safe as a restart, even if the decision was wrong.
  *
  * The survivors' data can't simply be kept. The restarted members may have acknowledged later messages, whose sequences
  * would then be used twice, and may have later lasting pages on disk.
@@ -15,7 +15,7 @@ import type { NodeView } from '../node-view.ts';
 
 /** How long a report counts. Members without data repeat it with every beat. */
 const REPORT_MS = 2_000;
-/** How long the group must be without hope for a leader. Far longer than an election, also on a busy machine. */
+/** How long the group must be unable to elect a leader. Far longer than an election, also on a busy machine. */
 const HOPELESS_MS = 4_000;
 
 export class MajorityLoss {
@@ -33,7 +33,7 @@ export class MajorityLoss {
     this.#reportedMs.set(node, this.#node.runtime.monotonicMs());
   }
 
-  /** True if `node` has reported that recently. */
+  /** True if `node` has recently reported that it has no data and knows no leader. */
   hasNothing(node: NodeId): boolean {
     const reportedMs = this.#reportedMs.get(node);
     return reportedMs !== undefined && this.#node.runtime.monotonicMs() - reportedMs < REPORT_MS;
