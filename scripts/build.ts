@@ -60,7 +60,7 @@ const requireBuiltIn: Plugin = {
     );
     bundler.onLoad({ filter: /.*/, namespace: 'built-in' }, ({ path }) => {
       const names = Object.keys(load(path) as object).filter((name) => name !== 'default');
-      // Only those that are used remain in the bundle.
+      // Only the exports that are used remain in the bundle.
       const lines = names.map((name) => `export const ${name} = /* @__PURE__ */ (() => all.${name})();`);
       return { contents: [`const all = require('${path}');`, 'export default all;', ...lines].join('\n') };
     });
@@ -68,8 +68,8 @@ const requireBuiltIn: Plugin = {
 };
 
 /**
- * Gives CommonJS packages that are loaded late the names that they export: by itself, the bundler gives their import() no
- * more than `default`, unlike Node.js.
+ * Gives CommonJS packages that are loaded late the names that they export: by itself, the bundler gives their import()
+ * no more than `default`, unlike Node.js.
  */
 const namedLatePackages: Plugin = {
   name: 'named-late-packages',

@@ -12,5 +12,7 @@ export type Seq = Brand<number, 'Seq'>;
 /** A consumer's delivery count: every delivery attempt takes the next one. */
 export type ConsumerSeq = Brand<number, 'ConsumerSeq'>;
 
-/** Microseconds since 1970. Exact as a number until the year 2255; nanoseconds exist only in JSON and reply subjects. */
+/**
+ * Microseconds since 1970. Exact as a number until the year 2255; nanoseconds exist only in JSON and reply subjects.
+ */
 export type TimestampUs = Brand<number, 'TimestampUs'>;

@@ -67,7 +67,9 @@ export class SubjectOverlap {
     return reached.find((branch) => branch.subject !== undefined)?.subject;
   }
 
-  /** Follows literal tokens only. They alone tell most subjects apart, and this is much cheaper than the full search. */
+  /**
+   * Follows literal tokens only. They alone tell most subjects apart, and this is much cheaper than the full search.
+   */
   #mayCollide(subject: string): boolean {
     let branch = this.#root;
     for (let from = 0; ;) {

@@ -58,7 +58,7 @@ export function isSubjectSubset(subject: string, filter: string): boolean {
 export class SubjectMatcher {
   readonly subjects: readonly string[];
   readonly #patterns: readonly Buffer[];
-  /** Used instead of `#patterns` if there are many of them. */
+  /** Search tree that replaces `#patterns` if the filter has many subjects. */
   readonly #tree: SubjectTree | undefined;
 
   constructor(subjects: readonly string[]) {

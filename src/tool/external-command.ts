@@ -5,7 +5,7 @@ import { describe, ToolError, UsageError } from './failure.ts';
 /** A program that prints more than this is stopped: its output is held in memory. */
 const MOST_OUTPUT_BYTES = 64 * 1024 * 1024;
 
-/** Of what the program prints to stderr, only the first line is shown. */
+/** Limit for the text kept from the program's stderr. Only its first line is shown. */
 const LONGEST_COMPLAINT = 1000;
 
 export interface Run {
@@ -18,7 +18,7 @@ export interface Run {
 }
 
 export interface Outcome {
-  /** What the program printed to stdout. */
+  /** The program's stdout. */
   readonly output: Buffer;
   /** Why the program failed, in a few words; undefined after exit code 0. */
   readonly failure: string | undefined;
@@ -53,7 +53,7 @@ export class ExternalCommand {
       const { code } = error as NodeJS.ErrnoException;
       if (code === 'ENOENT' || code === 'EACCES')
         throw new ToolError(`cannot run ${program!}: ${code === 'ENOENT' ? 'no such program' : 'permission denied'}`);
-      // Such as an argument with a zero byte, or one that is too long for the system.
+      // Starting fails, for example, if an argument has a zero byte or is too long for the system.
       return { output: Buffer.alloc(0), failure: describe(error) };
     }
   }
@@ -101,7 +101,10 @@ function failureOf(code: number | null, signal: string | null, complaint: string
 
 const PIECE = /'(?<plain>[^']*)'|"(?<quoted>(?:[^"\\]|\\[^])*)"|\\(?<escaped>[^])|(?<bare>[^\s'"\\]+)|(?<blank>\s+)/y;
 
-/** Splits a line as shells do: quotes and backslashes keep blanks in a word, other characters mean themselves. @throws {UsageError} */
+/**
+ * Splits a line as shells do: quotes and backslashes keep blanks in a word, other characters mean themselves. @throws
+ * {UsageError}
+ */
 export function splitWords(line: string): readonly string[] {
   const words: string[] = [];
   let word: string | undefined;

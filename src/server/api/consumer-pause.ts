@@ -1,4 +1,7 @@
-/** Owns CONSUMER.PAUSE: the consumer delivers nothing until `pause_until`. No time, or one in the past, resumes delivery. */
+/**
+ * Owns CONSUMER.PAUSE: the consumer delivers nothing until `pause_until`. No time, or one in the past, resumes
+ * delivery.
+ */
 import { CONSUMER_NOT_FOUND } from '../../base/api-errors.ts';
 import { formatRfc3339 } from '../../base/rfc3339.ts';
 import { decodeOptionalBody, failure, flawOf, success } from './call.ts';

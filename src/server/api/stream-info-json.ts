@@ -38,7 +38,7 @@ export function assignedConfig(assignment: StreamAssignment): StreamConfig {
   return assignment.config as unknown as StreamConfig;
 }
 
-/** What a replica knows about its group. */
+/** A replica's view of its group. */
 export interface ReplicaView {
   readonly status: GroupStatus;
   readonly leaderSinceUs: TimestampUs | undefined;

@@ -17,7 +17,7 @@ const SCOPED_MEMBERS = [
   ...['bearer_token', 'allowed_connection_types', 'proxy_required'],
 ];
 
-/** What a client has proved about itself. It is checked again when the claims of its account change. */
+/** A client's verified login. It is checked again when the claims of its account change. */
 export interface UserLogin {
   readonly claims: Claims;
   readonly host: string;

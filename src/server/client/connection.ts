@@ -40,7 +40,7 @@ const STALL_SHARE = 0.75;
 const HOLD_SHARE = 0.5;
 /** How long a client can still read its last line before its transport is destroyed. */
 const LINGER_MS = 500;
-/** The same for a client whose last messages are still published. */
+/** Replaces `LINGER_MS` for a client whose last messages are still published. */
 export const HANDOVER_MS = 1_000;
 /** Most bytes accepted from such a client after the end of its connection. Nothing slows it down any more. */
 const MAX_LAST_BYTES = 16 * 1024 * 1024;

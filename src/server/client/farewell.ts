@@ -5,9 +5,12 @@ import { QUIET_MS } from './open-questions.ts';
 import type { QueueDepartures } from './queue-departures.ts';
 import type { CloseReason } from '../protocol/index.ts';
 
-/** How long the server waits for such a moment, and serves the client meanwhile. A busy client may never have one. */
+/**
+ * How long the server waits for a moment without open requests, and serves the client meanwhile. A busy client may
+ * never have one.
+ */
 const SERVING_MS = 1_000;
-/** After that, the server closes the connection when the client next sends something, or after this time. */
+/** After `SERVING_MS`, the server closes the connection when the client next sends something, or after this time. */
 const SPEAKING_WITHIN_MS = 250;
 const LOOK_MS = 10;
 /** Time to log in for a client that reconnects to a stopping node. */
@@ -16,9 +19,9 @@ const LOGIN_MS = 3_000;
 const SETTLING_MS = 50;
 
 /**
- * Closes the connection once its client has all answers, and then resolves. If a request is always open, the client gets
- * its last answers through another node (`router/late-replies.ts`). If there is no other node, the server stops reading
- * from the client, and closes the connection after the last answer.
+ * Closes the connection once its client has all answers, and then resolves. If a request is always open, the client
+ * gets its last answers through another node (`router/late-replies.ts`). If there is no other node, the server stops
+ * reading from the client, and closes the connection after the last answer.
  *
  * A client loses messages that it writes just when it learns of the end. This is least likely right after it has sent
  * something.
@@ -75,8 +78,9 @@ export function closeOnceAnswered(
 }
 
 /**
- * Does the same for a client that reconnects to this stopping node. Many clients first try the server that they know,
- * and another one only after that. A client that is refused here would lose the messages that it writes meanwhile.
+ * Closes the connection like `closeOnceAnswered`, for a client that reconnects to this stopping node. Many clients
+ * first try the server that they know, and another one only after that. A client that is refused here would lose the
+ * messages that it writes meanwhile.
  */
 export async function sendOn(
   connection: ClientConnection,

@@ -302,8 +302,8 @@ export class FrontEnd {
   }
 
   /**
-   * Disconnects all clients gradually. First it notifies them (`serverInfo` must already say `lameDuck`). After `graceMs`
-   * it closes one connection after another within the rest of `durationMs`. Resolves when all are closed.
+   * Disconnects all clients gradually. First it notifies them (`serverInfo` must already say `lameDuck`). After
+   * `graceMs` it closes one connection after another within the rest of `durationMs`. Resolves when all are closed.
    */
   async lameDuck(options: { readonly graceMs: number; readonly durationMs: number }): Promise<void> {
     const { runtime } = this.#options;
@@ -440,7 +440,7 @@ export class FrontEnd {
 
 export type LoneFrontEndOptions = FrontEndOptions & Pick<RoutingOptions, 'traffic' | 'announce'>;
 
-/** With a router of its own. */
+/** Creates a front end with its own router. */
 export function createFrontEnd(options: LoneFrontEndOptions): FrontEnd {
   return new FrontEnd(options, createRouting({ ...options, serverInfo: () => options.serverInfo(0) }));
 }

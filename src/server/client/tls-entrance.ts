@@ -12,7 +12,7 @@ import type { ConnectionOrigin } from './connection.ts';
 const TLS_HANDSHAKE = 0x16;
 
 type Address = Pick<ConnectionOrigin, 'host' | 'port'>;
-/** What was sent in an INFO before the handshake. */
+/** Data from the INFO that the server sent before the TLS handshake. */
 export type Greeting = Pick<ConnectionOrigin, 'greeted'>;
 
 /** The settings that apply when a client connects. A reload changes them. */

@@ -27,7 +27,7 @@ export type OptionsDraft = Draft<{
   httpsHost: string;
   httpsPort: number;
   httpBasePath: string;
-  /** What the web console offers; see `ConsoleOptions`. */
+  /** Features that the web console offers; see `ConsoleOptions`. */
   console: ConsoleLevel;
   storeDir: string;
   maxConnections: number;

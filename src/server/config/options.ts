@@ -249,7 +249,7 @@ export const CONNECTION_TYPES = [
 ] as const;
 export type ConnectionType = (typeof CONNECTION_TYPES)[number];
 
-/** What a user may do. */
+/** A user's configured rights to publish and subscribe. */
 export interface PermissionOptions {
   readonly publish: SubjectRules;
   /** A rule may have a queue group after the subject. */
@@ -366,7 +366,7 @@ export interface LeafListenerOptions {
 }
 
 export interface LeafLoginOptions {
-  /** Who may open leaf links. Undefined: everyone who may connect as a client. */
+  /** Users that may open leaf links. Undefined: all users that may connect as clients. */
   readonly security: SecurityOptions | undefined;
   /** Account of servers that need no credentials. Undefined: the global one. */
   readonly account: string | undefined;

@@ -143,7 +143,8 @@ export class Scanner {
     this.take();
     const char = this.take();
     if (char === 'x') return this.#hexEscape(char, 2, start);
-    // Differs from the reference server, which refuses it: programs that write JSON use it for all letters beyond ASCII.
+    // Differs from the reference server, which refuses it: programs that write JSON use it for all letters beyond
+    // ASCII.
     if (char === 'u') return this.#hexEscape(char, 4, start);
     const plain = ESCAPES[char];
     if (plain === undefined)

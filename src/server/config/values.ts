@@ -28,7 +28,7 @@ export interface ConfigEntry {
   /** Place of the key. Problems with the value are reported here too, because people look for the option's name. */
   readonly position: Position;
   readonly value: ConfigValue;
-  /** True if a `$key` refers to this entry. Then it may be a mere variable, and its name need not be an option. */
+  /** True if a `$key` refers to this entry. The entry then defines a variable, so its key need not be an option. */
   usedAsVariable: boolean;
 }
 

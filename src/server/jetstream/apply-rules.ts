@@ -15,7 +15,7 @@ export function newestRulesAreKnown(
   nodes: readonly Pick<NodeInfo, 'node' | 'version' | 'applyLevel'>[],
 ): boolean {
   const ready = new Set(nodes.filter(({ applyLevel }) => applyLevel >= APPLY_LEVEL).map(({ node }) => node));
-  // A node without a version has not connected since this one started. It may be gone for good, so it must not delay
+  // A node without a version has not connected since this one started. It may be gone permanently, so it must not delay
   // the change.
   return (
     members.every((node) => ready.has(node)) && nodes.every(({ node, version }) => version === '' || ready.has(node))

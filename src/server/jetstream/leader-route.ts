@@ -3,14 +3,14 @@
  * calls. This file alone decides what happens to them while a stream has no leader, and when a leader fails.
  *
  * A task goes to the leader at once if this node knows one and can reach it: by a call if this node leads the stream,
- * otherwise in a frame. Without a leader it waits for the next one. All waiting tasks of a node share one limit of time,
- * of bytes and of number. A task beyond a limit is refused; it has certainly had no effect.
+ * otherwise in a frame. Without a leader it waits for the next one. All waiting tasks of a node share one limit of
+ * time, of bytes and of number. A task beyond a limit is refused; it has certainly had no effect.
  *
  * Tasks that must take effect in the order in which they arrived share a lane:
  *
  * | Task | Lane | If the leader fails before it has answered |
  * |---|---|---|
- * | publishes of one turn | one for the stream | not repeated, because they may be stored; the publishers get no answer |
+ * | publishes of one turn | one for the stream | not repeated, because they may be stored; publishers get no answer |
  * | ack | one for the stream's consumers | repeated |
  * | pull request | the same | not repeated, because it may be served; the client is told to ask again |
  * | API call that only reads | its own | repeated |
@@ -47,7 +47,7 @@ export abstract class LeaderTask {
 
   /** This node leads the stream. Calls `lane.settle` exactly once, possibly before it returns. */
   abstract runHere(lane: Lane): void;
-  /** The same for a leader on another node. */
+  /** Sends the task to a remote leader. Calls `lane.settle` exactly once, possibly before it returns. */
   abstract sendTo(leader: NodeId, lane: Lane): void;
   /** The task has had no effect, and is not tried again. */
   abstract refuse(): void;
@@ -76,7 +76,7 @@ export class LeaderRoute {
     return this.#cluster.node;
   }
 
-  /** True if so much waits that clients should send less. */
+  /** True if the backlog of tasks is so large that clients should send less. */
   get isCrowded(): boolean {
     return this.#waitingBytes * 2 > MAX_WAITING_BYTES || this.#waitingTasks * 2 > MAX_WAITING_TASKS;
   }
@@ -147,15 +147,15 @@ export class LeaderRoute {
 }
 
 /**
- * A queue of tasks for the leader of one group. The lane starts them in the order in which they arrived. After a refusal,
- * or when there is a new leader, it starts no further task until all tasks under way were answered. Then it repeats
- * refused tasks before it starts later ones.
+ * A queue of tasks for the leader of one group. The lane starts them in the order in which they arrived. After a
+ * refusal, or when there is a new leader, it starts no further task until all tasks under way were answered. Then it
+ * repeats refused tasks before it starts later ones.
  */
 export class Lane {
   readonly group: GroupId;
   readonly #route: LeaderRoute;
   readonly #findLeader: () => NodeId | undefined;
-  /** Ordered by place. */
+  /** Waiting tasks, ordered by `place`. */
   readonly #waiting: LeaderTask[] = [];
   #lastPlace = 0;
   #underWay = 0;
@@ -212,7 +212,7 @@ export class Lane {
     this.#failed(task);
   }
 
-  /** Starts what can start now, and refuses what has waited too long. */
+  /** Starts the tasks that can start now, and refuses tasks that have waited too long. */
   retry(hasLeader: boolean): void {
     // Thousands of lanes may wait for the same leader, so they don't look for it in vain.
     if (hasLeader || this.#isHeld) {
@@ -223,7 +223,7 @@ export class Lane {
     while (!this.isEmpty && this.#waiting[0]!.deadlineMs <= nowMs) this.#takeFirst().refuse();
   }
 
-  /** Refuses everything that waits, or would have to. */
+  /** Refuses all waiting tasks, and later tasks that would have to wait. */
   close(): void {
     this.#isClosed = true;
     while (!this.isEmpty) this.#takeFirst().refuse();
@@ -237,7 +237,7 @@ export class Lane {
   #nextLeader(): NodeId | undefined {
     if (this.#isHeld || this.#isClosed) return undefined;
     const leader = this.#findLeader();
-    // A new leader could overtake the one before it.
+    // Tasks sent to a new leader could overtake the tasks in flight to the previous one.
     return this.#underWay === 0 || leader === this.#sentTo ? leader : undefined;
   }
 

@@ -35,7 +35,7 @@ export interface LeafInfo extends FarServer {
   readonly exports: GateRules;
 }
 
-/** What a connecting server says in CONNECT, apart from its credentials. */
+/** Fields of a connecting server's CONNECT, apart from its credentials. */
 export interface LeafConnect extends FarServer {
   /** True if it is the hub. */
   readonly isHub: boolean;

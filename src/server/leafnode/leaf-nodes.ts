@@ -1,4 +1,4 @@
-/** Owns all leaf links of this server: its listener, its remotes, the links that are open, and what those of one account share. */
+/** Owns this server's leaf links: the listener, the remotes, the open links, and their shared state per account. */
 import type { Duplex } from 'node:stream';
 import { textIn } from '../../base/json-fields.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -32,7 +32,7 @@ import { Speakers } from './speakers.ts';
 
 const TICK_MS = 500;
 
-/** Is told about every link after its handshake. */
+/** Observes leaf links that have completed their handshake. */
 export interface LinkWatcher {
   linked(link: OpenLink): void;
   /** The link has closed for `reason`. */
@@ -41,26 +41,26 @@ export interface LinkWatcher {
 
 export interface LeafNodesParts {
   readonly options: LeafNodeOptions;
-  /** Those in force, reloads included. */
+  /** Returns the server's current options, including changes from reloads. */
   readonly serverOptions: () => ServerOptions;
   readonly identity: { readonly serverId: string; readonly serverName: string; readonly version: string };
   readonly frontEnd: FrontEnd;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly accounts: AccountRegistry;
-  /** Undefined: a lone server without JetStream. */
+  /** This server's cluster node; undefined for a standalone server without JetStream. */
   readonly cluster: ClusterNode | undefined;
   /** Undefined: links are not compressed. */
   readonly compress?: Compress | undefined;
   readonly watcher?: LinkWatcher;
-  /** How other servers are reached; by default over the network. */
+  /** Opens a connection to another server; by default over the network. */
   readonly dial?: typeof dial;
 }
 
 type ConnectionType = Arrival['connectionType'];
 type LinkOrigin = Pick<Arrival, 'host' | 'port'> & Partial<Pick<Arrival, 'security'>>;
 
-/** What the links of one account share. */
+/** State shared by the links of one account. */
 interface AccountLinks {
   readonly speakers: Speakers;
   readonly services: OwnServices;
@@ -71,7 +71,7 @@ export class LeafNodes {
   readonly #parts: LeafNodesParts;
   readonly #context: LinkContext;
   readonly #listener: LeafListener | undefined;
-  /** Undefined: servers log in as clients do. */
+  /** Authenticator for leaf links. Undefined: servers log in as clients do. */
   readonly #authenticator: ConfiguredAuthenticator | undefined;
   readonly remotes: readonly Remote[];
   readonly #accounts = new Map<string, AccountLinks>();
@@ -82,7 +82,7 @@ export class LeafNodes {
   #toldUrls = '';
   #reviewDue = false;
 
-  /** @throws what OpenSSL finds wrong with certificates */
+  /** @throws OpenSSL's error if a certificate is invalid */
   constructor(parts: LeafNodesParts) {
     this.#parts = parts;
     const { runtime, logger, frontEnd, options } = parts;
@@ -118,7 +118,7 @@ export class LeafNodes {
     void this.#compressIfWanted({ transport, connectionType, security: undefined, ...origin, ...greeted });
   }
 
-  /** The same for a WebSocket. Undefined: servers can not link themselves to this one. */
+  /** The function that admits leaf links over WebSocket; undefined if this server accepts no leaf links. */
   get admitWebSocket(): AdmitLeaf | undefined {
     if (this.#listener === undefined) return undefined;
     return (transport, origin) => {
@@ -126,7 +126,7 @@ export class LeafNodes {
     };
   }
 
-  /** 0 without a listener. */
+  /** Port of the leaf listener; 0 if there is none. */
   get port(): number {
     return this.#listener?.port ?? 0;
   }
@@ -135,7 +135,7 @@ export class LeafNodes {
     return this.#links;
   }
 
-  /** @throws whatever listening failed with, e.g. EADDRINUSE */
+  /** @throws the listener's error, e.g. EADDRINUSE */
   async start(): Promise<void> {
     const { listener } = this.#parts.options;
     await this.#listener?.listen();
@@ -156,7 +156,7 @@ export class LeafNodes {
     accounts.follow({ accountChanged: review, accountGone: review });
   }
 
-  /** Takes over what may change while links are open. @throws what OpenSSL finds wrong with certificates */
+  /** Applies reloaded TLS and login settings. @throws OpenSSL's error if a certificate is invalid */
   reload({ listener }: LeafNodeOptions): void {
     if (listener?.tls !== undefined) this.#listener?.reloadTls(listener.tls);
     if (listener?.login.security === undefined) return;
@@ -164,18 +164,18 @@ export class LeafNodes {
     this.#reviewLogins();
   }
 
-  /** Users or accounts are not what they were: what other servers showed at their login is judged anew. */
+  /** Checks the credentials of linked servers again, after users or accounts have changed. */
   #reviewLogins(): void {
     if (this.#reviewDue) return;
     this.#reviewDue = true;
-    // Whoever knows the users may hear of the change only now.
+    // The check is deferred, because the authenticator may be notified of the change after this call.
     this.#parts.runtime.defer(() => {
       this.#reviewDue = false;
       for (const link of [...this.#links]) this.#review(link);
     });
   }
 
-  /** A server with other rights than before finds them when it comes back. */
+  /** Closes the link if its login is now refused or has other rights. New rights apply when the server reconnects. */
   #review({ connection, terms: { login, identity } }: OpenLink): void {
     if (login === undefined) return;
     const authenticator = this.#authenticator ?? this.#parts.frontEnd.authenticator;
@@ -185,7 +185,7 @@ export class LeafNodes {
     });
   }
 
-  /** Ends all links; what is pending on them still leaves. */
+  /** Closes all links after their pending output. */
   close(): void {
     this.#closed = true;
     this.#tickTimer?.cancel();
@@ -199,13 +199,13 @@ export class LeafNodes {
     return infoLine(this.#own(), { kind: 'first', compression, connectionId, nonce });
   }
 
-  /** The reference server puts the frames of a WebSocket into what it compresses: those links go without. */
+  /** Compression to offer. WebSocket links get none, because the reference server compresses their framing too. */
   #compressionFor(type: ConnectionType): LeafCompression {
     const { options, compress } = this.#parts;
     return compress === undefined || type === 'LEAFNODE_WS' ? 'off' : options.listener!.compression;
   }
 
-  /** The other side may answer INFO with INFO, to agree on compression, before it says who it is. */
+  /** Negotiates compression: the other server may answer INFO with its own INFO before it sends CONNECT. */
   async #compressIfWanted(arrival: Arrival): Promise<void> {
     const { options, compress, runtime } = this.#parts;
     const { login } = options.listener!;
@@ -289,10 +289,10 @@ export class LeafNodes {
     return connection;
   }
 
-  /** Why there is no link; undefined: there is one. */
+  /** Opens an accepted link. Returns the error text if the account has too many links, otherwise undefined. */
   #openAccepted(connection: LinkConnection, terms: LinkTerms): string | undefined {
     const ofAccount = [...this.#links].filter((link) => link.account === terms.account);
-    // The other server came back before this one noticed that it had left.
+    // The other server may have reconnected before this one noticed that its old link broke.
     const before = ofAccount.find((link) => link.terms.identity !== undefined && isSameLink(link.terms, terms));
     before?.connection.close('Duplicate Remote LeafNode Connection', 'Duplicate Remote LeafNode Connection');
     const limit = this.#parts.accounts.all().find(({ name }) => name === terms.account)?.maxLeafNodes ?? -1;
@@ -372,7 +372,7 @@ export class LeafNodes {
     return clientUrls({ host: listener.host, port: this.port, advertise: listener.advertise });
   }
 
-  /** Of all nodes that servers may link themselves to, this one first. */
+  /** Leaf URLs to advertise: this node's first, then the URLs of the other nodes that are up. */
   #urls(): readonly string[] {
     const { cluster, options } = this.#parts;
     if (options.listener?.noAdvertise !== false) return [];
@@ -380,7 +380,7 @@ export class LeafNodes {
     return [...this.#ownUrls(), ...others.flatMap(({ leafUrls = [] }) => leafUrls)];
   }
 
-  /** Nodes come and go: servers that are linked to this one are to know whom else they could turn to. */
+  /** Sends changed leaf URLs to the servers that connected to this one, so that they can fail over. */
   #tellUrls(): void {
     const urls = this.#urls().join(' ');
     if (urls === this.#toldUrls || this.#closed) return;
@@ -420,7 +420,7 @@ function hasSameRights(one: Identity, other: Identity): boolean {
   return one === other || rights(one) === rights(other);
 }
 
-/** Both lead to the same account of the same server. */
+/** True if both links lead to the same account of the same server. */
 function isSameLink({ far: one }: LinkTerms, { far: other }: LinkTerms): boolean {
   return one.name !== '' && one.name === other.name && one.cluster === other.cluster && one.account === other.account;
 }

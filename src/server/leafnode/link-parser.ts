@@ -109,7 +109,7 @@ export class LinkParser {
     this.#parse();
   }
 
-  /** Stops for good because the link closes. */
+  /** Stops parsing permanently, because the link closes. */
   stop(): void {
     this.#stopped = true;
     this.#pending = [];

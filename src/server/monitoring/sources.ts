@@ -1,6 +1,6 @@
 /**
  * Owns the interface through which monitoring reads the state of the server. Everything is read on request, so it costs
- * nothing while nobody looks.
+ * nothing between requests.
  */
 import type { AccountOptions, ServerOptions } from '../config/index.ts';
 import type { Logger } from '../../base/logger.ts';

@@ -9,7 +9,7 @@ const MIN_INTERVAL_MS = 5_000;
 /** Weight of the latest interval in the average. */
 const WEIGHT_OF_LATEST = 0.3;
 
-/** What is stored about a stream, or about one of its consumers. */
+/** Measurements kept for a stream, or for one of its consumers. */
 export interface Track {
   /** Average growth of the counter per second. */
   rate: number;

@@ -1,6 +1,6 @@
 /** Owns the INFO line: its fields and their names in the protocol. */
 
-/** What a server tells about itself. Fields that are undefined or false are left out, as clients expect. */
+/** A server's description of itself. Fields that are undefined or false are left out, as clients expect. */
 export interface ServerInfo {
   readonly serverId: string;
   readonly serverName: string;

@@ -118,7 +118,7 @@ export class ProtocolParser {
     while (this.#backlog.length > 0 && !this.#halted) this.#consume(this.#backlog.shift()!);
   }
 
-  /** Stops for good because the connection closes. */
+  /** Stops parsing permanently, because the connection closes. */
   stop(): void {
     this.#stopped = true;
     this.#backlog.length = 0;

@@ -11,7 +11,10 @@ interface FarNode {
   readonly cluster: string;
 }
 
-/** What other nodes are told. If all members are beyond leaf connections, `leafs` is the name of their cluster. */
+/**
+ * Member count announced to other nodes. If all members are beyond leaf connections, `leafs` is the name of their
+ * cluster.
+ */
 export interface ToldMembers {
   readonly members: number;
   readonly leafs?: string | undefined;

@@ -5,15 +5,16 @@
  * record: `u8 flags | length subject | [length wireSubject] | [length reply] | [length headers] | length payload |
  *          [count | (length group)…] | subject | wireSubject | reply | groups | headers | payload`
  *
- * Lengths and counts are LEB128 varints. Parts in brackets are there if their flag is set. `subject` is what the message is
- * routed by; `wireSubject` is what its receivers see, where that differs. A group is `filter name`; the sender has picked the
- * receiving node to serve these groups, and PLAIN says that its plain subscribers are to be served as well. A group that
- * begins with a blank is none: it names the cluster of the server beyond a leaf link that the message came from. Receivers
- * deliver to their own subscribers only, and to servers beyond their leaf links: a message is never forwarded twice.
+ * Lengths and counts are LEB128 varints. Parts in brackets are there if their flag is set. The message is
+ * routed by `subject`; its receivers see `wireSubject`, where that differs. A group is `filter name`; the sender has
+ * picked the receiving node to serve these groups, and PLAIN says that its plain subscribers are to be served as well.
+ * A group that begins with a blank is not a queue group: it names the cluster of the server beyond a leaf link that the
+ * message came from. Receivers deliver to their own subscribers only, and to servers beyond their leaf links: a message
+ * is never forwarded twice.
  *
- * TRACED says that the message's sender wants to know which way it goes; nodes that don't know the flag deliver the message
- * like any other. Messages that only ask their way, and must be delivered to nobody, go in frames of a version of their own,
- * which such nodes ignore.
+ * TRACED says that the message's sender has requested a trace of the message's path; nodes that don't know the flag
+ * deliver the message like any other. Trace-only messages, which must not be delivered, travel in frames with a
+ * separate version, which such nodes ignore.
  */
 import { copyBytes, enlarged, writeVarint } from '../../base/byte-writing.ts';
 import { type Message, NO_BYTES } from '../protocol/index.ts';

@@ -66,7 +66,7 @@ export class SubjectRouter implements Router {
   readonly #subscribers = new Map<number, Subscriber>();
   /** Ids of internal subscribers count down from -1. Those of connections count up from 1. */
   #lastInternalId = 0;
-  /** Used for messages that are created here. Connections have their own. */
+  /** Reusable object for messages that the router creates. Each connection has a separate one for its publishes. */
   readonly #message = new Message();
   readonly #frames = new FrameReader();
   readonly #fanOut: FanOut;

@@ -32,7 +32,7 @@ export interface TraceRequest {
   readonly isOwn: boolean;
 }
 
-/** What a node says about a traced message that it forwards. */
+/** Trace data that a node adds to a traced message when it forwards it. */
 export interface TracedHop extends TraceRequest {
   /** Position on the message's path, such as `1.2`. */
   readonly hop: string;

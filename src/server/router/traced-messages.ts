@@ -55,7 +55,7 @@ export class TracedMessages {
 
   /**
    * Handles a traced message from another node. `deliver` passes it to the receivers that the other node has chosen
-   * here. With `only` the steps are recorded, but nobody gets the message.
+   * here. With `only` the steps are recorded, but the message is not delivered.
    */
   arrived(
     from: NodeId,

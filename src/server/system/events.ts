@@ -28,7 +28,7 @@ export interface SystemEventsOptions {
   readonly runtime: Runtime;
 }
 
-/** What an event tells about one end of a connection. */
+/** Fields that describe one end of a connection in an event. */
 type ClientFacts = Pick<
   ConnectionReport,
   'connectionId' | 'ip' | 'startUs' | 'stopUs' | 'roundTripMs' | 'name' | 'lang' | 'version' | 'account' | 'user'

@@ -57,7 +57,7 @@ async function publishEach(js: JetStreamClient, client: BenchClient, subject: st
   });
 }
 
-/** Of a batch, the server answers the first message, and the last one, which commits it. */
+/** Publishes in batches. The server answers a batch's first message, and the last one, which commits it. */
 async function publishBatches(js: JetStreamClient, client: BenchClient, subject: string, size: number): Promise<void> {
   const { payload, share } = client;
   for (let left = client.count; left > 0;) {

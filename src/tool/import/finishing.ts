@@ -1,7 +1,8 @@
 /**
  * Owns the last phase of an import: copies the remaining messages, transfers the positions of consumers, compares both
- * servers, and turns the mirrors into normal streams. With `closes`, the source streams are closed first and stay closed,
- * so that no message is lost or processed twice. After a failure, source streams without an open copy are reopened.
+ * servers, and turns the mirrors into normal streams. With `closes`, the source streams are closed first and stay
+ * closed, so that no message is lost or processed twice. After a failure, source streams without an open copy are
+ * reopened.
  */
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { Context } from '../context.ts';

@@ -1,4 +1,6 @@
-/** Owns the import from a backup: a directory of `account backup`, of this or the `nats` tool, or of a single stream. */
+/**
+ * Owns the import from a backup: a directory of `account backup`, of this or the `nats` tool, or of a single stream.
+ */
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { Context } from '../context.ts';

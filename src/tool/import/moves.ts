@@ -1,4 +1,6 @@
-/** Owns the plan of an import: which streams to copy, the progress of earlier attempts, and conflicts. Changes nothing. */
+/**
+ * Owns the plan of an import: which streams to copy, the progress of earlier attempts, and conflicts. Changes nothing.
+ */
 import type { JetStreamAccountStats, StreamInfo, StreamState } from '@nats-io/jetstream';
 import { SubjectOverlap } from '../../base/subject-overlap.ts';
 import type { ApiClient } from '../connection/index.ts';

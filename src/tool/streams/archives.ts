@@ -1,6 +1,6 @@
 /**
- * Owns reading and writing the content of stream archives: consumers with their positions, then messages. Loaded only if
- * an archive is not transferred unchanged.
+ * Owns reading and writing the content of stream archives: consumers with their positions, then messages. Loaded only
+ * if an archive is not transferred unchanged.
  */
 import type { StreamState } from '@nats-io/jetstream';
 import {
@@ -100,8 +100,8 @@ const SOURCE_HEADER = 'Nats-Stream-Source: ';
 const IDENTIFIED = /(\r\nNats-Stream-Source: (?:[^ \r\n]+ ){4}[^ \r\n]+) [^ \r\n]+(?=\r\n)/;
 
 /**
- * Removes the identity of the source stream. A server compares it before it continues with the next sequence. A restored
- * source has a new identity, so its messages would all be copied again.
+ * Removes the identity of the source stream. A server compares it before it continues with the next sequence. A
+ * restored source has a new identity, so its messages would all be copied again.
  */
 export function withoutOrigin(message: ArchivedMessage): ArchivedMessage {
   const { headers } = message;

@@ -63,8 +63,8 @@ export function consumersOf(api: ApiClient, stream: string): Promise<readonly Co
 }
 
 /**
- * Pauses all consumers. Clients can still acknowledge delivered messages. Resolves with the end of pauses that users had
- * set before.
+ * Pauses all consumers. Clients can still acknowledge delivered messages. Resolves with the end of pauses that users
+ * had set before.
  */
 export async function holdDeliveries(api: ApiClient, stream: string): Promise<Readonly<Record<string, string>>> {
   const consumers = (await consumersOf(api, stream)).filter(isClients);
@@ -115,7 +115,7 @@ export async function refusePublishes(
   const { config } = await api.request<StreamInfo>(`STREAM.INFO.${stream}`);
   if (isClosed(config) || config.sealed) return;
   const { sources } = config;
-  // Mirrors have none.
+  // Mirrors have no subjects.
   const subjects = (config as StreamDocument).subjects ?? [];
   const former: Former = { subjects, ...(sources !== undefined && { sources }), pauses };
   await api.request(`STREAM.UPDATE.${stream}`, {

@@ -1,4 +1,6 @@
-/** Owns `trace`: shows the way of a message through mappings, streams, accounts and servers, from the events they publish. */
+/**
+ * Owns `trace`: shows a message's path through mappings, streams, accounts and servers, from the events they publish.
+ */
 import type { MsgHdrs } from '@nats-io/transport-node';
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
@@ -25,7 +27,7 @@ interface Step {
   readonly error?: string;
 }
 
-/** What one server reports about the message. */
+/** One server's report about the traced message. */
 export interface Trace {
   readonly server: { readonly name: string };
   readonly request: { readonly header?: Readonly<Record<string, readonly string[]>> };
@@ -87,7 +89,10 @@ async function collect(context: Context, { subject, body, headers, inbox }: Trac
   return traces;
 }
 
-/** Lists the servers in the order of the message's way, each hop below the server that it came from. Exported for its tests. */
+/**
+ * Lists the servers in the order of the message's path, each hop below the server that it came from. Exported for its
+ * tests.
+ */
 export function traceText(traces: readonly Trace[], withTimes: boolean): string {
   const hopOf = ({ request }: Trace): string => request.header?.['Nats-Trace-Hop']?.[0] ?? '';
   const depthOf = (hop: string): number => (hop === '' ? 0 : hop.split('.').length);

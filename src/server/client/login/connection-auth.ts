@@ -8,7 +8,9 @@ import {
 import type { ClientCertificate } from '../../tls/index.ts';
 import type { CloseReason, ConnectOptions } from '../../protocol/index.ts';
 
-/** What a user may do. Subjects are byte strings. A user without permissions may do everything. */
+/**
+ * A user's rights to publish and subscribe. Subjects are byte strings. A user without permissions may do everything.
+ */
 export interface Permissions {
   /** The permissions as configured, for clients that ask for their own. */
   readonly options?: PermissionOptions;

@@ -3,15 +3,15 @@
  * takes about five times as long.
  */
 
-/** What this project uses of WebAssembly. The type library for Node.js does not describe it. */
+/** The part of the WebAssembly API used here. The type library for Node.js does not describe it. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (module: object) => { readonly exports: unknown };
 };
 
 /**
- * Copies `memory[from, end)` to `to`, combined with a mask whose first byte is the lowest one of `mask`. It writes whole
- * steps, so up to `STEP_BYTES` after the end change as well.
+ * Copies `memory[from, end)` to `to`, combined with a mask whose first byte is the lowest one of `mask`. It writes
+ * whole steps, so up to `STEP_BYTES` after the end change as well.
  */
 export type Unmask = (from: number, end: number, to: number, mask: number) => void;
 

@@ -18,7 +18,7 @@ const MAX_JOINED_BYTES = 4096;
 /** How long a client can still read why it was closed, before its socket is destroyed. */
 const LINGER_MS = 500;
 
-/** What the stream must know about the connection that uses it. */
+/** The WebSocket stream's view of the connection that uses it. */
 export interface StreamUser {
   /** Undefined until the client has logged in. */
   readonly identity: Identity | undefined;

@@ -6,7 +6,7 @@ import type { ConsumerMessage, MessageParts } from './consumer-frames.ts';
 /** The memory that a message needs in addition to its bytes. */
 const OVERHEAD_BYTES = 200;
 
-/** What becomes of a message. `ConsumerGateway` implements it. */
+/** Handlers for the possible outcomes of a waiting message. `ConsumerGateway` implements it. */
 export interface MessageOutcomes {
   /** This node leads the stream. */
   handle(message: ConsumerMessage): void;

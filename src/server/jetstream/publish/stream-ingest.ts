@@ -80,7 +80,7 @@ class PendingSubmission extends LeaderTask {
   }
 }
 
-/** What a pending submission needs of its ingest. */
+/** The part of `StreamIngest` that a pending submission uses. */
 interface PendingSubmissions {
   readonly port: SubmissionPort;
   applied(pending: PendingSubmission, outcome: Extract<SubmissionOutcome, { readonly kind: 'applied' }>): void;

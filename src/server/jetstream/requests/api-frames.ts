@@ -18,7 +18,7 @@ const APPLIED_INDEX_AT = 4;
 const HEADERS_LENGTH_AT = 12;
 const JSON_FIELDS_BYTES = 16;
 
-/** What the answering node has to know in addition to the request. */
+/** Context that the answering node needs in addition to the request. */
 export interface ApiEnvelope {
   /**
    * The node answers only when it leads this stream group and has applied this revision of the configuration. 0: at

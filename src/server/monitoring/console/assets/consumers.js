@@ -65,7 +65,7 @@ function stateOf({ isPaused, isPush, stuckSeconds, pending, ackPending, maxAckPe
   return pending > 0 ? [['at work', 'good']] : [['up to date', 'good']];
 }
 
-/** Of one stream. */
+/** Creates the table of one stream's consumers. */
 export function consumerTable() {
   const rates = new Rates();
   const table = new Table({ columns: columns(rates), keyOf });

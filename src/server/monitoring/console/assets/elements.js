@@ -1,8 +1,8 @@
-/** Owns making elements. What users have named or written becomes text, and nothing else. */
+/** Owns creating DOM elements. Names and content from users are always inserted as text, never as markup. */
 
 /**
- * `attributes`: by name; functions listen to the event of that name; false and undefined are left out. Children that are no
- * elements are text.
+ * Creates an element. A function in `attributes` listens to the event of that name; false and undefined are left out.
+ * Children that are not elements become text.
  */
 export function element(tag, attributes = {}, ...children) {
   const made = document.createElement(tag);
@@ -14,7 +14,7 @@ export function element(tag, attributes = {}, ...children) {
   return made;
 }
 
-/** `facts`: pairs of a title and a value; those without a value are left out. */
+/** Creates a list from `facts`, pairs of a title and a value. Pairs without a value are left out. */
 export function factList(facts) {
   const shown = facts.filter(([, value]) => value !== undefined);
   return element('dl', {}, ...shown.flatMap(([title, value]) => [element('dt', {}, title), element('dd', {}, value)]));
@@ -33,12 +33,12 @@ export function byId(id) {
   return document.getElementById(id);
 }
 
-/** Says something to everybody, those who listen to a screen reader included. Empty: nothing. */
+/** Shows a notice, which screen readers announce too. An empty text clears it. */
 export function notify(text) {
   byId('notice').textContent = text;
 }
 
-/** Asks in a dialog. Resolves with its fields by name, or with undefined if it is left. */
+/** Opens a dialog. Resolves with its fields by name, or with undefined if the user cancels. */
 export function ask({ title, text, fields = [], button = 'OK', isDangerous = false }) {
   const dialog = byId('dialog');
   const form = element(

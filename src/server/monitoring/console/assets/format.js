@@ -1,4 +1,4 @@
-/** Owns how numbers, sizes and times are written, rates between two looks, and the addresses of pages. */
+/** Owns how numbers, sizes and times are written, rates between two samples, and the addresses of pages. */
 
 export function streamLink({ account, name }) {
   return `#/streams/${encodeURIComponent(account)}/${encodeURIComponent(name)}`;
@@ -49,16 +49,16 @@ export function readable(base64) {
   const raw = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
   for (let cut = 0; cut < 4; cut++) {
     try {
-      // What is shown may end within a character.
+      // The displayed bytes may be cut off within a character.
       return DECODER.decode(raw.subarray(0, raw.length - cut));
     } catch {
-      // Not text, or not to its last byte.
+      // The bytes are not text, or end within a character.
     }
   }
   return Array.from(raw.subarray(0, 1024), (byte) => byte.toString(16).padStart(2, '0')).join(' ');
 }
 
-/** How fast counters grow. A look is forgotten with the second one after it. */
+/** Computes the growth rates of counters. Only the samples of the last two refreshes are kept. */
 export class Rates {
   #before = new Map();
   #now = new Map();
@@ -68,10 +68,10 @@ export class Rates {
     this.#now = new Map();
   }
 
-  /** Per second; undefined at the first look. */
+  /** Returns the counter's growth per second; undefined for its first sample. */
   of(key, value, atMs) {
     const before = this.#before.get(key);
-    // The same look once more: its rate stays.
+    // A sample that is no newer than the previous one keeps the previous rate.
     const isSame = before !== undefined && atMs <= before.atMs;
     const rate = before && !isSame ? Math.max(0, (value - before.value) / ((atMs - before.atMs) / 1000)) : before?.rate;
     this.#now.set(key, isSame ? before : { value, atMs, rate });

@@ -6,7 +6,7 @@ import { Table } from './table.js';
 const ROWS = 50;
 const MOST_ROWS = 200;
 
-/** `fixed`: parameters of every look. */
+/** Creates a list page. `fixed`: parameters sent with every request. */
 export function listPage({ view: name, title, rates, keyOf, columns, fixed = {} }) {
   let search = '';
   let sort = '';
@@ -15,7 +15,7 @@ export function listPage({ view: name, title, rates, keyOf, columns, fixed = {} 
   const refresh = async () => {
     const look = ++looks;
     const shown = await view(name, { ...fixed, search, sort, limit });
-    // Something else was searched for meanwhile.
+    // A newer request has started meanwhile, so this answer is stale.
     if (look !== looks) return shown;
     rates?.begin();
     const order = sort === '' ? 'those in trouble and the busiest first' : `by ${sort}`;

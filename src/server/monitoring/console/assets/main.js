@@ -1,4 +1,4 @@
-/** Owns the console's frame: which page is shown, and keeping it up to date while somebody looks at it. */
+/** Owns the console's frame: which page is shown, and keeping it up to date while it is visible. */
 import { byId, element, notify } from './elements.js';
 import { bucketsPage } from './buckets.js';
 import { clusterPage } from './cluster.js';
@@ -9,7 +9,7 @@ import { streamsPage } from './streams.js';
 
 const REFRESH_MS = 2000;
 
-/** A page is made from the parts of the address behind its name; it has an `element`, and `refresh()` if it changes. */
+/** A page is made from the parts of the address after its name; it has an `element`, and `refresh()` if it changes. */
 const PAGES = {
   cluster: { title: 'Cluster', create: clusterPage },
   streams: { title: 'Streams', create: streamsPage },

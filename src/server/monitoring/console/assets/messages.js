@@ -42,7 +42,7 @@ export function messagesPage(stream) {
   };
 }
 
-/** Also of a key's value. */
+/** Renders a message's headers and payload, or the value of a key. */
 export function messageBody({ headers, data, bytes: size }) {
   const text = readable(data);
   const isCut = size > (data.length / 4) * 3;

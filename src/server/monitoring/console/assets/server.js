@@ -1,17 +1,17 @@
 /** Owns talking to the server: views, and requests for a user who has logged in. */
 import { ask, byId, element, field, notify } from './elements.js';
 
-/** Kept by the open page alone. */
+/** The user's credentials, kept only in the memory of the open page. */
 let authorization;
 let account;
-/** What the configuration lets people do who log in. */
+/** Console features that the configuration allows for logged-in users. */
 let allowed = { messages: false, actions: false };
 
 export function may() {
   return allowed;
 }
 
-/** @throws {Error} for people to read */
+/** Fetches a view from the server. @throws {Error} with a message for the user */
 export async function view(name, parameters = {}) {
   const query = new URLSearchParams(
     Object.entries(parameters).filter(([, value]) => value !== '' && value !== undefined),
@@ -23,7 +23,7 @@ export async function view(name, parameters = {}) {
   return shown;
 }
 
-/** Resolves with the answer, or with undefined if the user gives up or is refused, who has been told why then. */
+/** Resolves with the action's answer; undefined if the user cancels or is refused. A refusal's reason is shown. */
 export async function act(name, input = {}) {
   if (authorization === undefined && !(await logIn())) return undefined;
   const { isDone, answer } = await send(name, input);

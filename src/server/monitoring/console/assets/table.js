@@ -1,9 +1,10 @@
-/** Owns tables that are kept up to date: rows stay the same elements, so that the keyboard's place in them is not lost. */
+/** Owns tables that update in place: rows keep their elements, so that the keyboard focus is not lost. */
 import { chip, element } from './elements.js';
 
 /**
- * A column has a `title`, and `text(row)`, `chips(row)` (lists of arguments of `chip`) or `button(row)` with `click(row)`.
- * Optional: `link(row)`, `kind(row)` (a colour), `sort` (the server's key), `isNumber`, `isMinor` (left out on narrow screens).
+ * A column has a `title`, and `text(row)`, `chips(row)` (lists of arguments of `chip`) or `button(row)` with
+ * `click(row)`. Optional: `link(row)`, `kind(row)` (a colour), `sort` (the server's key), `isNumber`, `isMinor` (left
+ * out on narrow screens).
  */
 export class Table {
   #columns;
@@ -74,7 +75,7 @@ function fill(cell, column, row) {
   cell.replaceChildren(link === undefined ? wanted : element('a', { href: link(row) }, wanted));
 }
 
-/** The button stays, and acts on what its row is when it is pressed. */
+/** Fills a cell with a button. Updates reuse the button, and a click acts on the row's latest data. */
 function fillButton(cell, { button, click }, row) {
   const wanted = button(row);
   cell.row = row;
