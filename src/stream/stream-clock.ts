@@ -25,22 +25,13 @@ const FRESH_AFTER_MS = 2000;
 const MIN_STEP_US = 10_000_000;
 const MAX_STEPS = 16;
 
-/** The clock by which messages age. */
-export interface StreamTime {
-  nowUs(): number;
-  /** The stream's time `ageUs` of real time ago. */
-  timeAgoUs(ageUs: number): number;
-  /** The stream's time `ageUs` of real time after it was `sinceUs`. */
-  timeAfterUs(sinceUs: number, ageUs: number): number;
-}
-
 /** A jump of the stream's time from `beforeUs` to `afterUs`. */
 interface Step {
   readonly beforeUs: number;
   readonly afterUs: number;
 }
 
-export class StreamClock implements StreamTime {
+export class StreamClock {
   readonly #runtime: Runtime;
   /** The stream's time at the last reading, and the monotonic clock at that moment. */
   #lastUs = 0;
@@ -67,6 +58,7 @@ export class StreamClock implements StreamTime {
     return Math.floor(this.#lastUs) as TimestampUs;
   }
 
+  /** The stream's time `ageUs` of real time ago. */
   timeAgoUs(ageUs: number): number {
     let atUs: number = this.nowUs();
     let leftUs = ageUs;
@@ -79,6 +71,7 @@ export class StreamClock implements StreamTime {
     return atUs - leftUs;
   }
 
+  /** The stream's time `ageUs` of real time after it was `sinceUs`. */
   timeAfterUs(sinceUs: number, ageUs: number): number {
     let atUs = sinceUs;
     let leftUs = ageUs;

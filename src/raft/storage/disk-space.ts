@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { spaceOf } from '../../base/free-space.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import type { RoomMaker } from './segment-files.ts';
 
 const RESERVE_FILE = 'reserve';
 const MIB = 1024 * 1024;
@@ -54,7 +53,7 @@ export interface VolumeSpace {
   readonly totalBytes: number;
 }
 
-export class DiskSpace implements RoomMaker {
+export class DiskSpace {
   readonly #directory: string;
   readonly #runtime: Runtime;
   readonly #logger: Logger;
@@ -85,11 +84,13 @@ export class DiskSpace implements RoomMaker {
     return this.#marks.segmentBytes;
   }
 
+  /** True if the index has enough space to write. */
   async hasRoom(): Promise<boolean> {
     if (this.#runtime.monotonicMs() - this.#lookedMs > FRESH_MS) await this.#look();
     return this.#freeBytes >= INDEX_BYTES;
   }
 
+  /** Frees space if possible. Resolves when another attempt is worthwhile. */
   async makeRoom(): Promise<void> {
     const path = join(this.#directory, RESERVE_FILE);
     const hadReserve = await stat(path).then(

@@ -7,6 +7,7 @@ import { mkdir, readdir, rm, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { syncDirectory } from '../../base/durable-files.ts';
 import { openPatiently } from '../../base/open-files.ts';
+import type { DiskSpace } from './disk-space.ts';
 
 /** One segment of the log. */
 export interface SegmentFile {
@@ -33,14 +34,6 @@ export interface SegmentFiles {
   stopWaiting?(): void;
 }
 
-/** Handles a file system without free space. */
-export interface RoomMaker {
-  /** Frees space if possible. Resolves when another attempt is worthwhile. */
-  makeRoom(): Promise<void>;
-  /** True if the index has enough space to write. */
-  hasRoom(): Promise<boolean>;
-}
-
 const NAME = /^(\d{10})\.log$/;
 /**
  * On Linux a durable write takes one call instead of two. On other systems its data may only reach the drive's cache.
@@ -64,7 +57,7 @@ export class DirectoryFiles implements SegmentFiles {
   readonly #shared: SharedRoom;
 
   /** Without `room`, a write fails if there is no space. */
-  constructor(directory: string, room?: RoomMaker) {
+  constructor(directory: string, room?: DiskSpace) {
     this.#directory = directory;
     this.#shared = { room };
   }
@@ -127,7 +120,7 @@ export class DirectoryFiles implements SegmentFiles {
 
 /** Shared by all files of a log. `room` becomes undefined when the log closes. */
 interface SharedRoom {
-  room: RoomMaker | undefined;
+  room: DiskSpace | undefined;
 }
 
 class RealFile implements SegmentFile {

@@ -6,7 +6,7 @@ import type { BlockChunk } from '../store/block-chunk.ts';
 import { BlockRef } from '../store/block-table.ts';
 import { NEVER_EXPIRES } from './message-ttl.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import type { StreamTime } from '../stream-clock.ts';
+import type { StreamClock } from '../stream-clock.ts';
 
 /** Most messages removed by one operation, so that applying it takes only a few milliseconds. */
 const MAX_BELOW = 50_000;
@@ -23,12 +23,12 @@ export interface ExpiredMessages {
 
 export class ExpiredMessageFinder {
   readonly #state: ReplicatedState;
-  readonly #clock: StreamTime;
+  readonly #clock: StreamClock;
   readonly #ref = new BlockRef();
   /** All live messages below this sequence never expire. */
   #neverBelow = 0;
 
-  constructor(state: ReplicatedState, clock: StreamTime) {
+  constructor(state: ReplicatedState, clock: StreamClock) {
     this.#state = state;
     this.#clock = clock;
   }

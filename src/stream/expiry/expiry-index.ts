@@ -7,7 +7,7 @@ import type { BlockChunk } from '../store/block-chunk.ts';
 import { BlockRef } from '../store/block-table.ts';
 import { DeadlineHeap } from './deadline-heap.ts';
 import type { MessageStore } from '../store/message-store.ts';
-import type { StreamTime } from '../stream-clock.ts';
+import type { StreamClock } from '../stream-clock.ts';
 import { NEVER_EXPIRES, NO_TTL } from './message-ttl.ts';
 
 const US_PER_SECOND = 1_000_000;
@@ -15,7 +15,7 @@ const US_PER_SECOND = 1_000_000;
 const MESSAGES_PER_PAUSE = 20_000;
 
 /** The part of the stream's clock that says when a message reaches a certain age. */
-export type AgeClock = Pick<StreamTime, 'timeAfterUs'>;
+export type AgeClock = Pick<StreamClock, 'timeAfterUs'>;
 
 export class ExpiryIndex {
   readonly #store: MessageStore;

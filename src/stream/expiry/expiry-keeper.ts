@@ -8,7 +8,7 @@ import { ExpiredMessageFinder } from './expired-messages.ts';
 import type { MessageReader } from '../records/message-reader.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import type { StreamTime } from '../stream-clock.ts';
+import type { StreamClock } from '../stream-clock.ts';
 import type { UpkeepContext } from '../leader/upkeep-context.ts';
 import { WallTimer } from '../wall-timer.ts';
 
@@ -19,7 +19,7 @@ const MAX_INTERVAL_MS = 10_000;
 
 export class ExpiryKeeper {
   readonly #state: ReplicatedState;
-  readonly #clock: StreamTime;
+  readonly #clock: StreamClock;
   readonly #reader: MessageReader;
   readonly #execute: UpkeepContext['execute'];
   readonly #produce: UpkeepContext['produce'];

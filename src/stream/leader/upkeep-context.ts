@@ -5,12 +5,12 @@ import type { LoggedOperation } from '../entries/operation-applier.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
 import type { MessageReader } from '../records/message-reader.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import type { StreamTime } from '../stream-clock.ts';
+import type { StreamClock } from '../stream-clock.ts';
 
 export interface UpkeepContext {
   readonly state: ReplicatedState;
   readonly runtime: Runtime;
-  readonly clock: StreamTime;
+  readonly clock: StreamClock;
   readonly logger: Logger;
   readonly reader: MessageReader;
   /** `execute` and `produce` propose an entry, and resolve when it is applied. They reject once the term is over. */

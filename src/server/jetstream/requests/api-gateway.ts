@@ -12,7 +12,8 @@ import { decodeApiResponse, encodeApiRequest } from './api-frames.ts';
 import type { ConsumerGateway } from '../consume/consumer-gateway.ts';
 import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
-import { DirectGetGateway, type DirectGetSource } from './direct-get-gateway.ts';
+import { DirectGetGateway } from './direct-get-gateway.ts';
+import type { NodeBackend } from './node-backend.ts';
 import { API_SERVICE } from './node-backend.ts';
 import type { StreamCaptures } from '../publish/stream-captures.ts';
 import type { ToldProgress } from './told-progress.ts';
@@ -42,7 +43,7 @@ export class ApiGateway implements ServiceHandler {
 
   constructor(options: {
     readonly api: Api;
-    readonly backend: DirectGetSource;
+    readonly backend: NodeBackend;
     readonly cluster: ClusterNode;
     readonly router: Router;
     readonly route: LeaderRoute;

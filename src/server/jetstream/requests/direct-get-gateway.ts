@@ -7,8 +7,8 @@ import type { Seq } from '../../../base/brand.ts';
 import { NOT_FOUND, ReplyWriter } from '../../../kv/index.ts';
 import { emptyStoredMessage } from '../../../stream/index.ts';
 import type { StreamReader } from '../../../stream/index.ts';
-import type { AccountLimits } from '../../api/index.ts';
 import type { Publication, Publisher, Router } from '../../router/types.ts';
+import type { NodeBackend } from './node-backend.ts';
 
 const PREFIX = Buffer.from('$JS.API.DIRECT.GET.');
 const SEQ_BODY = Buffer.from('{"seq":');
@@ -20,18 +20,8 @@ const NINE = 0x39;
 const CLOSING_BRACE = 0x7d;
 const MAX_SEQ_DIGITS = 15;
 
-export interface DirectGetSource {
-  /** Undefined if the account has no JetStream. */
-  accountLimits(account: string): AccountLimits | undefined;
-  /**
-   * A replica on this node that is as recent as anything that clients of this node have seen of the stream; undefined
-   * if there is none.
-   */
-  currentReplica(account: string, name: string): StreamReader | undefined;
-}
-
 export class DirectGetGateway {
-  readonly #backend: DirectGetSource;
+  readonly #backend: NodeBackend;
   readonly #router: Router;
   readonly #message = emptyStoredMessage();
   readonly #ignore = (): void => undefined;
@@ -39,7 +29,7 @@ export class DirectGetGateway {
   #writer = new ReplyWriter('');
   #writerFor = '';
 
-  constructor(backend: DirectGetSource, router: Router) {
+  constructor(backend: NodeBackend, router: Router) {
     this.#backend = backend;
     this.#router = router;
   }

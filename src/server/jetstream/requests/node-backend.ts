@@ -38,7 +38,6 @@ import {
   type ApiEnvelope,
 } from './api-frames.ts';
 import { ArchiveService } from './archives/archive-service.ts';
-import type { DirectGetSource } from './direct-get-gateway.ts';
 import { DirectMirrors } from './direct-mirrors.ts';
 import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
@@ -83,7 +82,7 @@ export interface NodeBackendOptions {
   readonly serverLimits: ServerLimits;
 }
 
-export class NodeBackend implements ApiBackend, DirectGetSource {
+export class NodeBackend implements ApiBackend {
   readonly runtime: Runtime;
   readonly serverVersion: string;
   readonly domain: string;
@@ -157,6 +156,7 @@ export class NodeBackend implements ApiBackend, DirectGetSource {
     return this.#archives.receive(assignment, restore);
   }
 
+  /** Undefined if the account has no JetStream. */
   accountLimits(account: string): AccountLimits | undefined {
     return this.#accounts.get(account);
   }
@@ -237,6 +237,10 @@ export class NodeBackend implements ApiBackend, DirectGetSource {
     return own?.config.allowDirect === true ? own : this.#mirrors.local(account, name);
   }
 
+  /**
+   * A replica on this node that is as recent as anything that clients of this node have seen of the stream; undefined
+   * if there is none.
+   */
   currentReplica(account: string, name: string): StreamInstance | undefined {
     const local = this.#streams.find(account, name);
     if (local === undefined) return this.#mirrors.local(account, name);

@@ -16,14 +16,7 @@ export function labelText(labels: readonly (readonly [name: string, value: strin
     .join(',');
 }
 
-/** Receives the samples of a metric. */
-export interface Samples {
-  /** `labels`: the text from `labels()`, or empty. `suffix`: end of the metric's name, for the parts of a histogram. */
-  add(labels: string, value: number, suffix?: string): void;
-  labels(labels: readonly (readonly [name: string, value: string])[]): string;
-}
-
-export class Exposition implements Samples {
+export class Exposition {
   readonly #lines: string[] = [];
   readonly labels = labelText;
   #name = '';
@@ -35,6 +28,7 @@ export class Exposition implements Samples {
     this.#head = `# HELP ${name} ${help}\n# TYPE ${name} ${type}`;
   }
 
+  /** `labels`: the text from `labels()`, or empty. `suffix`: end of the metric's name, for the parts of a histogram. */
   add(labels: string, value: number, suffix = ''): void {
     if (this.#head !== undefined) this.#lines.push(this.#head);
     this.#head = undefined;

@@ -1,7 +1,7 @@
 /** Owns the description of a metric: name, help, type, labels, and where its values come from. */
 import type { ServerMetrics } from '../metrics.ts';
 import type { MonitoringSources } from '../sources.ts';
-import type { Samples } from './exposition.ts';
+import type { Exposition } from './exposition.ts';
 import type { Survey } from './survey.ts';
 
 export type MetricType = 'counter' | 'gauge' | 'histogram' | 'summary';
@@ -20,7 +20,7 @@ export interface Family {
   readonly type: MetricType;
   /** Names of the labels in its samples. */
   readonly labels: readonly string[];
-  readonly write: (scrape: Scrape, samples: Samples) => void;
+  readonly write: (scrape: Scrape, samples: Exposition) => void;
 }
 
 /** A metric with one value for the whole server. Undefined: it has no value now. */

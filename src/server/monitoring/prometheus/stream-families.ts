@@ -1,6 +1,6 @@
 /** Owns the metrics of streams: sums over all of them, and separate series for those that the survey has chosen. */
 import type { OriginLoad, ReplicaLoad } from '../loads.ts';
-import type { Samples } from './exposition.ts';
+import type { Exposition } from './exposition.ts';
 import { single, type Family } from './family.ts';
 import { fullness, isTroubled, worstOrigins } from './survey.ts';
 
@@ -39,7 +39,7 @@ function perOrigin(name: string, help: string, value: (origin: OriginLoad) => nu
   };
 }
 
-function originLabels(samples: Samples, { kind, name }: OriginLoad): string {
+function originLabels(samples: Exposition, { kind, name }: OriginLoad): string {
   return samples.labels([
     ['kind', kind],
     ['origin', name],
