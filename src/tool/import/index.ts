@@ -20,6 +20,8 @@ import { inTurns } from './turns.ts';
 const FOLLOW_MS = 1000;
 /** Copies that lack fewer messages count as up to date. */
 const MOST_MISSING = 1000;
+/** Busy streams always lack more. Their copies count as up to date if catching up takes less time than this. */
+const CATCH_UP_MS = 3000;
 /** Error code of the API while a cluster has no leader. */
 const UNAVAILABLE = 10008;
 
@@ -174,13 +176,15 @@ async function follow(copies: readonly MirrorCopy[], sides: Sides, context: Cont
   let complaint = '';
   while (!signal.aborted && !wish.isSwitch) {
     try {
+      const beganMs = performance.now();
       const missing = await inTurns(copies, async (copy) => {
         const count = await copy.step();
         await removeGone(sides, copy.move.name);
         return count;
       });
       complaint = '';
-      if (!isUpToDate && missing.every((count) => count < MOST_MISSING)) {
+      const isClose = performance.now() - beganMs < CATCH_UP_MS || missing.every((count) => count < MOST_MISSING);
+      if (!isUpToDate && isClose) {
         isUpToDate = true;
         const how = stdin.isTTY ? 'Enter switches to this server' : 'the same command with --switch finishes';
         context.note(`All copies are up to date, and stay so. Ctrl-C stops; ${how}.`);
