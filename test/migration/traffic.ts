@@ -14,6 +14,8 @@ const LONGEST_MS = 5 * 60_000;
 /** One message in so many is a job. */
 const JOB_EVERY = 5;
 const FETCHED = 50;
+/** Further messages wait for an answer. Thousands of retries would starve the commands, which run in this process. */
+const IN_FLIGHT = 100;
 
 export class Traffic {
   readonly #urls: readonly string[];
@@ -75,7 +77,8 @@ export class Traffic {
     const begin = performance.now();
     while (this.#publishing && !this.#isOver()) {
       const due = Math.floor(((performance.now() - begin) / 1000) * this.#perSecond);
-      while (this.#next < due) this.#published.push(this.#publish(clients, this.#next++));
+      while (this.#next < due && this.#next - this.accepted < IN_FLIGHT)
+        this.#published.push(this.#publish(clients, this.#next++));
       await delay(TICK_MS);
     }
   }
