@@ -1,17 +1,22 @@
 /**
- * Tests leaf links between a cluster of three Millrace servers and one of three reference servers. Needs the path of
- * the reference server's executable in the environment variable PEER.
+ * Tests leaf links between two clusters of three servers. Those with the reference server need the path of its
+ * executable in the environment variable PEER.
  */
 import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { CrossTraffic } from './cross-traffic.ts';
 import { leafs, listeningPorts, PEER } from './linked-processes.ts';
 
 const TIMEOUT = { timeout: 30_000 };
+const SAME_NODE = { ignoreClusterUpdates: true, maxReconnectAttempts: -1, reconnectTimeWait: 100 };
 const MESSAGES = 100;
+const needsPeer = PEER === undefined && 'needs PEER';
 
 interface Estate {
   readonly servers: readonly [hub: Servers, leaf: Servers];
@@ -35,13 +40,18 @@ async function withEstate(
   try {
     const hub = await start('hub', binaries[0], 'listen: "127.0.0.1:-1"');
     const ports = await Promise.all(hub.nodes.map(({ monitorPort }) => listeningPorts(monitorPort)));
+    // A restarted node must listen on the port that it chose the first time.
+    for (const [i, { directory, name }] of hub.nodes.entries()) {
+      const file = join(directory, `${name}.conf`);
+      await writeFile(file, (await readFile(file, 'utf8')).replace(':-1', `:${ports[i]!.leaf}`));
+    }
     const urls = ports.map(({ leaf: port }) => `"nats-leaf://127.0.0.1:${port}"`).join();
     const leaf = await start('leaf', binaries[1], `reconnect: "200ms", remotes: [{ urls: [${urls}] }]`);
     for (const node of leaf.nodes) {
       await waitFor(`${node.name} having a link`, async () => (await leafs(node.monitorPort)).length === 1);
     }
     for (const node of [...hub.nodes, ...leaf.nodes]) {
-      connections.push(await connect({ servers: node.url, ...TIMEOUT }));
+      connections.push(await connect({ servers: node.url, ...TIMEOUT, ...SAME_NODE }));
     }
     await run({ servers: [hub, leaf], connections });
   } finally {
@@ -50,11 +60,12 @@ async function withEstate(
   }
 }
 
-for (const [who, binaries] of [
-  ['a hub of ours', [undefined, PEER]],
-  ['the reference server as hub', [PEER, undefined]],
+for (const [who, binaries, skip] of [
+  ['our servers on both sides', [undefined, undefined], false],
+  ['a hub of ours', [undefined, PEER], needsPeer],
+  ['the reference server as hub', [PEER, undefined], needsPeer],
 ] as const) {
-  describe(`two clusters with ${who}`, { skip: PEER === undefined ? 'needs PEER' : false }, () => {
+  describe(`two clusters with ${who}`, { skip }, () => {
     test('deliver everything once, and store it once', () =>
       withEstate(binaries, async ({ connections }) => {
         const received = connections.map((connection) => {
@@ -103,6 +114,23 @@ for (const [who, binaries] of [
           const near = await jetstreamManager(to, TIMEOUT);
           assert.equal((await near.streams.info(`S_${domain}`)).state.messages, MESSAGES + 1);
         }
+      }));
+
+    test('keep the order and deliver nothing twice while each node is killed and restarted', () =>
+      withEstate(binaries, async ({ servers: [hub, leaf], connections }) => {
+        const traffic = new CrossTraffic(connections);
+        try {
+          await traffic.flows();
+          for (const node of [...hub.nodes, ...leaf.nodes]) {
+            await node.kill('SIGKILL');
+            node.start();
+            await node.ready();
+            await traffic.flows();
+          }
+        } finally {
+          traffic.stop();
+        }
+        assert.deepEqual(traffic.faults.slice(0, 10), []);
       }));
   });
 }
