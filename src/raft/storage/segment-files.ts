@@ -2,7 +2,7 @@
  * Owns the interface between the batch log and the file system, and its implementation with real files. Tests use a
  * disk that can lose power instead.
  */
-import { constants, writevSync, type Stats } from 'node:fs';
+import { constants, readvSync, writevSync, type Stats } from 'node:fs';
 import { mkdir, readdir, rm, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { syncDirectory } from '../../base/durable-files.ts';
@@ -44,6 +44,7 @@ const WRITES_CAN_SYNC = process.platform === 'linux';
  * thread.
  */
 const QUICK_WRITE_BYTES = 16 * 1024;
+const NO_BYTES = [Buffer.alloc(0)];
 const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_DSYNC } = constants;
 
 /** Creates the log's directory. Durable when the promise resolves. */
@@ -156,14 +157,24 @@ class RealFile implements SegmentFile {
       if (!atOnce) await this.#plain.datasync();
       await room.makeRoom();
     }
-    if (sync && !atOnce) await this.sync();
+    if (atOnce) this.#checkFileSystem();
+    else if (sync) await this.sync();
   }
 
   async sync(): Promise<void> {
     const writes = this.#writes;
     if (writes === this.#syncedWrites) return;
     await this.#plain.datasync();
+    this.#checkFileSystem();
     this.#syncedWrites = writes;
+  }
+
+  /**
+   * Call it after each sync. If ext4 is shut down during a sync, it may report success and still lose the data. From
+   * then on every read fails, even this empty one, which needs no access to a local disk.
+   */
+  #checkFileSystem(): void {
+    readvSync(this.#plain.fd, NO_BYTES, 0);
   }
 
   async read(offset: number, bytes: number): Promise<Buffer> {

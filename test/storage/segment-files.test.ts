@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import test from 'node:test';
+import { DirectoryFiles } from '../../src/raft/storage/segment-files.ts';
+
+test('a sync does not count if the file system was shut down meanwhile, even if it reported success', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'millrace-segments-'));
+  const file = await new DirectoryFiles(directory).create(1);
+  const page = [Buffer.alloc(4096)];
+  try {
+    await file.write(page, 0, true);
+    t.mock.method(fs, 'readvSync', () => {
+      throw new Error('EIO');
+    });
+    syncBuiltinESMExports();
+    await assert.rejects(file.write(page, 4096, true), /EIO/);
+    await file.write(page, 8192, false);
+    await assert.rejects(file.sync(), /EIO/);
+  } finally {
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+    await file.close();
+    await rm(directory, { recursive: true });
+  }
+});
