@@ -39,6 +39,7 @@ export class HeldGroups {
   /** Groups that must wait for a current catalogue. */
   readonly #doubtful = new Set<GroupId>();
   #catalogueIsCurrent = false;
+  #isStartingSteps = false;
 
   constructor(options: HeldGroupsOptions) {
     this.#options = options;
@@ -73,13 +74,17 @@ export class HeldGroups {
   }
 
   #next(): void {
+    // A step that has nothing to wait for calls this again at once. Thousands of those would overflow the stack.
+    if (this.#isStartingSteps) return;
+    this.#isStartingSteps = true;
     for (const group of this.#due) {
-      if (this.#busy.size >= STEPS_AT_ONCE) return;
+      if (this.#busy.size >= STEPS_AT_ONCE) break;
       if (this.#busy.has(group)) continue;
       this.#due.delete(group);
       this.#busy.add(group);
       void this.#settle(group);
     }
+    this.#isStartingSteps = false;
   }
 
   async #settle(group: GroupId): Promise<void> {
