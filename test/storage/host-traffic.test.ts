@@ -76,5 +76,6 @@ test('after a crash of all nodes, groups do not wait for a former leader that st
   await startWithGroups(cluster, cluster.nodes.slice(1));
   const startedMs = cluster.time.nowMs;
   await leadersOf(cluster);
-  assert.ok(cluster.time.nowMs - startedMs < 1000, `it took ${cluster.time.nowMs - startedMs} ms`);
+  // Two rounds of elections. A former leader that is alive would have precedence for two seconds.
+  assert.ok(cluster.time.nowMs - startedMs < 1500, `it took ${cluster.time.nowMs - startedMs} ms`);
 });

@@ -12,6 +12,7 @@ import { BatchWriter } from './batch-writer.ts';
 import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/checkpoints/checkpointer.ts';
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
 import { makeMembership } from '../core/membership.ts';
+import { FirstElections } from './first-elections.ts';
 import { FrameIntake } from './frame-intake.ts';
 import { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
@@ -82,6 +83,7 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly #amnesia: Amnesia;
   readonly #intake: FrameIntake;
   readonly #timer: TickTimer;
+  readonly #firstElections = new FirstElections();
   #dirty = new Set<Group>();
   readonly #appliers = new Set<Group>();
   /** Groups that need ticks. Idle groups are not in this set and cost nothing. */
@@ -199,6 +201,7 @@ class Host implements RaftHost, GroupHost<Group> {
     });
     await group.start(recovered);
     this.#groups.set(options.id, group);
+    if (recovered !== undefined) this.#firstElections.add(group);
     this.#meet(group.members.relatives);
     this.markDirty(group);
     for (const peer of group.members.relatives) if (!this.#peers.hasAnswered(peer)) this.#beat(peer);
@@ -449,9 +452,10 @@ class Host implements RaftHost, GroupHost<Group> {
       this.#wakeAbandoned(this.#peerNodes);
       this.#writer.syncIfDue();
     }
+    this.#firstElections.advance(tick);
     for (const group of this.#awake) {
       if (!group.isInUse) this.#awake.delete(group);
-      else
+      else if (!this.#firstElections.holdsBack(group))
         this.#guard(group, () => {
           group.tick(tick, isBeat);
         });

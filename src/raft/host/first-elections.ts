@@ -1,0 +1,44 @@
+/**
+ * Owns the order of the first elections after a start. If thousands of groups campaigned at once, votes would take
+ * longer than their timeouts, and the retries would keep the nodes too busy to finish any election. So only some groups
+ * get ticks at a time, in the order in which every node opens them. The others can vote and follow meanwhile.
+ */
+import type { Group } from '../group/group.ts';
+
+const ELECTIONS_AT_ONCE = 256;
+/** A group that has no leader after this many ticks continues without a place, so that it holds up no other. */
+const PLACE_TICKS = 40;
+
+export class FirstElections {
+  readonly #waiting = new Set<Group>();
+  /** Groups that are electing, with the tick at which they began. */
+  readonly #electing = new Map<Group, number>();
+
+  /** Adds a group that was read from disk. */
+  add(group: Group): void {
+    this.#waiting.add(group);
+  }
+
+  /** True if the group must get no tick now. */
+  holdsBack(group: Group): boolean {
+    if (this.#waiting.size === 0) return false;
+    if (!needsElection(group)) this.#waiting.delete(group);
+    return this.#waiting.has(group);
+  }
+
+  /** Gives the places of finished elections to waiting groups. */
+  advance(tick: number): void {
+    for (const [group, since] of this.#electing) {
+      if (!needsElection(group) || tick - since >= PLACE_TICKS) this.#electing.delete(group);
+    }
+    for (const group of this.#waiting) {
+      if (this.#electing.size >= ELECTIONS_AT_ONCE) return;
+      this.#waiting.delete(group);
+      if (needsElection(group)) this.#electing.set(group, tick);
+    }
+  }
+}
+
+function needsElection(group: Group): boolean {
+  return group.isInUse && group.core.leader === undefined;
+}
