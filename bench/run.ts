@@ -41,11 +41,11 @@ interface Contestant {
   readonly connection: NatsConnection;
   readonly jsm: JetStreamManager;
   readonly webSocketPort: number;
-  /** Of the messages that the others get: a server that syncs each one would take minutes. */
+  /** Share of the case's messages that this server gets: a server that syncs each one would take minutes. */
   readonly share: number;
 }
 
-/** Of the reference server that syncs every message. */
+/** Share of the messages for the reference server that syncs every message. */
 const SHARE_OF_ALWAYS = 0.05;
 
 async function contestant(label: string, nodes: number, binary?: string, jetstream?: string): Promise<Contestant> {
