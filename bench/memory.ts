@@ -18,7 +18,7 @@ const STREAM = 'MEMORY';
 const SUBJECT = 'memory';
 const FLOOD_MS = 10_000;
 const SAMPLE_MS = 100;
-/** Size of the block of publishes written at once. */
+/** Number of publishes written at once. */
 const CHUNK = 256;
 /** Acknowledgements have all come when none came for so long. */
 const QUIET_MS = 1_000;

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { Group } from '../../src/raft/group/group.ts';
 import { FirstElections } from '../../src/raft/host/first-elections.ts';
 
 test('after a start, 256 groups elect at a time, and groups that find no leader hold up no others', () => {
-  const groups = Array.from({ length: 1000 }, () => ({ isInUse: true, core: {} }) as Group);
+  const groups = Array.from({ length: 1000 }, () => ({ isInUse: true, core: { leader: undefined } }));
   const elections = new FirstElections();
   for (const group of groups) elections.add(group);
   const tickedAt = (tick: number): number => {

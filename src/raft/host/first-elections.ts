@@ -3,24 +3,29 @@
  * longer than their timeouts, and the retries would keep the nodes too busy to finish any election. So only some groups
  * get ticks at a time, in the order in which every node opens them. The others can vote and follow meanwhile.
  */
-import type { Group } from '../group/group.ts';
+import type { CoreView } from '../core/core.ts';
 
 const ELECTIONS_AT_ONCE = 256;
 /** A group that has no leader after this many ticks continues without a place, so that it holds up no other. */
 const PLACE_TICKS = 40;
 
+interface StartedGroup {
+  readonly isInUse: boolean;
+  readonly core: Pick<CoreView, 'leader'>;
+}
+
 export class FirstElections {
-  readonly #waiting = new Set<Group>();
+  readonly #waiting = new Set<StartedGroup>();
   /** Groups that are electing, with the tick at which they began. */
-  readonly #electing = new Map<Group, number>();
+  readonly #electing = new Map<StartedGroup, number>();
 
   /** Adds a group that was read from disk. */
-  add(group: Group): void {
+  add(group: StartedGroup): void {
     this.#waiting.add(group);
   }
 
   /** True if the group must get no tick now. */
-  holdsBack(group: Group): boolean {
+  holdsBack(group: StartedGroup): boolean {
     if (this.#waiting.size === 0) return false;
     if (!needsElection(group)) this.#waiting.delete(group);
     return this.#waiting.has(group);
@@ -39,6 +44,6 @@ export class FirstElections {
   }
 }
 
-function needsElection(group: Group): boolean {
+function needsElection(group: StartedGroup): boolean {
   return group.isInUse && group.core.leader === undefined;
 }
