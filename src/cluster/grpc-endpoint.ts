@@ -39,7 +39,6 @@ const CLIENT_OPTIONS: grpc.ChannelOptions = {
   // Otherwise control, traffic and bulk links to the same address would share one connection.
   'grpc.use_local_subchannel_pool': 1,
   'grpc.enable_retries': 0,
-  'grpc.enable_channelz': 0,
   'grpc-node.flow_control_window': RECEIVE_WINDOW_BYTES,
   'grpc.enable_http_proxy': 0,
   'grpc.service_config_disable_resolution': 1,
@@ -49,7 +48,6 @@ const SERVER_OPTIONS: grpc.ServerOptions = {
   ...KEEPALIVE,
   'grpc.max_receive_message_length': MAX_REQUEST_BYTES,
   'grpc.max_send_message_length': MAX_PACKET_BYTES,
-  'grpc.enable_channelz': 0,
 };
 
 const same = (bytes: Buffer): Buffer => bytes;
