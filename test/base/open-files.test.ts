@@ -24,7 +24,8 @@ const SHORTAGE = `
     if (error.code !== 'EMFILE') throw error;
   }
   const opened = openPatiently('/dev/null', 'r');
-  setTimeout(() => closeSync(taken.pop()), 100);
+  await new Promise((resolve) => setTimeout(resolve, 100));
+  closeSync(taken.pop());
   await (await opened).close();
   for (const descriptor of taken) closeSync(descriptor);
   console.log('opened');
