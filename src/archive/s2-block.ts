@@ -18,7 +18,7 @@ class BlockDecoder {
   #at = 0;
   #output: Buffer = Buffer.alloc(0);
   #written = 0;
-  /** Distance of the previous copy. */
+  /** How many bytes back in the output the previous copy instruction began to read. */
   #distance = 0;
 
   constructor(block: Buffer) {

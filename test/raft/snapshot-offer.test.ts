@@ -17,7 +17,7 @@ function messageWith(body: Buffer): InstallSnapshot {
   return { lastIncludedIndex: 40 as LogIndex, lastIncludedTerm: 3 as Term, body } as InstallSnapshot;
 }
 
-test('an offer describes the checkpoint and its entries to the receiver', () => {
+test('a snapshot transfer begins with an offer that describes the checkpoint and its log entries', () => {
   const membership = makeMembership({ voters: ['n1', 'n2'] as NodeId[], learners: [] });
   const point = { index: 40 as LogIndex, term: 3 as Term, checksum: 99, membership };
   const entries = IndexRanges.from([

@@ -134,7 +134,7 @@ test("copied messages are subject to the stream's limits, and expire by their or
   assert.deepEqual(readAll(fixture.stream), ['5 a p5']);
 });
 
-test('a stream restored from a checkpoint equals the one with the copied batches', async () => {
+test('a stream with messages copied from another one is the same after a restore from its checkpoint', async () => {
   const gaps = fc.array(fc.tuple(fc.integer({ min: 1, max: 90 }), fc.nat(5_000_000), fc.constantFrom('a', 'b', 'c')), {
     minLength: 1,
     maxLength: 60,

@@ -359,7 +359,7 @@ export class ConsumerCore {
     return this.#source.atEnd ? Math.max(seen, this.#surroundings.stream.state().lastSeq) : seen;
   }
 
-  /** Makes the next `time` examine the ack waits of all pending messages. */
+  /** Makes the next call of `time()` examine the ack waits of all pending messages. */
   #recheckAcks(): void {
     this.ledger.ackDueMs = this.ledger.state.pending.size > 0 ? this.#surroundings.nowMs() : Infinity;
   }

@@ -105,7 +105,7 @@ export interface CoreOptions {
   readonly state:
     | {
         readonly kind: 'created';
-        /** The first membership, the same on every member. */
+        /** The group's initial members. Every member must start with the same list. */
         readonly membership: Membership;
         /** All members vote for this node in term 1 in advance, so that no election is needed. */
         readonly firstLeader: NodeId | undefined;

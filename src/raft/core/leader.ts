@@ -76,7 +76,7 @@ export class Leader {
     return this.#transfer?.to;
   }
 
-  /** For the host's answers: entries that were loaded, and checkpoints that were sent. */
+  /** The core notifies the replicator when entries were loaded from disk, or a checkpoint was sent. */
   get replicator(): Replicator {
     return this.#replicator;
   }

@@ -231,7 +231,7 @@ export class MessageTrace {
     this.#note('eg', { kind: ROUTE, name: peer.node, hop });
     const { buffer, headersStart, payloadStart, payloadEnd } = message;
     const headers = HOP.setIn(buffer.subarray(headersStart, payloadStart), hop);
-    // Set or removed here, so that clients can't use this header to send traces to other accounts.
+    // The origin header names the account that gets the trace, so a client's own value is replaced or removed.
     const isElsewhere = account.name !== this.#origin;
     const marked = isElsewhere ? ORIGIN.setIn(headers, this.#origin) : ORIGIN.removedFrom(headers);
     const forwarded = withBody(message, marked, buffer.subarray(payloadStart, payloadEnd));

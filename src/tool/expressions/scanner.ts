@@ -6,7 +6,7 @@ import { UsageError } from '../failure.ts';
 export type Token =
   | { readonly kind: 'number'; readonly value: number; readonly at: number }
   | { readonly kind: 'text'; readonly value: string; readonly at: number }
-  /** The end of the expression is a sign with an empty value. */
+  /** A `sign` is an operator or punctuation. One with an empty value marks the end of the expression. */
   | { readonly kind: 'name' | 'sign'; readonly value: string; readonly at: number };
 
 const TOKEN = new RegExp(
