@@ -83,7 +83,7 @@ export class InvariantError extends Error {
 
 /**
  * Asserts a condition that must hold for any input. If it fails, the code has a bug, and the node crashes and recovers
- * through Raft.
+ * through Raft. The hot path throws an `InvariantError` itself, so that it builds the message only on failure.
  */
 export function invariant(condition: boolean, message: string): asserts condition {
   if (!condition) throw new InvariantError(message);

@@ -63,6 +63,7 @@ class SystemClock {
   }
 }
 
+const RESOLVED = Promise.resolve();
 const systemClock = new SystemClock();
 
 /** Returns the system's time. Only for the few places without a `Runtime`. */
@@ -84,7 +85,8 @@ export class SystemRuntime implements Runtime {
   }
 
   soon(task: () => void): void {
-    queueMicrotask(task);
+    // `queueMicrotask` would create an async resource and a bound function for each task.
+    void RESOLVED.then(task);
   }
 
   after(delayMs: number, task: () => void): Timer {

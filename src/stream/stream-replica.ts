@@ -3,7 +3,7 @@
  * checkpoint creates a new instance.
  */
 import type { Seq } from '../base/brand.ts';
-import { invariant } from '../base/errors.ts';
+import { InvariantError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { yieldToEventLoop, type Runtime } from '../base/runtime.ts';
 import type { Entry, GroupHandle, LogIndex } from '../raft/index.ts';
@@ -106,7 +106,9 @@ export class StreamReplica {
     const { state } = this;
     const { body } = entry;
     const kind = entryKind(body);
-    invariant(kind !== undefined, `stream ${state.config.name}: entry ${entry.index} is of a kind unknown here`);
+    if (kind === undefined) {
+throw new InvariantError(`stream ${state.config.name}: entry ${entry.index} is of a kind unknown here`);
+}
     const timestampUs = state.advanceClock(entryTimestamp(body));
     state.appliedIndex = entry.index;
     this.#batches.watcher = isOwn && state.config.republish !== undefined ? this.#watcher : undefined;

@@ -3,7 +3,7 @@
  * the set consists of parallel arrays sorted by stream sequence: entries are appended at the end, marked dead in the
  * middle, and trimmed at the head.
  */
-import { invariant } from '../../base/errors.ts';
+import { InvariantError } from '../../base/errors.ts';
 
 const INITIAL_CAPACITY = 16;
 const EMPTY = new Float64Array(0);
@@ -85,7 +85,7 @@ export class AckPending {
   add(seq: number, firstDelivery: number, deliveredMs: number, attempts = 1, messageUs = 0): void {
     if (this.#tail === this.#seqs.length) this.#makeRoom();
     const at = this.#tail++;
-    invariant(at === this.#head || seq > this.#seqs[at - 1]!, `pending ${seq} is out of order`);
+    if (at !== this.#head && seq <= this.#seqs[at - 1]!) throw new InvariantError(`pending ${seq} is out of order`);
     this.#seqs[at] = seq;
     this.#firstDeliveries[at] = firstDelivery;
     this.#deliveredMs[at] = deliveredMs;

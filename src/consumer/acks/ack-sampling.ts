@@ -29,7 +29,7 @@ export class AckSampling {
 
   /** Notes the delivery time of message `seq`. */
   delivered(seq: number): void {
-    if (!this.#wanted) return;
+    if (!this.#wanted()) return;
     const { pending } = this.#ledger.state;
     this.#deliveredMs.set(seq, this.#surroundings.runtime.monotonicMs());
     if (this.#deliveredMs.size <= 2 * pending.size + MAX_STALE_TIMES) return;
@@ -38,7 +38,7 @@ export class AckSampling {
 
   /** Publishes a sample if this ack is chosen for one. Call it before the message leaves the pending set. */
   acked(tokens: AckTokens): void {
-    if (!this.#wanted) return;
+    if (!this.#wanted()) return;
     const { state } = this.#ledger;
     const { seq, consumerSeq, attempts } = tokens;
     const at = state.pending.find(seq);
@@ -52,7 +52,7 @@ export class AckSampling {
     this.#effects.advise({ kind: 'acked', attempt, ackMs: Math.max(0, tookMs) });
   }
 
-  get #wanted(): boolean {
+  #wanted(): boolean {
     const { sampleFreq, ackPolicy } = this.#ledger.state.config;
     return sampleFreq !== '' && ackPolicy === 'explicit';
   }

@@ -175,7 +175,7 @@ export class ConsumerCore {
     this.#priority.admitted(admission.body.group);
     pulls.add(target, admission.body, nowMs);
     // The request must be replicated: the next leader can only notify clients of requests that it knows.
-    if (this.#hasFollowers) this.#effects.record(RECORD_MS);
+    if (this.#hasFollowers()) this.#effects.record(RECORD_MS);
     this.#effects.turn = true;
   }
 
@@ -272,13 +272,13 @@ export class ConsumerCore {
   /** `count` of the newly stored messages first..last match this consumer's filter. */
   stored(first: number, last: number, count: number): void {
     this.#source.stored(first, last, count);
-    if (this.#isAwaited) this.#effects.turn = true;
+    if (this.#isAwaited()) this.#effects.turn = true;
   }
 
   /** Messages were stored, and it is unknown how many match this consumer's filter. */
   recountPending(): void {
     this.#source.recount();
-    if (this.#isAwaited) this.#effects.turn = true;
+    if (this.#isAwaited()) this.#effects.turn = true;
   }
 
   /** Message `seq` left the stream. Its subject is in subject[start, end) if it is known. */
@@ -311,7 +311,7 @@ export class ConsumerCore {
     const { held, state, log } = this.ledger;
     held.beforeRecord();
     this.#priority.beforeRecord();
-    if (this.#hasFollowers || state.waiting.size > 0) recordInboxes(state.waiting, this.#pulls.inboxes(), log);
+    if (this.#hasFollowers() || state.waiting.size > 0) recordInboxes(state.waiting, this.#pulls.inboxes(), log);
   }
 
   /** All steps that the log had at the last `beforeRecord` are recorded. */
@@ -319,7 +319,7 @@ export class ConsumerCore {
     this.ledger.followFloor();
     this.#priority.afterRecord();
     this.ledger.held.afterRecord();
-    if (this.#isAwaited) this.#effects.turn = true;
+    if (this.#isAwaited()) this.#effects.turn = true;
   }
 
   /** Handles the deadlines that have passed. Call it at `wakeAtMs`. */
@@ -331,7 +331,7 @@ export class ConsumerCore {
       this.#effects.turn = true;
     }
     const clients = dispatcher.push ?? this.#pulls;
-    if (clients.dueMs <= nowMs) clients.due(nowMs, ledger.state.deliveredConsumerSeq, this.#lastSeq);
+    if (clients.dueMs <= nowMs) clients.due(nowMs, ledger.state.deliveredConsumerSeq, this.#lastSeq());
     if (this.#pause.dueMs <= nowMs && this.#pause.ended()) {
       this.#advisePause();
       this.#effects.turn = true;
@@ -343,18 +343,18 @@ export class ConsumerCore {
   // ---- internals ------------------------------------------------------------------------------------------------
 
   /** True if a client waits for a message. */
-  get #isAwaited(): boolean {
+  #isAwaited(): boolean {
     const { push } = this.dispatcher;
     return push === undefined ? this.#pulls.size > 0 : push.active;
   }
 
   /** True if another node could become leader. */
-  get #hasFollowers(): boolean {
+  #hasFollowers(): boolean {
     return this.#surroundings.stream.status.voters.length > 1;
   }
 
   /** Stream sequence through which the consumer has examined the stream. */
-  get #lastSeq(): number {
+  #lastSeq(): number {
     const seen = Math.max(this.ledger.state.deliveredStreamSeq, this.#source.position - 1);
     return this.#source.atEnd ? Math.max(seen, this.#surroundings.stream.state().lastSeq) : seen;
   }

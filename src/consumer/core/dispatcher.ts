@@ -225,7 +225,7 @@ export class Dispatcher {
     } else {
       ledger.redeliver(seq, attempt, nowMs);
     }
-    if (!this.#needsRecord) {
+    if (!this.#needsRecord()) {
       this.#prepare(message, request, replyBytes);
       return 'send';
     }
@@ -295,7 +295,7 @@ export class Dispatcher {
 
   // ---- attempts that must be recorded first ---------------------------------------------------------------------
 
-  get #needsRecord(): boolean {
+  #needsRecord(): boolean {
     const { ackPolicy, direct, maxDeliver } = this.#ledger.state.config;
     return ackPolicy !== 'none' && maxDeliver > 0 && !direct;
   }

@@ -53,12 +53,12 @@ export class PushTarget {
     return this.target.interested;
   }
 
-  get #stalled(): boolean {
+  #stalled(): boolean {
     return this.#config.flowControl && this.#outstandingBytes > this.#windowBytes;
   }
 
   ready(): Readiness {
-    if (!this.target.interested || this.#stalled) return 'nobody';
+    if (!this.target.interested || this.#stalled()) return 'nobody';
     if (this.#uncheckedMessages < CONGESTION_CHECK_MESSAGES) return 'ready';
     if (this.#surroundings.congested(this.target)) return 'congested';
     this.#uncheckedMessages = 0;

@@ -61,41 +61,41 @@ export class PriorityRule {
     this.#ledger = ledger;
     this.#source = source;
     // An earlier leader set the pin, and this node doesn't know when it was last renewed.
-    if (this.#pins && this.pinId !== '') this.renew();
+    if (this.#pins() && this.pinId !== '') this.renew();
   }
 
   get pinId(): string {
     return this.#ledger.state.pin.id;
   }
 
-  get #config(): ConsumerConfig {
+  #config(): ConsumerConfig {
     return this.#ledger.state.config;
   }
 
   /** The first priority group. All groups share its pin. */
-  get #group(): string {
-    return this.#config.priorityGroups[0] ?? '';
+  #group(): string {
+    return this.#config().priorityGroups[0] ?? '';
   }
 
-  get #pins(): boolean {
-    return this.#config.priorityPolicy === 'pinned_client';
+  #pins(): boolean {
+    return this.#config().priorityPolicy === 'pinned_client';
   }
 
   /** State of the first group, the only one that consumer info shows. */
   get state(): PriorityGroupState | undefined {
-    if (this.#config.priorityPolicy === 'none') return undefined;
+    if (this.#config().priorityPolicy === 'none') return undefined;
     const { id, sinceUs } = this.#ledger.state.pin;
-    return { group: this.#group, pinId: id, pinnedUs: id === '' ? undefined : sinceUs };
+    return { group: this.#group(), pinId: id, pinnedUs: id === '' ? undefined : sinceUs };
   }
 
   /** Rank of a request in the queue: lower ranks are served first, equal ones in order of arrival. */
   rankOf(group: PullRequestGroup | undefined): number {
-    if (this.#config.priorityPolicy !== 'prioritized') return 0;
+    if (this.#config().priorityPolicy !== 'prioritized') return 0;
     return group?.priority ?? NO_PRIORITY;
   }
 
   judge(request: WaitingPull): Verdict {
-    switch (this.#config.priorityPolicy) {
+    switch (this.#config().priorityPolicy) {
       case 'none':
       case 'prioritized':
         return 'serve';
@@ -108,7 +108,7 @@ export class PriorityRule {
 
   /** A request was accepted. If it names the current pin, the pin is renewed. */
   admitted(group: PullRequestGroup | undefined): void {
-    if (this.#pins && this.pinId !== '' && group?.id === this.pinId) this.renew();
+    if (this.#pins() && this.pinId !== '' && group?.id === this.pinId) this.renew();
   }
 
   beforeRecord(): void {
@@ -119,24 +119,24 @@ export class PriorityRule {
     if (!this.#inEntry) return;
     this.#inEntry = false;
     this.#unrecorded = false;
-    this.#effects.advise({ kind: 'pinned', group: this.#group, pinId: this.pinId });
+    this.#effects.advise({ kind: 'pinned', group: this.#group(), pinId: this.pinId });
   }
 
   /** Gives the pinned client another `priority_timeout` to send its next request. */
   renew(): void {
-    const { priorityTimeoutMs } = this.#config;
+    const { priorityTimeoutMs } = this.#config();
     this.dueMs = priorityTimeoutMs > 0 ? Math.ceil(this.#surroundings.nowMs() + priorityTimeoutMs) : Infinity;
   }
 
   unpin(reason: 'timeout' | 'admin'): void {
     this.dueMs = Infinity;
     if (this.pinId !== '') this.#pin('');
-    this.#effects.advise({ kind: 'unpinned', group: this.#group, reason });
+    this.#effects.advise({ kind: 'unpinned', group: this.#group(), reason });
   }
 
   /** The configuration changed: ends the pin if the policy no longer uses one. */
   configured(): void {
-    if (this.#pins) return;
+    if (this.#pins()) return;
     this.dueMs = Infinity;
     if (this.pinId !== '') this.#pin('');
   }
@@ -145,12 +145,12 @@ export class PriorityRule {
     if (group === undefined) return true;
     const { minPending, minAckPending } = group;
     if (minPending <= 0 && minAckPending <= 0) return true;
-    const manyPending = minPending > 0 && this.#numPending >= minPending;
+    const manyPending = minPending > 0 && this.#numPending() >= minPending;
     return manyPending || (minAckPending > 0 && this.#ledger.state.pending.size >= minAckPending);
   }
 
   /** Number of undelivered messages, including the one about to be delivered. */
-  get #numPending(): number {
+  #numPending(): number {
     return this.#source.numPending() + (this.#ledger.redelivery.size > 0 ? 1 : 0);
   }
 

@@ -34,7 +34,7 @@ export class Ledger {
     this.state = replicated.clone();
     this.#stream = stream;
     this.#effects = effects;
-    const confirmed = this.#staysStored && isConfirmedByFlow(replicated.config);
+    const confirmed = this.#staysStored() && isConfirmedByFlow(replicated.config);
     this.#unconfirmed = confirmed ? new UnconfirmedDeliveries() : undefined;
   }
 
@@ -185,12 +185,12 @@ export class Ledger {
 
   /** A change was noted. If delivery removes messages from the stream, it should be recorded soon. */
   #noted(): void {
-    const isUrgent = this.state.config.ackPolicy !== 'none' || !this.#staysStored;
+    const isUrgent = this.state.config.ackPolicy !== 'none' || !this.#staysStored();
     this.#effects.record(isUrgent ? RECORD_MS : RECORD_UNACKED_MS);
   }
 
   /** True if delivered messages stay in the stream. */
-  get #staysStored(): boolean {
+  #staysStored(): boolean {
     return this.#stream.config.retention === 'limits';
   }
 }

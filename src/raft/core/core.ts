@@ -112,14 +112,14 @@ export class RaftCore {
         this.#stepPeer(input.message, effects);
         break;
       case 'propose':
-        this.#asLeader?.propose(input.records, effects);
+        this.#asLeader()?.propose(input.records, effects);
         return;
       case 'persisted':
         this.#persisted(input.index, input.term, input.hardState, effects);
         break;
       case 'loaded':
         if (input.to === this.#member.node) this.#member.loadedToApply(input.entries, effects);
-        else this.#asLeader?.replicator.loaded(input.to, input.entries, effects);
+        else this.#asLeader()?.replicator.loaded(input.to, input.entries, effects);
         return;
       case 'compact':
         this.#member.compactTo(input.index);
@@ -128,32 +128,32 @@ export class RaftCore {
         this.#member.log.evict(input.index);
         return;
       case 'readIndex':
-        if (this.#asLeader === undefined) effects.abortedReads.push(input.context);
-        else this.#asLeader.readIndex(input.context, effects);
+        if (this.#role.kind === 'leader') this.#role.readIndex(input.context, effects);
+        else effects.abortedReads.push(input.context);
         return;
       case 'changeMembership':
         // Replaces the outcome of an earlier change.
-        effects.membershipOutcome = this.#asLeader === undefined ? 'refused' : undefined;
-        this.#asLeader?.changeMembership(input.change, effects);
+        effects.membershipOutcome = this.#asLeader() === undefined ? 'refused' : undefined;
+        this.#asLeader()?.changeMembership(input.change, effects);
         break;
       case 'transferLeadership':
-        this.#asLeader?.transfer(input.to, effects);
+        this.#asLeader()?.transfer(input.to, effects);
         return;
       case 'snapshotSent':
-        this.#asLeader?.replicator.snapshotSent(input.to, input.index, input.success, effects);
+        this.#asLeader()?.replicator.snapshotSent(input.to, input.index, input.success, effects);
         return;
       case 'snapshotReceived':
         this.#snapshotReceived(input.from, input.snapshot, effects);
         return;
       case 'peerRestarted':
-        this.#asLeader?.peerRestarted(input.node, effects);
+        this.#asLeader()?.peerRestarted(input.node, effects);
         return;
       case 'repairNeeded':
         this.#member.beginRepair(effects);
         if (this.#role.kind !== 'follower') this.#becomeFollower(undefined, effects);
         return;
       case 'digest':
-        this.#asLeader?.setDigest(input.index, input.digest);
+        this.#asLeader()?.setDigest(input.index, input.digest);
         return;
       case 'continueAlone':
         if (this.#role.kind !== 'follower') this.#becomeFollower(undefined, effects);
@@ -162,7 +162,7 @@ export class RaftCore {
         return;
       case 'hibernate':
         if (this.#role.kind === 'follower') this.#role.hibernating = this.canHibernate;
-        else this.#asLeader?.hibernate(effects);
+        else this.#asLeader()?.hibernate(effects);
         return;
       case 'wake':
         this.#wake(effects);
@@ -176,6 +176,10 @@ export class RaftCore {
   get role(): Role {
     if (this.#role.kind !== 'follower') return this.#role.kind;
     return isVoter(this.#member.membership, this.#member.node) ? 'follower' : 'learner';
+  }
+
+  get isLeader(): boolean {
+    return this.#role.kind === 'leader';
   }
 
   get currentTerm(): Term {
@@ -227,11 +231,11 @@ export class RaftCore {
 
   /** True for a leader that has committed an entry of its own term. */
   get ready(): boolean {
-    return this.#asLeader?.ready ?? false;
+    return this.#asLeader()?.ready ?? false;
   }
 
   get canPropose(): boolean {
-    return this.#asLeader?.canPropose ?? false;
+    return this.#asLeader()?.canPropose ?? false;
   }
 
   /**
@@ -239,11 +243,11 @@ export class RaftCore {
    * given up.
    */
   get transferTarget(): NodeId | undefined {
-    return this.#asLeader?.transferTarget;
+    return this.#asLeader()?.transferTarget;
   }
 
   get hibernating(): boolean {
-    return this.#role.kind === 'follower' ? this.#role.hibernating : (this.#asLeader?.hibernating ?? false);
+    return this.#role.kind === 'follower' ? this.#role.hibernating : (this.#asLeader()?.hibernating ?? false);
   }
 
   /**
@@ -251,19 +255,19 @@ export class RaftCore {
    * Follower: its whole log is committed, and it knows the leader.
    */
   get canHibernate(): boolean {
-    if (this.#asLeader !== undefined) return this.#asLeader.canHibernate;
+    if (this.#role.kind === 'leader') return this.#role.canHibernate;
     const { log, commitIndex, repairing } = this.#member;
     return this.leader !== undefined && log.lastIndex === commitIndex && !repairing;
   }
 
   /** The other members as the leader sees them, sorted; empty unless this node leads. */
   get peers(): ReadonlyMap<NodeId, Progress> {
-    return this.#asLeader?.peers ?? NO_PEERS;
+    return this.#asLeader()?.peers ?? NO_PEERS;
   }
 
   /** True if reads at `commitIndex` are linearizable without asking other members. */
   hasLease(now: number): boolean {
-    return this.#asLeader?.hasLease(now) ?? false;
+    return this.#asLeader()?.hasLease(now) ?? false;
   }
 
   /** Undefined after the end of the log, and before the snapshot. */
@@ -285,14 +289,14 @@ export class RaftCore {
     return this.#member.log.entryAt(index);
   }
 
-  get #asLeader(): Leader | undefined {
+  #asLeader(): Leader | undefined {
     return this.#role.kind === 'leader' ? this.#role : undefined;
   }
 
   // --- Changing roles ---
 
   #becomeFollower(leader: NodeId | undefined, effects: Effects): void {
-    this.#asLeader?.stop(effects);
+    this.#asLeader()?.stop(effects);
     this.#role = { kind: 'follower', leader, hibernating: false };
     effects.restartElectionTimer = true;
     effects.statusChanged = true;
@@ -347,7 +351,7 @@ export class RaftCore {
   }
 
   #leaveIfRemoved(effects: Effects): void {
-    const leader = this.#asLeader;
+    const leader = this.#asLeader();
     if (leader === undefined || !leader.isRemoved) return;
     leader.abdicate(effects);
     this.#becomeFollower(undefined, effects);
@@ -372,14 +376,14 @@ export class RaftCore {
   }
 
   #heartbeatTimeout(nodeContact: NodeContact | undefined, effects: Effects): void {
-    const leader = this.#asLeader;
+    const leader = this.#asLeader();
     if (leader !== undefined && !leader.heartbeat(nodeContact, effects)) this.#becomeFollower(undefined, effects);
   }
 
   #persisted(index: LogIndex, term: Term, hardState: HardState | undefined, effects: Effects): void {
     const wasDurable = this.#member.termIsDurable;
     this.#member.persisted(index, term, hardState?.term);
-    this.#asLeader?.persisted(!wasDurable && this.#member.termIsDurable, effects);
+    this.#asLeader()?.persisted(!wasDurable && this.#member.termIsDurable, effects);
   }
 
   #snapshotReceived(from: NodeId, snapshot: SnapshotPoint, effects: Effects): void {
@@ -391,7 +395,7 @@ export class RaftCore {
   }
 
   #wake(effects: Effects): void {
-    this.#asLeader?.wake(effects);
+    this.#asLeader()?.wake(effects);
     if (this.#role.kind !== 'follower' || !this.#role.hibernating) return;
     this.#role.hibernating = false;
     effects.restartElectionTimer = true;
@@ -419,7 +423,7 @@ export class RaftCore {
         this.#appendEntries(message, effects);
         return;
       case 'appendEntriesReply':
-        this.#asLeader?.reply(message, effects);
+        this.#asLeader()?.reply(message, effects);
         return;
       case 'timeoutNow':
         this.#timeoutNow(message, effects);
@@ -455,7 +459,7 @@ export class RaftCore {
           return false;
         }
         // A member that hears from a leader must not help to depose it (§6): the lease depends on this.
-        if (this.#leaderIsKnown && !this.#heedsTransfer(message)) return false;
+        if (this.#leaderIsKnown() && !this.#heedsTransfer(message)) return false;
         break;
       case 'requestVoteReply':
         if (message.preVote && message.voteGranted) {
@@ -478,7 +482,7 @@ export class RaftCore {
   /** True if the current leader itself asked for this election, and has not withdrawn the request. */
   #heedsTransfer({ leadershipTransfer, transferTerm, transferRound }: RequestVote): boolean {
     if (!leadershipTransfer) return false;
-    const leader = this.#asLeader;
+    const leader = this.#asLeader();
     if (leader !== undefined && transferTerm === this.#member.currentTerm) return !leader.canPropose;
     return this.#member.heedsTransfer({ term: transferTerm, round: transferRound });
   }
@@ -493,13 +497,13 @@ export class RaftCore {
   }
 
   /** True if this node leads, or heard from a leader within the shortest election timeout. */
-  get #leaderIsKnown(): boolean {
+  #leaderIsKnown(): boolean {
     return this.#role.kind === 'leader' || this.#member.heardFromLeaderLately;
   }
 
   /** True if this follower still waits for its leader, and so refuses pre-votes for another one. */
-  get #leaderIsAwaited(): boolean {
-    return this.#leaderIsKnown || (this.leader !== undefined && this.#member.awaitsLeader);
+  #leaderIsAwaited(): boolean {
+    return this.#leaderIsKnown() || (this.leader !== undefined && this.#member.awaitsLeader);
   }
 
   /** Tells a peer with an older term about the current one, even if other members would ignore this node now. */
@@ -513,7 +517,7 @@ export class RaftCore {
     // member helps to replace it.
     const leaderIsSilent = this.hibernating;
     if (leaderIsSilent) this.#wake(effects);
-    if (message.preVote && (leaderIsSilent || this.#leaderIsAwaited)) refuseVote(this.#member, message, effects);
+    if (message.preVote && (leaderIsSilent || this.#leaderIsAwaited())) refuseVote(this.#member, message, effects);
     else answerVote(this.#member, message, effects);
   }
 

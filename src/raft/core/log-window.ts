@@ -2,7 +2,7 @@
  * Owns a core's view of its log: term and checksum of every entry after the snapshot, and the most recent entries
  * themselves. Older entries are on disk, and are loaded when a follower needs them.
  */
-import { invariant } from '../../base/errors.ts';
+import { invariant, InvariantError } from '../../base/errors.ts';
 import { chainChecksum } from '../record.ts';
 import type { Entry, LogIndex, Term } from '../types.ts';
 import type { RecoveredState } from './input.ts';
@@ -39,7 +39,7 @@ export class LogWindow {
     const { snapshot, log } = recovered;
     this.reset(snapshot.index, snapshot.term, snapshot.checksum);
     for (const entry of log) {
-      invariant(entry.index === this.#lastIndex + 1, `recovered log has a gap before ${entry.index}`);
+      if (entry.index !== this.#lastIndex + 1) throw new InvariantError(`recovered log has a gap before ${entry.index}`);
       this.#record(entry.index, entry.term, entry.checksum);
     }
     this.#durableIndex = this.#lastIndex;
@@ -99,8 +99,12 @@ export class LogWindow {
   }
 
   append(entry: Entry): void {
-    invariant(entry.index === this.#lastIndex + 1, `entry ${entry.index} does not follow ${this.#lastIndex}`);
-    invariant(entry.term >= this.lastTerm, `entry ${entry.index}: term ${entry.term} after ${this.lastTerm}`);
+    if (entry.index !== this.#lastIndex + 1) {
+throw new InvariantError(`entry ${entry.index} does not follow ${this.#lastIndex}`);
+}
+    if (entry.term < this.lastTerm) {
+throw new InvariantError(`entry ${entry.index}: term ${entry.term} after ${this.lastTerm}`);
+}
     this.#record(entry.index, entry.term, chainChecksum(entry.record));
     this.#entries.push(entry);
     this.#bytes += entry.record.length;

@@ -3,7 +3,7 @@
  * change. Roles read it freely, and change it only through the methods here.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { invariant } from '../../base/errors.ts';
+import { invariant, InvariantError } from '../../base/errors.ts';
 import type { PeerMessage } from '../messages.ts';
 import { sealRecord } from '../record.ts';
 import type { Entry, EntryKind, GroupId, LogIndex, Term } from '../types.ts';
@@ -244,7 +244,7 @@ export class MemberState {
   }
 
   commitTo(index: LogIndex, effects: Effects): void {
-    invariant(index <= this.log.lastIndex, `committing ${index} of ${this.log.lastIndex}`);
+    if (index > this.log.lastIndex) throw new InvariantError(`committing ${index} of ${this.log.lastIndex}`);
     if (index > this.#commitIndex) this.#commitIndex = index;
     this.handOut(effects);
   }

@@ -2,7 +2,7 @@
  * Owns the application of committed entries to a state machine: in order and in slices, with a digest of the state
  * after each slice. Slices end at fixed positions, so that replicas have digests of the same indexes to compare.
  */
-import { invariant } from '../../base/errors.ts';
+import { InvariantError } from '../../base/errors.ts';
 import { DigestRing } from './repair/digest-ring.ts';
 import type { Entry, LogIndex, StateMachine } from '../types.ts';
 
@@ -55,7 +55,7 @@ export class Applier {
     let last = this.#lastApplied;
     while (this.#head < this.#queue.length && bytes < SLICE_BYTES) {
       const entry = this.#queue[this.#head++]!;
-      invariant(entry.index === last + 1, `entry ${entry.index} is to be applied after ${last}`);
+      if (entry.index !== last + 1) throw new InvariantError(`entry ${entry.index} is to be applied after ${last}`);
       last = entry.index;
       bytes += entry.record.length;
       (entry.kind === 'normal' ? normal : own).push(entry);

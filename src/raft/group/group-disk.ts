@@ -1,4 +1,5 @@
 /** Owns a group's changes that wait for the next disk batch, and the actions that follow when they are durable. */
+import { clearArray } from '../../base/arrays.ts';
 import type { Checkpointer } from './checkpoints/checkpointer.ts';
 import type { Effects } from '../core/effects.ts';
 import type { PeerMessage } from '../messages.ts';
@@ -58,7 +59,7 @@ export class GroupDisk {
     // overwritten.
     if (effects.repaired) this.#storage.setRepairing(batch, false);
     for (const put of this.#puts) put(batch);
-    this.#puts.length = 0;
+    clearArray(this.#puts);
     const { install: received, hardState } = effects;
     if (received !== undefined) install(received);
     if (hardState !== undefined) this.#storage.putHardState(batch, hardState);
@@ -75,8 +76,8 @@ export class GroupDisk {
       whenDurable: this.#whenDurable,
     };
     this.#whenDurable = [];
-    effects.sendOncePersisted.length = 0;
-    effects.append.length = 0;
+    clearArray(effects.sendOncePersisted);
+    clearArray(effects.append);
     effects.hardState = undefined;
     effects.install = undefined;
     effects.repaired = false;

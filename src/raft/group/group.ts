@@ -2,6 +2,7 @@
  * Owns one group on this node: it passes inputs to the group's core, and carries out what the core and the other parts
  * of the group ask for. It never acts by itself: the host calls it in its turns.
  */
+import { clearArray } from '../../base/arrays.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { isCorruption } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -184,7 +185,7 @@ export class Group implements HandledGroup {
   }
 
   get isLeader(): boolean {
-    return this.#core.role === 'leader';
+    return this.#core.isLeader;
   }
 
   /** True if the group needs neither ticks nor messages now. */
@@ -207,11 +208,11 @@ export class Group implements HandledGroup {
   }
 
   get isReplacing(): boolean {
-    return this.#checkpoints.isReplacing || this.#installs;
+    return this.#checkpoints.isReplacing || this.#installs();
   }
 
   /** True if a received checkpoint will take effect with the next batch. */
-  get #installs(): boolean {
+  #installs(): boolean {
     return this.#effects.install !== undefined;
   }
 
@@ -332,19 +333,19 @@ export class Group implements HandledGroup {
       this.#host.send(this.id, message, this.#urgency.mayWait(message));
       this.#urgency.sent(message);
     }
-    effects.send.length = 0;
+    clearArray(effects.send);
     if (effects.apply.length > 0) {
       this.#clock.noteTraffic();
       this.handle.committed(effects.apply);
       this.#applier.enqueue(effects.apply);
-      effects.apply.length = 0;
+      clearArray(effects.apply);
     }
     for (const load of effects.load) void this.#run(loadEntries(this.storage, load, load.to === this.#host.node));
-    effects.load.length = 0;
+    clearArray(effects.load);
     this.handle.settle(effects, this.#applier);
     const { sender } = this.#checkpoints;
     for (const { to, index } of effects.snapshots) this.#performAll(sender.offer(to, index, core.currentTerm));
-    effects.snapshots.length = 0;
+    clearArray(effects.snapshots);
     if (effects.brokenChain !== undefined) void this.#run(this.#repair.brokenChain(effects.brokenChain, this));
     effects.brokenChain = undefined;
     if (!this.#rebuilding && this.#contact.review(core, this.#applier.lastApplied)) effects.statusChanged = true;
@@ -352,7 +353,7 @@ export class Group implements HandledGroup {
     // Without anything to write, messages need not wait for the disk.
     if (effects.sendOncePersisted.length > 0 && !this.#disk.isWriting && !this.needsDisk) {
       this.#sendPromises(effects.sendOncePersisted);
-      effects.sendOncePersisted.length = 0;
+      clearArray(effects.sendOncePersisted);
     }
   }
 
@@ -420,7 +421,7 @@ export class Group implements HandledGroup {
       case 'snapshotReceived':
         this.step({ kind: 'snapshotReceived', from: action.from, snapshot: action.snapshot });
         // The core committed more than the checkpoint covers meanwhile, and ignored it.
-        if (!this.#installs) this.#checkpoints.receiver.giveUp();
+        if (!this.#installs()) this.#checkpoints.receiver.giveUp();
         return;
       case 'fetchRecord':
         host.repairRecord(this, action.index);

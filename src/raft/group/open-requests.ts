@@ -1,6 +1,7 @@
 /**
  * Owns the requests to a group that still wait for their result: reads, leadership transfers and membership changes.
  */
+import { clearArray } from '../../base/arrays.ts';
 import { UnavailableError, type UnavailableReason } from '../../base/errors.ts';
 import type { Applier } from './applier.ts';
 import type { Effects } from '../core/effects.ts';
@@ -43,8 +44,8 @@ export class OpenRequests {
       this.#reads.get(context)?.reject(this.#error('notLeader', 'not the leader any more'));
       this.#reads.delete(context);
     }
-    effects.reads.length = 0;
-    effects.abortedReads.length = 0;
+    clearArray(effects.reads);
+    clearArray(effects.abortedReads);
   }
 
   transfer(): Promise<boolean> {

@@ -285,7 +285,7 @@ export class LoggedDisk implements KeyValueDisk {
     this.#unindexed.splice(0, count);
     for (const { bytes } of taken) this.#unindexedBytes -= bytes;
     this.#madeProgress();
-    if (this.#shouldSettle) this.#settleInBackground();
+    if (this.#shouldSettle()) this.#settleInBackground();
   }
 
   #countDurable(): number {
@@ -294,7 +294,7 @@ export class LoggedDisk implements KeyValueDisk {
     return count;
   }
 
-  get #shouldSettle(): boolean {
+  #shouldSettle(): boolean {
     if (this.#closing || this.#settling !== undefined) return false;
     return this.#bytesSinceSettled >= this.#segmentBytes || this.#index.freedBytes >= this.#segmentBytes;
   }

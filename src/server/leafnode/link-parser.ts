@@ -116,12 +116,12 @@ export class LinkParser {
     this.#pendingBytes = 0;
   }
 
-  get #halted(): boolean {
+  #halted(): boolean {
     return this.#paused || this.#stopped;
   }
 
   #parse(): void {
-    if (this.#halted || this.#pendingBytes === 0 || this.#pendingBytes < this.#needed) return;
+    if (this.#halted() || this.#pendingBytes === 0 || this.#pendingBytes < this.#needed) return;
     const input = this.#pending.length === 1 ? this.#pending[0]! : Buffer.concat(this.#pending, this.#pendingBytes);
     this.#pending = [];
     this.#pendingBytes = 0;
@@ -137,7 +137,7 @@ export class LinkParser {
   /** Handles all complete operations and returns the offset after the last one. */
   #consume(input: Buffer): number {
     let at = 0;
-    while (at < input.length && !this.#halted) {
+    while (at < input.length && !this.#halted()) {
       const next = this.#operation(input, at, input.length);
       if (next < 0) break;
       at = next;

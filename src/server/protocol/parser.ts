@@ -115,7 +115,7 @@ export class ProtocolParser {
 
   resume(): void {
     this.#paused = false;
-    while (this.#backlog.length > 0 && !this.#halted) this.#consume(this.#backlog.shift()!);
+    while (this.#backlog.length > 0 && !this.#halted()) this.#consume(this.#backlog.shift()!);
   }
 
   /** Stops parsing permanently, because the connection closes. */
@@ -126,14 +126,14 @@ export class ProtocolParser {
     this.#carried = 0;
   }
 
-  get #halted(): boolean {
+  #halted(): boolean {
     return this.#paused || this.#stopped;
   }
 
   #consume(chunk: Buffer): void {
     const end = chunk.length;
     let at = this.#carried > 0 ? this.#continueCarried(chunk) : 0;
-    while (at >= 0 && at < end && !this.#halted) {
+    while (at >= 0 && at < end && !this.#halted()) {
       const next = this.#operation(chunk, at, end);
       if (next === INCOMPLETE) this.#append(chunk, at, end);
       at = next === INCOMPLETE ? end : next;

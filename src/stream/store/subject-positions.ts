@@ -1,5 +1,5 @@
 /** Owns the search for the first, last and next message of a subject. Results are kept in the subject index. */
-import { invariant } from '../../base/errors.ts';
+import { invariant, InvariantError } from '../../base/errors.ts';
 import { BlockRef, type BlockTable } from './block-table.ts';
 import type { SubjectIndex } from './subject-index.ts';
 
@@ -36,7 +36,9 @@ export class SubjectPositions {
       seq += distance;
     }
     const found = this.next(id, seq);
-    invariant(found !== 0, `subject ${subjects.toString(id)} counts messages but has none at or after ${seq}`);
+    if (found === 0) {
+throw new InvariantError(`subject ${subjects.toString(id)} counts messages but has none at or after ${seq}`);
+}
     subjects.setFirst(id, found);
     return found;
   }

@@ -95,10 +95,10 @@ export class Checkpointer {
 
   /** True if pages, deletions or the list of dead entries must be written. */
   get hasWork(): boolean {
-    return this.#phase === 'writing' || this.#deadChanged || (this.#pins === 0 && this.#hasGarbage);
+    return this.#phase === 'writing' || this.#deadChanged || (this.#pins === 0 && this.#hasGarbage());
   }
 
-  get #hasGarbage(): boolean {
+  #hasGarbage(): boolean {
     return this.#storage.checkpoints.hasGarbage || this.#storage.dead.hasUpTo(this.#deletableThrough);
   }
 

@@ -69,7 +69,7 @@ export class DigestVote {
     const others = voters.filter((voter) => voter !== this.#node.node);
     const actions: Action[] = [];
     if (this.#ballot?.index !== index) {
-      if (own === undefined || own === digest || this.#isVoting) return NO_ACTIONS;
+      if (own === undefined || own === digest || this.#isVoting()) return NO_ACTIONS;
       const openedMs = this.#node.runtime.monotonicMs();
       this.#ballot = { index, openedMs, digests: new Map([[this.#node.node, own]]) };
       actions.push(...this.#tell(others, 'wanted', index, own));
@@ -88,7 +88,7 @@ export class DigestVote {
   }
 
   /** A vote ends when it is decided or has timed out: under load, reports arrive faster than answers. */
-  get #isVoting(): boolean {
+  #isVoting(): boolean {
     const { runtime, timing } = this.#node;
     return this.#ballot !== undefined && runtime.monotonicMs() - this.#ballot.openedMs < timing.heartbeatMs;
   }

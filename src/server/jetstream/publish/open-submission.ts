@@ -3,6 +3,7 @@
  * subjects and publishers. The memory of a submission is reused after it was sent and answered, because new buffers in
  * every turn would cost the garbage collector much time.
  */
+import { clearArray } from '../../../base/arrays.ts';
 import { copyBytes } from '../../../base/byte-writing.ts';
 import {
   emptyMessageView,
@@ -121,8 +122,8 @@ export class OpenSubmission {
     this.#messageBytes = 0;
     this.#replyBytes = 0;
     this.#count = 0;
-    this.#publishers.length = 0;
-    this.#publisherEnds.length = 0;
+    clearArray(this.#publishers);
+    clearArray(this.#publisherEnds);
     if (this.#batchReplies.length > 0) this.#batchReplies = [];
   }
 
