@@ -25,6 +25,7 @@ import { ClientConnection, type ConnectionOrigin, HANDOVER_MS } from './connecti
 import { NO_PROTOCOL_LOG, type ProtocolLog } from '../logging/protocol-log.ts';
 import { createRouting, type Routing, type RoutingOptions } from './routing.ts';
 import { RefusalCounts } from './refusal-counts.ts';
+import { withSharedReads } from './shared-reads.ts';
 import { TlsEntrance, type ClientTls, type Greeting } from './tls-entrance.ts';
 import { ChunkPool, type CloseReason, ERR, formatInfo, type ServerInfo } from '../protocol/index.ts';
 import type { SubjectRouter, TurnEnd } from '../router/index.ts';
@@ -159,7 +160,8 @@ export class FrontEnd {
       logger: options.logger,
       onSocket: (socket, origin, hasRoom) => {
         const tls = options.tls?.();
-        if (tls === undefined || !hasRoom) this.accept(socket, origin, hasRoom);
+        if (!hasRoom) this.accept(socket, origin, false);
+        else if (tls === undefined) this.accept(withSharedReads(socket), origin, true);
         else entrance.admit(socket, origin, tls);
       },
     });

@@ -23,6 +23,8 @@ export class Message implements Publication {
   routeBuffer: Buffer = NO_BYTES;
   routeStart = 0;
   routeEnd = 0;
+  /** A buffer that never changes again. While `buffer` is this one, a receiver may keep the body without a copy. */
+  immutableBuffer: Buffer | undefined;
 
   /** Sets one buffer for all parts. */
   setBuffer(buffer: Buffer): void {

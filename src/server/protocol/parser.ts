@@ -2,7 +2,7 @@
  * Owns parsing a client's bytes into operations: incrementally, in place, and with limits.
  *
  * Operations are parsed directly in the received chunk. Only an operation that continues in the next chunk is copied,
- * to the carry buffer. That grows by doubling as bytes arrive, never to a size that was only announced. If a PUB
+ * to the carry buffer. That grows in proportion to the bytes that arrived, whatever size was announced. If a PUB
  * repeats the previous control line or its subject, a comparison of bytes shows that, and earlier look-ups can be
  * reused.
  */
@@ -52,6 +52,11 @@ export interface ParserTerms {
 const INITIAL_CARRY_BYTES = 512;
 /** If the carry buffer is larger than this, it is released after use. */
 const KEPT_CARRY_BYTES = 16 * 1024;
+/**
+ * The carry buffer has room for at most this many times the bytes that arrived. So one full read reserves a message of
+ * the usual `max_payload`, whose bytes are then copied only once.
+ */
+const CARRY_GROWTH = 32;
 /** Longer control lines are not compared with the next one. */
 const REMEMBERED_LINE_BYTES = 512;
 const INCOMPLETE = -1;
@@ -101,11 +106,11 @@ export class ProtocolParser {
     this.#lineBytes = 0;
   }
 
-  /** Parses `chunk`. While the parser is paused, the bytes must not change. */
+  /** Parses `chunk`. The caller may reuse its memory afterwards: a paused parser copies the input that it keeps. */
   feed(chunk: Buffer): void {
     if (this.#stopped) return;
-    if (this.#paused || this.#backlog.length > 0) this.#backlog.push(chunk);
-    else this.#consume(chunk);
+    if (this.#paused || this.#backlog.length > 0) this.#backlog.push(Buffer.from(chunk));
+    else this.#consume(chunk, false);
   }
 
   /** Stops after the current operation. Input that was fed but not parsed is kept. */
@@ -115,7 +120,7 @@ export class ProtocolParser {
 
   resume(): void {
     this.#paused = false;
-    while (this.#backlog.length > 0 && !this.#halted()) this.#consume(this.#backlog.shift()!);
+    while (this.#backlog.length > 0 && !this.#halted()) this.#consume(this.#backlog.shift()!, true);
   }
 
   /** Stops parsing permanently, because the connection closes. */
@@ -130,7 +135,7 @@ export class ProtocolParser {
     return this.#paused || this.#stopped;
   }
 
-  #consume(chunk: Buffer): void {
+  #consume(chunk: Buffer, isOwned: boolean): void {
     const end = chunk.length;
     let at = this.#carried > 0 ? this.#continueCarried(chunk) : 0;
     while (at >= 0 && at < end && !this.#halted()) {
@@ -141,7 +146,9 @@ export class ProtocolParser {
     // Otherwise the reused message object would keep the buffers in memory. A chunk is much larger than everything else
     // that an idle connection needs.
     this.#message.setBuffer(NO_BYTES);
-    if (at >= 0 && at < end && !this.#stopped) this.#backlog.unshift(chunk.subarray(at));
+    this.#message.immutableBuffer = undefined;
+    if (at < 0 || at >= end || this.#stopped) return;
+    this.#backlog.unshift(isOwned ? chunk.subarray(at) : Buffer.from(chunk.subarray(at)));
   }
 
   /** Completes the operation in the carry buffer. Returns the offset in `chunk` where the next operation begins. */
@@ -163,6 +170,7 @@ export class ProtocolParser {
     const taken = Math.min(this.#needed - this.#carried, chunk.length - at);
     this.#append(chunk, at, at + taken);
     if (this.#carried < this.#needed) return chunk.length;
+    if (this.#carry.length > KEPT_CARRY_BYTES) this.#message.immutableBuffer = this.#carry;
     if (this.#operation(this.#carry, 0, this.#carried) === FAILED) return FAILED;
     this.#releaseCarry();
     return at + taken;
@@ -171,10 +179,8 @@ export class ProtocolParser {
   #append(chunk: Buffer, start: number, end: number): void {
     const size = this.#carried + end - start;
     if (size > this.#carry.length) {
-      const doubled = Math.max(size, INITIAL_CARRY_BYTES, this.#carry.length * 2);
-      const larger = Buffer.allocUnsafeSlow(
-        this.#needed === 0 ? doubled : Math.max(size, Math.min(doubled, this.#needed)),
-      );
+      const wanted = this.#needed === 0 ? size * 2 : Math.min(size * CARRY_GROWTH, this.#needed);
+      const larger = Buffer.allocUnsafeSlow(Math.max(wanted, size, INITIAL_CARRY_BYTES));
       this.#carry.copy(larger, 0, 0, this.#carried);
       this.#carry = larger;
     }

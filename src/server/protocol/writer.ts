@@ -12,6 +12,8 @@ import type { Message } from './message.ts';
 const MAX_WRITE_BYTES = 1024 * 1024;
 /** Room for `HMSG` with its blanks, two sizes of at most ten digits, and three line ends. */
 const FRAMING_BYTES = 40;
+/** A smaller payload is copied, which is cheaper than a separate part of a write. */
+const SHARED_PAYLOAD_BYTES = 16 * 1024;
 const UPPER_H = 0x48;
 const UPPER_M = 0x4d;
 const UPPER_S = 0x53;
@@ -22,6 +24,8 @@ const NO_VIEW = new DataView(new ArrayBuffer(0));
 interface FilledChunk {
   readonly chunk: Buffer;
   readonly bytes: number;
+  /** False for the payload of a large message, which other connections may share. */
+  readonly isPooled: boolean;
 }
 
 export class ProtocolWriter {
@@ -89,8 +93,8 @@ export class ProtocolWriter {
   }
 
   /**
-   * Adds MSG, or HMSG if the message has headers and `withHeaders` is true. Everything is copied. Returns the number of
-   * bytes in headers and payload.
+   * Adds MSG, or HMSG if the message has headers and `withHeaders` is true. Everything is copied, except for a large
+   * payload that never changes. Returns the number of bytes in headers and payload.
    */
   message(sid: Buffer, message: Message, withHeaders: boolean): number {
     const { subjectStart, subjectEnd, replyStart, replyEnd, headersStart, headersEnd, payloadStart, payloadEnd } =
@@ -98,7 +102,8 @@ export class ProtocolWriter {
     const headerBytes = withHeaders ? headersEnd - headersStart : 0;
     const payloadBytes = payloadEnd - payloadStart;
     const needed = FRAMING_BYTES + subjectEnd - subjectStart + sid.length + replyEnd - replyStart;
-    const chunk = this.#reserve(needed + headerBytes + payloadBytes);
+    const isShared = payloadBytes >= SHARED_PAYLOAD_BYTES && canShare(message);
+    let chunk = this.#reserve(needed + headerBytes + (isShared ? 0 : payloadBytes));
     let at = this.#used;
     if (headerBytes > 0) chunk[at++] = UPPER_H;
     chunk[at] = UPPER_M;
@@ -121,7 +126,12 @@ export class ProtocolWriter {
     chunk[at] = CR;
     chunk[at + 1] = LF;
     at += 2;
-    if (headerBytes > 0 && headersEnd === payloadStart) {
+    if (isShared) {
+      this.#advance(copyBytes(chunk, at, message.buffer, headersStart, headersStart + headerBytes));
+      this.#share(message.buffer.subarray(payloadStart, payloadEnd));
+      chunk = this.#reserve(FRAMING_BYTES);
+      at = this.#used;
+    } else if (headerBytes > 0 && headersEnd === payloadStart) {
       at = copyBytes(chunk, at, message.buffer, headersStart, payloadEnd);
     } else {
       if (headerBytes > 0) at = copyBytes(chunk, at, message.buffer, headersStart, headersEnd);
@@ -131,6 +141,12 @@ export class ProtocolWriter {
     chunk[at + 1] = LF;
     this.#advance(at + 2);
     return headerBytes + payloadBytes;
+  }
+
+  #share(payload: Buffer): void {
+    this.#closeChunk();
+    this.#filled.push({ chunk: payload, bytes: payload.length, isPooled: false });
+    this.#gatheredBytes += payload.length;
   }
 
   /** Writes the collected output to the transport. If a write is in progress, the output follows when that is done. */
@@ -163,7 +179,7 @@ export class ProtocolWriter {
   /** Discards the pending output. The chunks of the current write are not reused: the transport may still read them. */
   discard(): void {
     this.#onDrained = undefined;
-    for (const { chunk } of this.#filled) this.#pool.giveBack(chunk);
+    for (const { chunk, isPooled } of this.#filled) if (isPooled) this.#pool.giveBack(chunk);
     this.#filled = [];
     if (this.#chunk !== undefined) this.#pool.giveBack(this.#chunk);
     this.#chunk = undefined;
@@ -175,7 +191,7 @@ export class ProtocolWriter {
   }
 
   #written(leaving: readonly FilledChunk[]): void {
-    for (const { chunk } of leaving) this.#pool.giveBack(chunk);
+    for (const { chunk, isPooled } of leaving) if (isPooled) this.#pool.giveBack(chunk);
     this.#bytesUnderWay = 0;
     this.#writingSinceMs = undefined;
     if (this.#gatheredBytes > 0) {
@@ -223,9 +239,14 @@ export class ProtocolWriter {
     // connections need little memory.
     if (this.#used * 4 < this.#nextChunkBytes)
       this.#nextChunkBytes = Math.max(MIN_CHUNK_BYTES, this.#nextChunkBytes / 2);
-    this.#filled.push({ chunk: this.#chunk, bytes: this.#used });
+    this.#filled.push({ chunk: this.#chunk, bytes: this.#used, isPooled: true });
     this.#chunk = undefined;
     this.#view = NO_VIEW;
     this.#used = 0;
   }
+}
+
+/** A shared payload keeps its whole buffer alive. It must be most of that, or `pendingBytes` would not bound memory. */
+function canShare({ buffer, immutableBuffer, payloadStart, payloadEnd }: Message): boolean {
+  return buffer === immutableBuffer && (payloadEnd - payloadStart) * 2 > buffer.length;
 }
