@@ -16,7 +16,7 @@
  * Checksums are chained, so stale, swapped, misplaced or missing records are detected as well as flipped bits. A
  * compacted record keeps its original checksum, so that the next entry still refers to it correctly.
  */
-import { crc32c } from '../base/checksum.ts';
+import { appendChecksum, crc32c } from '../base/checksum.ts';
 import { readSafeInteger, writeSafeInteger } from './safe-integer.ts';
 import type { Entry, EntryKind, GroupId, LogIndex, Term } from './types.ts';
 
@@ -120,6 +120,12 @@ export function openRecord(
   const term = readSafeInteger(record, AT_TERM) as Term;
   if (term < 1) return 'term';
   return { index, term, kind, record, body: record.subarray(RECORD_HEADER_BYTES) };
+}
+
+/** Equals `crc32c(record, previous)` for a valid record, but reads only the record's own checksum. */
+export function wholeChecksum(record: Buffer, previous: number): number {
+  const rest = { checksum: record.readUInt32BE(0), bytes: record.length - AT_PREVIOUS };
+  return appendChecksum(crc32c(record.subarray(0, AT_PREVIOUS), previous), rest);
 }
 
 /** The checksum by which the next entry refers to this one: that of the record as it was replicated. */

@@ -123,6 +123,9 @@ export interface StateMachine {
    */
   followersMayLag?(): boolean;
 
+  /** False if new records are unlikely to be read after they were applied, and need no cache. Default: true. */
+  expectsReads?(): boolean;
+
   /**
    * Returns a running hash over all changes of the state, as of `lastApplied`: an unsigned 32-bit number that replicas
    * compare.

@@ -175,6 +175,14 @@ class Stream implements StateMachine {
     this.#extension.canProposeAgain();
   }
 
+  /** Every replica answers direct gets, but only the leader delivers to consumers and adds to counters. */
+  expectsReads(): boolean {
+    const { replica, leader } = this.#roles;
+    const { allowDirect, mirrorDirect, allowMsgCounter } = replica.state.config;
+    if (allowDirect || mirrorDirect) return true;
+    return leader !== undefined && (allowMsgCounter || this.#extension.consumerCount() > 0);
+  }
+
   /** Followers only show messages through direct gets. Operations, which change what a node monitors, never wait. */
   followersMayLag(): boolean {
     const { replica, leader } = this.#roles;

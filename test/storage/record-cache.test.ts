@@ -52,3 +52,15 @@ for (const [origin, makeRecord] of Object.entries(SMALL_RECORDS)) {
     assert.ok(group.size > 5000, `${group.size} records`);
   });
 }
+
+test('records that their group has evicted leave their room to other groups', () => {
+  const cache = new RecordCache(4.5 * MIB);
+  const read: CachedGroup = new Map();
+  const unread: CachedGroup = new Map();
+  cache.add(read, 1 as LogIndex, Buffer.alloc(MIB));
+  for (let index = 1; index <= 21; index++) {
+    cache.add(unread, index as LogIndex, Buffer.alloc(MIB));
+    if (index % 2 === 1) cache.evict(unread, (index - 1) as LogIndex);
+  }
+  assert.deepEqual([[...read.keys()], [...unread.keys()]], [[1], [21]]);
+});

@@ -474,6 +474,9 @@ export class Group implements HandledGroup {
       const input = { kind: 'digest', index: applier.lastApplied, digest: this.machine.digest() } as const;
       this.#core.step(input, runtime.monotonicMs(), this.#effects);
     }
+    if (this.machine.expectsReads?.() === false) {
+      this.storage.uncache(Math.min(applier.lastApplied, this.#core.durableIndex) as LogIndex);
+    }
     this.#status.applied(this.#core, applier.lastApplied);
     this.#performAll(this.#checkpoints.beginIfDue(this));
     return this.hasToApply;

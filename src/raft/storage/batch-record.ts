@@ -14,6 +14,7 @@
  * No two records share a page, so that an interrupted write can't damage earlier records.
  */
 import { crc32c } from '../../base/checksum.ts';
+import { wholeChecksum } from '../record.ts';
 import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
 
 export const BLOCK_BYTES = 4096;
@@ -38,8 +39,8 @@ export interface Place {
 
 export type Change =
   | { readonly kind: 'put'; readonly key: Buffer; readonly value: Buffer }
-  /** Stores a value that stays in the log. */
-  | { readonly kind: 'bulk'; readonly key: Buffer; readonly value: Buffer }
+  /** Stores a value that stays in the log. `isRecord`: see `DiskBatch.put`. */
+  | { readonly kind: 'bulk'; readonly key: Buffer; readonly value: Buffer; readonly isRecord?: boolean }
   | { readonly kind: 'delete'; readonly key: Buffer }
   /** Moves the value at `from` to this batch, if the key still refers to it. */
   | { readonly kind: 'move'; readonly key: Buffer; readonly value: Buffer; readonly from: Place };
@@ -89,7 +90,8 @@ export function encodeBatch(changes: readonly Change[], header: { database: numb
       continue;
     }
     buffers.push(change.value);
-    valuesChecksum = crc32c(change.value, valuesChecksum);
+    const isRecord = change.kind === 'bulk' && change.isRecord === true;
+    valuesChecksum = isRecord ? wholeChecksum(change.value, valuesChecksum) : crc32c(change.value, valuesChecksum);
     const place = { key, offset: end, bytes: change.value.length };
     if (change.kind === 'move') logged.push({ kind: 'move', ...place, from: change.from });
     else logged.push({ kind: 'bulk', ...place });

@@ -131,7 +131,7 @@ export class GroupStorage {
   append(batch: DiskBatch, entries: readonly Entry[]): void {
     const data = this.dataBatch(batch);
     for (const entry of entries) {
-      data.put(entryKey(this.group, entry.index), entry.record);
+      data.put(entryKey(this.group, entry.index), entry.record, true);
       this.#cache.add(this.#cached, entry.index, entry.record);
     }
     this.deleteAfter(batch, entries[entries.length - 1]!.index);
@@ -152,12 +152,20 @@ export class GroupStorage {
   }
 
   cachedRecord(index: LogIndex): Buffer | undefined {
-    return this.#cached.get(index);
+    return this.#cached.get(index)?.record;
+  }
+
+  /**
+   * Evicts the records up to `through`, which must be on disk. The garbage collector frees a young buffer cheaply, and
+   * one that has passed through the cache only with a full collection.
+   */
+  uncache(through: LogIndex): void {
+    if (this.#memory === undefined) this.#cache.evict(this.#cached, through);
   }
 
   /** Reads a record. @throws {StorageError} STORAGE_CORRUPT if it is missing or damaged */
   async readRecord(index: LogIndex): Promise<Buffer> {
-    const cached = this.#cached.get(index);
+    const cached = this.cachedRecord(index);
     if (cached !== undefined) return cached;
     const entry = await this.readEntry(index);
     if (entry !== undefined) return entry.record;
@@ -166,7 +174,7 @@ export class GroupStorage {
 
   /** Undefined if the entry is missing or damaged. */
   async readEntry(index: LogIndex): Promise<Entry | undefined> {
-    const record = this.#cached.get(index) ?? (await this.#data.get(entryKey(this.group, index)));
+    const record = this.cachedRecord(index) ?? (await this.#data.get(entryKey(this.group, index)));
     if (record === undefined) return undefined;
     const entry = openRecord(record, { group: this.group, index });
     return typeof entry === 'string' ? undefined : entry;

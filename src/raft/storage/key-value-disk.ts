@@ -5,7 +5,8 @@
 
 /** Collects changes, which become visible with `KeyValueDisk.write`. Keys and values are not copied. */
 export interface DiskBatch {
-  put(key: Buffer, value: Buffer): void;
+  /** `isRecord`: the value begins with the checksum of its other bytes, so the disk need not compute one. */
+  put(key: Buffer, value: Buffer, isRecord?: boolean): void;
   delete(key: Buffer): void;
 }
 

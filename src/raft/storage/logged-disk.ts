@@ -60,9 +60,9 @@ class LogBatch implements DiskBatch {
     this.#mayBeLarge = mayBeLarge;
   }
 
-  put(key: Buffer, value: Buffer): void {
-    const kind = value.length >= LARGE_VALUE_BYTES && this.#mayBeLarge(key) ? 'bulk' : 'put';
-    this.changes.push({ kind, key, value });
+  put(key: Buffer, value: Buffer, isRecord = false): void {
+    const isLarge = value.length >= LARGE_VALUE_BYTES && this.#mayBeLarge(key);
+    this.changes.push(isLarge ? { kind: 'bulk', key, value, isRecord } : { kind: 'put', key, value });
   }
 
   delete(key: Buffer): void {

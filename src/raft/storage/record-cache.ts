@@ -4,12 +4,13 @@
  */
 import type { LogIndex } from '../types.ts';
 
-export type CachedGroup = Map<LogIndex, Buffer>;
+export type CachedGroup = Map<LogIndex, Slot>;
 
 interface Slot {
   readonly group: CachedGroup;
   readonly index: LogIndex;
-  readonly record: Buffer;
+  /** Undefined after the record was evicted. */
+  record: Buffer | undefined;
 }
 
 /** Memory of the objects that describe a record. For a small record these are the larger part. */
@@ -32,19 +33,33 @@ export class RecordCache {
   }
 
   add(group: CachedGroup, index: LogIndex, record: Buffer): void {
-    group.set(index, record);
-    this.#queue.push({ group, index, record });
+    const slot = { group, index, record };
+    group.set(index, slot);
+    this.#queue.push(slot);
     this.#bytes += record.length + OVERHEAD_BYTES;
     while (this.#bytes > this.#maxBytes && this.#queue.length - this.#head > 1) this.#dropOldest();
   }
 
-  #dropOldest(): void {
-    const { group, index, record } = this.#queue[this.#head]!;
-    // The array is shortened later, but the record must be released now.
-    this.#queue[this.#head++] = undefined;
-    this.#bytes -= record.length + OVERHEAD_BYTES;
+  /** Evicts the group's record at `through`, and the earlier ones down to the first gap. */
+  evict(group: CachedGroup, through: LogIndex): void {
+    for (let index = through; group.has(index); index--) this.#release(group.get(index)!);
+    while (this.#queue.length > this.#head && this.#queue.at(-1)!.record === undefined) {
+      this.#queue.pop();
+      this.#bytes -= OVERHEAD_BYTES;
+    }
+  }
+
+  #release(slot: Slot): void {
+    this.#bytes -= slot.record?.length ?? 0;
+    slot.record = undefined;
     // The record may have been replaced by one of a newer leader, which has its own slot.
-    if (group.get(index) === record) group.delete(index);
+    if (slot.group.get(slot.index) === slot) slot.group.delete(slot.index);
+  }
+
+  #dropOldest(): void {
+    this.#release(this.#queue[this.#head]!);
+    this.#queue[this.#head++] = undefined;
+    this.#bytes -= OVERHEAD_BYTES;
     if (this.#head < COMPACT_AFTER || this.#head * 2 < this.#queue.length) return;
     this.#queue = this.#queue.slice(this.#head);
     this.#head = 0;

@@ -29,11 +29,11 @@ export class WriteBatch implements DiskBatch {
     return this.#checksum;
   }
 
-  put(key: Buffer, value: Buffer): void {
+  put(key: Buffer, value: Buffer, isRecord = false): void {
     this.#operations++;
     this.#bytes += key.length + value.length;
     this.#checksum = (crc32c(key, this.#checksum) ^ checksumOfValue(value)) >>> 0;
-    this.disk.put(key, value);
+    this.disk.put(key, value, isRecord);
   }
 
   delete(key: Buffer): void {
