@@ -187,6 +187,11 @@ export interface GroupHandle {
    * see `canProposeAgain`.
    */
   readonly canPropose: boolean;
+  /**
+   * True if an entry of this size is worth writing beside the one for which `canPropose` waits. `canPropose` then waits
+   * for both.
+   */
+  canProposeBeside?(bytes: number): boolean;
 
   /**
    * Resolves when everything that was committed anywhere before this call is applied on this node, and this node was

@@ -1,6 +1,7 @@
 /**
  * Owns the disk from the view of one process. Writes take time: a synced write is first in the cache and later on the
- * disk, so that a crash can happen in between. Pending writes of a dead process never complete.
+ * disk, so that a crash can happen in between. Pending writes of a dead process never complete. Writes may overlap,
+ * and take effect in their order, as the batch log guarantees.
  */
 import type { DiskBatch, KeyRange, KeyValueDisk } from '../../src/raft/index.ts';
 import type { Random } from './random.ts';
@@ -20,8 +21,12 @@ interface Surroundings {
 }
 
 export class ProcessDisk implements KeyValueDisk {
+  /** Far below that of a real disk, so that the small batches of a simulation overlap. */
+  readonly overlapBytes = 1;
   readonly #disk: KeyValueDisk;
   readonly #surroundings: Surroundings;
+  /** The latest write. */
+  #last: Promise<void> | undefined;
 
   constructor(disk: KeyValueDisk, surroundings: Surroundings) {
     this.#disk = disk;
@@ -53,13 +58,17 @@ export class ProcessDisk implements KeyValueDisk {
     return this.#disk.batch();
   }
 
-  async write(batch: DiskBatch, sync: boolean): Promise<void> {
+  write(batch: DiskBatch, sync: boolean): Promise<void> {
+    // The batch reaches the cache after the end of the write before it, whose sync would otherwise cover both.
+    const cached = this.#writeAfter(this.#last, batch, false);
+    return (this.#last = sync ? cached.then(() => this.#writeAfter(undefined, this.#disk.batch(), true)) : cached);
+  }
+
+  async #writeAfter(before: Promise<void> | undefined, batch: DiskBatch, sync: boolean): Promise<void> {
     await this.#pause();
-    await this.#disk.write(batch, false);
+    await before;
     await this.#alive();
-    if (!sync) return;
-    await this.#pause();
-    await this.#disk.write(this.#disk.batch(), true);
+    await this.#disk.write(batch, sync);
     await this.#alive();
   }
 

@@ -10,11 +10,21 @@ import type { IndexDatabase } from '../../src/raft/storage/value-index.ts';
 const PAGE = 4096;
 
 type Chance = () => number;
+type Range = readonly [start: number, end: number];
 
 class Platter {
   durable: Buffer = Buffer.alloc(0);
   /** The content as a running process reads it. */
   seen: Buffer = Buffer.alloc(0);
+  /** Ranges of the writes without sync that have ended. */
+  readonly unsynced: Range[] = [];
+
+  /** Only these ranges become durable: a synced write does nothing for another one that is in flight. */
+  sync(ranges: readonly Range[]): void {
+    const length = Math.max(this.durable.length, ...ranges.map(([, end]) => end));
+    this.durable = Buffer.concat([this.durable], length);
+    for (const [start, end] of ranges) this.seen.copy(this.durable, start, start, end);
+  }
 
   write(bytes: Buffer, offset: number): void {
     const length = Math.max(this.seen.length, offset + bytes.length);
@@ -36,15 +46,23 @@ export class FaultyFiles {
   readonly platters = new Map<number, Platter>();
   #power = { on: true };
 
+  /** Awaited before a write reaches the cache, and before it ends. */
+  delay: (write: { readonly bytes: Buffer; readonly offset: number }) => Promise<void> | undefined = () => undefined;
+
   get bytes(): number {
     let bytes = 0;
     for (const { seen } of this.platters.values()) bytes += seen.length;
     return bytes;
   }
 
-  crash(chance: Chance): void {
+  /** Ends the process. What it has written stays in the cache. */
+  kill(): void {
     this.#power.on = false;
     this.#power = { on: true };
+  }
+
+  crash(chance: Chance): void {
+    this.kill();
     for (const platter of this.platters.values()) platter.crash(chance);
   }
 
@@ -61,12 +79,18 @@ export class FaultyFiles {
         await alive();
         const platter = new Platter();
         platters.set(segment, platter);
-        return fileOn(platter, alive);
+        return fileOn(platter, alive, this);
       },
       open: async (segment) => {
         await alive();
         const platter = platters.get(segment);
-        return platter && fileOn(platter, alive);
+        return platter && fileOn(platter, alive, this);
+      },
+      truncate: async (segment, bytes) => {
+        await alive();
+        const platter = platters.get(segment)!;
+        platter.seen = platter.seen.subarray(0, bytes);
+        platter.durable = Buffer.from(platter.seen);
       },
       remove: async (segment) => {
         await alive();
@@ -87,18 +111,24 @@ function aliveWith(power: { readonly on: boolean }): () => Promise<void> {
   };
 }
 
-function fileOn(platter: Platter, alive: () => Promise<void>): SegmentFile {
+function fileOn(platter: Platter, alive: () => Promise<void>, files: FaultyFiles): SegmentFile {
   return {
     write: async (buffers, offset, sync) => {
+      const bytes = Buffer.concat(buffers);
+      const range: Range = [offset, offset + bytes.length];
+      const earlier = [...platter.unsynced];
+      await files.delay({ bytes, offset });
       await alive();
-      platter.write(Buffer.concat(buffers), offset);
+      platter.write(bytes, offset);
+      await files.delay({ bytes, offset });
       await alive();
-      if (sync) platter.durable = Buffer.from(platter.seen);
+      if (sync) platter.sync([...earlier, range]);
+      else platter.unsynced.push(range);
     },
     sync: async () => {
-      const synced = Buffer.from(platter.seen);
+      const earlier = [...platter.unsynced];
       await alive();
-      platter.durable = synced;
+      platter.sync(earlier);
     },
     read: async (offset, bytes) => {
       await alive();

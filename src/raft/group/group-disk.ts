@@ -27,7 +27,9 @@ export class GroupDisk {
   readonly #checkpointer: Checkpointer;
   readonly #puts: BatchChange[] = [];
   #whenDurable: (() => void)[] = [];
-  #writing = false;
+  #writesInFlight = 0;
+  /** True if the latest write has nothing but entries. */
+  #wroteOnlyEntries = false;
 
   constructor(storage: GroupStorage, effects: Effects, checkpointer: Checkpointer) {
     this.#storage = storage;
@@ -41,7 +43,24 @@ export class GroupDisk {
 
   /** True while a batch with changes of this group is being written. */
   get isWriting(): boolean {
-    return this.#writing;
+    return this.#writesInFlight > 0;
+  }
+
+  /**
+   * Bytes of entries that the group would add to a batch while another one is in flight. Undefined if it must wait: of
+   * one group, only writes of entries overlap. Checkpoints and repairs build on the end of their previous write.
+   */
+  get overlappingBytes(): number | undefined {
+    if (this.isWriting && !(this.#wroteOnlyEntries && this.#hasOnlyEntries())) return undefined;
+    let bytes = 0;
+    if (this.#storage.storage === 'file') for (const { record } of this.#effects.append) bytes += record.length;
+    return bytes;
+  }
+
+  #hasOnlyEntries(): boolean {
+    const { hardState, install, repaired } = this.#effects;
+    if (hardState !== undefined || install !== undefined || repaired) return false;
+    return this.#puts.length === 0 && !this.#checkpointer.hasWork;
   }
 
   put(change: BatchChange, durable?: () => void): void {
@@ -54,7 +73,8 @@ export class GroupDisk {
    */
   collect(batch: WriteBatch, install: (received: NonNullable<Effects['install']>) => void): GroupWrite {
     const effects = this.#effects;
-    this.#writing = true;
+    this.#writesInFlight++;
+    this.#wroteOnlyEntries = this.#storage.storage === 'file' && this.#hasOnlyEntries();
     // Before the other changes: one of them may mark a new loss, which was found after this repair and must not be
     // overwritten.
     if (effects.repaired) this.#storage.setRepairing(batch, false);
@@ -84,8 +104,8 @@ export class GroupDisk {
     return write;
   }
 
-  /** The collected changes are on disk. */
+  /** The changes of the oldest write in flight are on disk. */
   written(): void {
-    this.#writing = false;
+    this.#writesInFlight--;
   }
 }

@@ -64,12 +64,18 @@ export class Handle implements GroupHandle {
   // --- Proposals ---
 
   /**
-   * True if the leader may propose an entry. Only one entry at a time waits for the local disk; later work is collected
-   * for the next one.
+   * True if the leader may propose an entry. While an entry waits for the local disk, later work is collected for the
+   * next one.
    */
   get canPropose(): boolean {
     const { core, takesInputs } = this.#group;
     return core.canPropose && takesInputs && core.durableIndex === core.lastIndex && this.#proposals.hasRoom;
+  }
+
+  canProposeBeside(bytes: number): boolean {
+    const { core, takesInputs, storage } = this.#group;
+    if (storage.storage !== 'file' || bytes < storage.node.overlapBytes) return false;
+    return core.canPropose && takesInputs && core.durableIndex === core.lastIndex - 1 && this.#proposals.hasRoom;
   }
 
   propose(record: Buffer): LogIndex | undefined {

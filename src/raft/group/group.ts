@@ -488,6 +488,11 @@ export class Group implements HandledGroup {
     return !this.#rebuilding && this.#disk.hasWork;
   }
 
+  /** See `GroupDisk.overlappingBytes`. */
+  get overlappingBytes(): number | undefined {
+    return this.#disk.overlappingBytes;
+  }
+
   /** Adds a change to the next batch. `durable` is called when it is on disk. */
   put(change: BatchChange, durable?: () => void): void {
     this.#disk.put(change, durable);

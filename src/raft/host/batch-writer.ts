@@ -1,6 +1,6 @@
 /**
- * Owns a host's writes to disk: one batch at a time, with all ready writes of all groups. While one batch is written,
- * the next one is collected (group commit).
+ * Owns a host's writes to disk: batches with all ready writes of all groups. While one batch is written, the next one
+ * is collected (group commit). Once that has enough new entries, it is written beside the first.
  */
 import { StorageError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -12,13 +12,14 @@ import type { WriteBatch } from '../storage/write-batch.ts';
 
 /** Most bytes of one batch. Groups that don't fit wait for the next one. */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
+const MAX_BATCHES_IN_FLIGHT = 2;
 
 type Writes = readonly (readonly [Group, GroupWrite])[];
 
 export interface BatchWriterOptions {
   readonly runtime: Runtime;
   readonly metrics: HostMetrics;
-  /** Called when `writes` are on disk, before the next batch starts. */
+  /** Called when `writes` are on disk, in the order of the batches. */
   readonly written: (writes: Writes) => void;
   /** Called when a write has ended, and the next one may start. */
   readonly free: () => void;
@@ -28,7 +29,9 @@ export class BatchWriter {
   readonly #storage: NodeStorage;
   readonly #options: BatchWriterOptions;
   readonly #waiting = new Set<Group>();
-  #writing = false;
+  #batchesInFlight = 0;
+  /** True while a caller of `exclusively` has the disk. */
+  #isExclusive = false;
   /** Callers of `exclusively` that wait for the disk, oldest first. */
   readonly #queued: (() => void)[] = [];
 
@@ -43,11 +46,12 @@ export class BatchWriter {
   }
 
   /**
-   * Starts the next batch if the disk is free. Groups that only keep memory storage need no batch: their writes are
-   * complete at once.
+   * Starts the next batch if the disk can take it. Groups that only keep memory storage need no batch: their writes
+   * are complete at once.
    */
   write(): void {
-    if (this.#writing || this.#waiting.size === 0) return;
+    if (this.#isExclusive || this.#waiting.size === 0) return;
+    if (this.#batchesInFlight > 0 && !this.#shouldOverlap()) return;
     const batch = this.#storage.begin();
     const writes: [Group, GroupWrite][] = [];
     for (const group of this.#waiting) {
@@ -59,20 +63,31 @@ export class BatchWriter {
     else for (const [group, write] of writes) group.written(write);
   }
 
+  /** False if any waiting write needs a free disk, so that overlapping batches can't put it off for ever. */
+  #shouldOverlap(): boolean {
+    if (this.#batchesInFlight >= MAX_BATCHES_IN_FLIGHT || this.#queued.length > 0) return false;
+    let bytes = 0;
+    for (const group of this.#waiting) {
+      const { overlappingBytes } = group;
+      if (overlappingBytes === undefined) return false;
+      bytes += overlappingBytes;
+    }
+    return bytes >= this.#storage.overlapBytes;
+  }
+
   async #commit(batch: WriteBatch, writes: Writes): Promise<void> {
     const { runtime, metrics, written, free } = this.#options;
     const startMs = runtime.monotonicMs();
-    this.#writing = true;
+    this.#batchesInFlight++;
     try {
       await this.#storage.commit(batch);
       metrics.wrote((runtime.monotonicMs() - startMs) / 1000, batch.bytes);
-      // The groups must be told before the next batch starts, or they would take that one for written.
       written(writes);
     } catch (error) {
       // The storage has already reported its own failures to the host.
       if (!(error instanceof StorageError)) throw error;
     }
-    this.#release();
+    if (--this.#batchesInFlight === 0) this.#release();
     free();
   }
 
@@ -82,10 +97,12 @@ export class BatchWriter {
     void this.exclusively(() => this.#storage.commit(this.#storage.begin(), true)).catch(() => undefined);
   }
 
-  /** Runs one write at a time. LevelDB would queue concurrent writes and block a thread for each. */
+  /** Runs a write after all earlier ones have ended, and before any later one begins. */
   async exclusively(run: () => Promise<void>): Promise<void> {
-    if (this.#writing) await new Promise<void>((resolve) => this.#queued.push(resolve));
-    this.#writing = true;
+    if (this.#isExclusive || this.#batchesInFlight > 0) {
+      await new Promise<void>((resolve) => this.#queued.push(resolve));
+    }
+    this.#isExclusive = true;
     try {
       await run();
     } finally {
@@ -98,8 +115,8 @@ export class BatchWriter {
   /** Hands the disk to the next caller of `exclusively`, so that busy groups can't keep it from that caller. */
   #release(): void {
     const next = this.#queued.shift();
-    if (next === undefined) this.#writing = false;
-    else next();
+    this.#isExclusive = next !== undefined;
+    next?.();
   }
 
   async whenWritten(): Promise<void> {

@@ -5,12 +5,15 @@
  */
 import { crc32c } from '../../base/checksum.ts';
 import { openFileShares } from '../../base/open-files.ts';
+import { ActiveSegment } from './active-segment.ts';
 import {
   BATCH_HEADER_BYTES,
   BLOCK_BYTES,
   decodeChanges,
   encodeBatch,
   readBatchHeader,
+  takeDurableNumber,
+  type EncodedBatch,
   type BatchHeader,
   type Change,
   type LoggedChange,
@@ -18,14 +21,6 @@ import {
 } from './batch-record.ts';
 import type { SegmentFile, SegmentFiles } from './segment-files.ts';
 
-/**
- * The file grows by this much at a time, filled with zeros, for batches up to `SMALL_BATCH_BYTES`. A write that makes
- * the file longer commits the file system's journal, and takes twice as long as one that does not. For larger batches
- * this costs more than it saves, because each byte would be written twice.
- */
-const GROWTH_BYTES = 256 * 1024;
-const SMALL_BATCH_BYTES = 32 * 1024;
-const GROWTH = Buffer.alloc(GROWTH_BYTES);
 const SCAN_WINDOW_BYTES = 1024 * 1024;
 const GLANCE_WINDOW_BYTES = 32 * 1024;
 
@@ -37,6 +32,8 @@ export interface LogPosition {
 /** A batch that is in the log. */
 export interface LoggedBatch {
   readonly number: number;
+  /** The batches up to this number were durable before the write of this one began. */
+  readonly durableNumber: number;
   readonly segment: number;
   /** Position of the record in its segment. */
   readonly offset: number;
@@ -50,13 +47,6 @@ interface OpenFile {
   users: number;
   /** True if the last user must close the file. */
   unwanted: boolean;
-}
-
-interface ActiveSegment {
-  readonly segment: number;
-  readonly file: SegmentFile;
-  /** Length of the file. The part after the last record contains zeros. */
-  grownTo: number;
 }
 
 export class BatchLog {
@@ -73,6 +63,13 @@ export class BatchLog {
   #active: ActiveSegment | undefined;
   /** The next segment, created in advance, because creating a file takes time. */
   #next: { readonly segment: number; readonly file: Promise<SegmentFile> } | undefined;
+  /** Numbers of the last batch that `append` was given, that is written, and that is durable with all before it. */
+  #takenNumber = 0;
+  #writtenNumber = 0;
+  #durableNumber = 0;
+  /** Number of the last batch whose synced write has begun, so that the next one may be written beside it. */
+  #syncingNumber = 0;
+  #lastAppend: Promise<unknown> | undefined;
 
   private constructor(files: SegmentFiles, database: number, segmentBytes: number) {
     this.#files = files;
@@ -93,6 +90,15 @@ export class BatchLog {
     this.#highest = Math.max(this.#highest, segment);
   }
 
+  /** Call it before the first `append`, with the number of the last batch of earlier starts. */
+  numberAfter(number: number): void {
+    this.#takenNumber = this.#writtenNumber = this.#durableNumber = number;
+  }
+
+  get durableNumber(): number {
+    return this.#durableNumber;
+  }
+
   /** Segments closed for writing, oldest first. */
   sealedSegments(): number[] {
     return [...this.#ends.keys()].filter((segment) => segment !== this.#active?.segment);
@@ -103,33 +109,56 @@ export class BatchLog {
   }
 
   /**
-   * With `sync`, this batch and all earlier ones are durable when this resolves. Calls must not overlap. Two writes at
-   * once would be faster on many disks, but a start could then not distinguish a lost batch from a damaged one.
+   * Appends a batch, not before `whenReady` has resolved. With `sync`, this batch and all earlier ones are durable when
+   * the promise resolves. Calls may overlap, and resolve in their order. After a failure, all later ones fail.
    */
-  async append(number: number, changes: readonly Change[], sync: boolean): Promise<LoggedBatch> {
-    const batch = encodeBatch(changes, { database: this.#database, number });
-    let active = this.#active;
-    if (active === undefined || this.bytesOf(active.segment) + batch.bytes > this.#segmentBytes)
-      active = await this.#roll();
-    const offset = this.bytesOf(active.segment);
-    const end = offset + batch.bytes;
-    if (end > active.grownTo) {
-      const growth = batch.bytes > SMALL_BATCH_BYTES ? 0 : this.#growthAfter(end);
-      if (growth > 0) batch.buffers.push(GROWTH.subarray(0, growth));
-      active.grownTo = end + growth;
+  append(changes: readonly Change[], sync: boolean, whenReady?: () => Promise<void>): Promise<LoggedBatch> {
+    const appended = this.#append(changes, sync, whenReady);
+    this.#lastAppend = appended;
+    return appended;
+  }
+
+  async #append(changes: readonly Change[], sync: boolean, whenReady?: () => Promise<void>): Promise<LoggedBatch> {
+    const before = this.#writtenNumber < this.#takenNumber ? this.#lastAppend : undefined;
+    const number = ++this.#takenNumber;
+    const durableNumber = this.#durableNumber;
+    const batch = encodeBatch(changes, { database: this.#database, number, durableNumber });
+    const mayOverlap = sync && whenReady === undefined && this.#syncingNumber === number - 1 && this.#fits(batch);
+    // Each `await` has a condition: it would put off the write until the caller's turn is over.
+    if (before !== undefined && !mayOverlap) await before;
+    if (whenReady !== undefined) await whenReady();
+    if (!this.#fits(batch)) await this.#roll();
+    const active = this.#active!;
+    const { segment, end: offset } = active;
+    if (sync) this.#syncingNumber = number;
+    try {
+      await active.append(batch, sync);
+    } finally {
+      if (before !== undefined) await before;
     }
-    await active.file.write(batch.buffers, offset, sync);
-    this.#ends.set(active.segment, end);
+    const end = offset + batch.bytes;
+    this.#ends.set(segment, end);
+    this.#writtenNumber = number;
+    if (sync) this.#durableNumber = number;
     if (end > this.#segmentBytes / 2) this.#makeNext();
-    return { number, segment: active.segment, offset, end, changes: batch.changes };
+    return { number, durableNumber, segment, offset, end, changes: batch.changes };
   }
 
-  #growthAfter(end: number): number {
-    return Math.max(0, Math.min(GROWTH_BYTES - (end % GROWTH_BYTES), this.#segmentBytes - end));
+  #fits({ bytes }: EncodedBatch): boolean {
+    return this.#active !== undefined && this.#active.end + bytes <= this.#segmentBytes;
   }
 
+  /** Resolves when all appends so far have ended. Their callers learn of failures. */
+  async whenWritten(): Promise<void> {
+    await this.#lastAppend?.catch(() => undefined);
+  }
+
+  /** Makes the batches durable that were written without sync. */
   async sync(): Promise<void> {
+    const number = this.#writtenNumber;
+    if (this.#durableNumber >= number) return;
     await this.#active?.file.sync();
+    this.#durableNumber = Math.max(this.#durableNumber, number);
   }
 
   /**
@@ -146,11 +175,11 @@ export class BatchLog {
     return (this.#next = next);
   }
 
-  async #roll(): Promise<ActiveSegment> {
+  async #roll(): Promise<void> {
     const full = this.#active;
-    await full?.file.sync();
+    await full?.seal();
     const next = this.#makeNext();
-    const active = { segment: next.segment, file: await next.file, grownTo: 0 };
+    const active = new ActiveSegment(next.segment, await next.file, this.#segmentBytes);
     this.#next = undefined;
     this.#highest = active.segment;
     this.#ends.set(active.segment, 0);
@@ -158,7 +187,6 @@ export class BatchLog {
     if (full !== undefined) {
       this.#keepOpen(full.segment, { file: Promise.resolve(full.file), users: 0, unwanted: false });
     }
-    return active;
   }
 
   /** Undefined if the value is not there: the segment was removed or truncated. */
@@ -190,9 +218,16 @@ export class BatchLog {
         continue;
       }
       const end = at + header.bytes;
-      yield { number: header.number, segment, offset: at, end, changes };
+      const { number } = header;
+      yield { number, durableNumber: takeDurableNumber(changes, number), segment, offset: at, end, changes };
       at = end;
     }
+  }
+
+  /** Removes the part of a closed segment from `offset` on, and makes the rest durable. */
+  async truncate({ segment, offset }: LogPosition): Promise<void> {
+    await this.#files.truncate(segment, offset);
+    this.#ends.set(segment, offset);
   }
 
   async remove(segment: number): Promise<void> {
@@ -204,7 +239,8 @@ export class BatchLog {
   }
 
   async close(): Promise<void> {
-    await this.#active?.file.close();
+    await this.whenWritten();
+    await this.#active?.close();
     const unused = await this.#next?.file.catch(() => undefined);
     await unused?.close();
     for (const open of this.#open.values()) await release(open);

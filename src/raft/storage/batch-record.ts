@@ -12,6 +12,10 @@
  *             values of bulk and move, in order, and zeros up to a multiple of 4096
  *
  * No two records share a page, so that an interrupted write can't damage earlier records.
+ *
+ * A batch says up to which number the log was durable when its write began. If that is not the batch just before it,
+ * its first change deletes the key `ff 04 <u64 number>`. No such key exists, so versions that don't know this mark can
+ * still read the log.
  */
 import { crc32c } from '../../base/checksum.ts';
 import { wholeChecksum } from '../record.ts';
@@ -28,6 +32,8 @@ const CHANGE_HEADER_BYTES = 7;
 const FORMER_PLACE_BYTES = 8;
 const KINDS = [undefined, 'put', 'delete', 'bulk', 'move'] as const;
 const KIND_CODES = { put: 1, delete: 2, bulk: 3, move: 4 } as const;
+const DURABLE_MARK = 0xff04;
+const DURABLE_MARK_BYTES = 10;
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
 
 /** Position of a value in the log. */
@@ -66,7 +72,12 @@ export interface EncodedBatch {
 }
 
 /** Encodes a batch without copying its values. */
-export function encodeBatch(changes: readonly Change[], header: { database: number; number: number }): EncodedBatch {
+export function encodeBatch(
+  content: readonly Change[],
+  header: { readonly database: number; readonly number: number; readonly durableNumber: number },
+): EncodedBatch {
+  const isMarked = header.durableNumber < header.number - 1;
+  const changes = isMarked ? [durableMark(header.durableNumber), ...content] : content;
   let headBytes = BATCH_HEADER_BYTES;
   for (const change of changes) headBytes += changeBytes(change);
   const head = Buffer.allocUnsafe(headBytes);
@@ -105,7 +116,22 @@ export function encodeBatch(changes: readonly Change[], header: { database: numb
   head.writeUInt32BE(crc32c(head.subarray(AT_DATABASE)), 0);
   const bytes = paddedBytes(end);
   if (bytes > end) buffers.push(ZEROS.subarray(0, bytes - end));
+  if (isMarked) logged.shift();
   return { buffers, bytes, changes: logged };
+}
+
+function durableMark(durableNumber: number): Change {
+  const key = Buffer.allocUnsafe(DURABLE_MARK_BYTES);
+  writeSafeInteger(key, durableNumber, key.writeUInt16BE(DURABLE_MARK));
+  return { kind: 'delete', key };
+}
+
+/** Removes the mark from the decoded changes of batch `number`. Returns up to which batch the log was durable. */
+export function takeDurableNumber(changes: LoggedChange[], number: number): number {
+  const key = changes[0]?.key;
+  if (key?.length !== DURABLE_MARK_BYTES || key.readUInt16BE(0) !== DURABLE_MARK) return number - 1;
+  changes.shift();
+  return readSafeInteger(key, 2);
 }
 
 function changeBytes(change: Change): number {

@@ -36,6 +36,10 @@ export class EncryptedDisk implements KeyValueDisk {
     this.#cipher = cipher;
   }
 
+  get overlapBytes(): number | undefined {
+    return this.#inner.overlapBytes;
+  }
+
   async get(key: Buffer): Promise<Buffer | undefined> {
     const sealed = await this.#inner.get(key);
     return sealed && this.#open(key, sealed);

@@ -18,6 +18,11 @@ export interface KeyRange {
 }
 
 export interface KeyValueDisk {
+  /**
+   * If this is set, calls of `write` may overlap; they take effect and resolve in their order. A second synced write is
+   * worth starting for a batch of this size.
+   */
+  readonly overlapBytes?: number | undefined;
   get(key: Buffer): Promise<Buffer | undefined>;
   /** Entries in ascending order, as of this call. */
   entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]>;
@@ -26,7 +31,7 @@ export interface KeyValueDisk {
   batch(): DiskBatch;
   /**
    * Writes either all of `batch` or nothing. With `sync`, the promise resolves when this batch and all earlier ones
-   * would survive power loss. Calls must not overlap. After a rejection it is unknown what was written.
+   * would survive power loss. After a rejection it is unknown what was written.
    */
   write(batch: DiskBatch, sync: boolean): Promise<void>;
   close(): Promise<void>;

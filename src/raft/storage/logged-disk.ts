@@ -18,6 +18,8 @@ import { isSamePlace, ValueIndex, type IndexDatabase } from './value-index.ts';
 const LARGE_VALUE_BYTES = 4096;
 /** Batches that are not in the index yet are kept in memory. Above this size, writes wait for the index. */
 const MAX_BEHIND_BYTES = 16 * 1024 * 1024;
+/** A smaller batch waits for the disk and grows meanwhile: each batch costs processor time, and a padded page. */
+const OVERLAP_BYTES = 64 * 1024;
 /** Size of a segment, which is cleaned and removed as a whole. */
 export const SEGMENT_BYTES = 64 * 1024 * 1024;
 /** With more segments of earlier starts than this, a start checks at once whether some can be removed. */
@@ -71,6 +73,7 @@ class LogBatch implements DiskBatch {
 }
 
 export class LoggedDisk implements KeyValueDisk {
+  readonly overlapBytes = OVERLAP_BYTES;
   readonly #options: LoggedDiskOptions;
   readonly #segmentBytes: number;
   readonly #log: BatchLog;
@@ -80,13 +83,7 @@ export class LoggedDisk implements KeyValueDisk {
   readonly #unindexed: UnindexedBatch[] = [];
   #unindexedBytes = 0;
   #lastNumber: number;
-  /**
-   * Number of the last durable batch. Later ones must not enter the index, which would then contain more than the log.
-   */
-  #durableNumber: number;
   #indexed: LogPosition & { readonly number: number };
-  /** Resolves when the latest append has ended. Undefined if it has. */
-  #writing: Promise<void> | undefined;
   #indexing = false;
   #settling: Promise<void> | undefined;
   #bytesSinceSettled = 0;
@@ -102,7 +99,7 @@ export class LoggedDisk implements KeyValueDisk {
     this.#log = log;
     this.#index = index;
     this.#lastNumber = last;
-    this.#durableNumber = last;
+    log.numberAfter(last);
     this.#indexed = { ...start, number: last };
     this.#cleaner = new SegmentCleaner(log, index, (changes) => this.#writeThrough(changes));
   }
@@ -113,6 +110,9 @@ export class LoggedDisk implements KeyValueDisk {
     const index = await ValueIndex.open(options.database, options.mayBeLarge);
     log.startAfter(index.replayStart.segment);
     const replay = await findReplay(log, index);
+    // Unfinished batches must go, because their numbers are used again. The others may still be in the page cache of a
+    // killed process, and must be durable before the index has them.
+    if (replay.finishedEnd !== undefined) await log.truncate(replay.finishedEnd);
     for (let at = 0; at < replay.batches.length; at += REPLAY_SLICE) {
       await index.apply(replay.batches.slice(at, at + REPLAY_SLICE));
     }
@@ -203,32 +203,26 @@ export class LoggedDisk implements KeyValueDisk {
     return this.#append(batch.changes, sync);
   }
 
-  /** Appends one batch at a time, because the cleaner writes as well. */
   async #append(changes: readonly Change[], sync: boolean): Promise<void> {
-    const before = this.#writing;
-    let done!: () => void;
-    const writing = new Promise<void>((resolve) => (done = resolve));
-    this.#writing = writing;
-    // An `await` would put off the write until the caller's turn is over, and the disk could work meanwhile.
-    if (before !== undefined) await before;
+    if (this.#failure !== undefined) throw this.#failure;
     try {
-      while (this.#unindexedBytes > MAX_BEHIND_BYTES && this.#failure === undefined) await this.#nextProgress();
-      if (this.#failure !== undefined) throw this.#failure;
-      const logged = await this.#log.append(this.#lastNumber + 1, changes, sync);
+      const whenReady = this.#unindexedBytes > MAX_BEHIND_BYTES ? () => this.#whenLessBehind() : undefined;
+      const logged = await this.#log.append(changes, sync, whenReady);
       this.#lastNumber = logged.number;
       const bytes = logged.end - logged.offset;
       this.#unindexed.push({ logged, changes, bytes });
       this.#unindexedBytes += bytes;
       this.#bytesSinceSettled += bytes;
-      if (sync) this.#durableNumber = logged.number;
     } catch (error) {
       throw this.#fail(error);
-    } finally {
-      if (this.#writing === writing) this.#writing = undefined;
-      done();
     }
     if (this.#unindexedBytes > GATHERED_BYTES) this.#stopGathering?.();
     if (!this.#indexing) void this.#keepIndexing();
+  }
+
+  async #whenLessBehind(): Promise<void> {
+    while (this.#unindexedBytes > MAX_BEHIND_BYTES && this.#failure === undefined) await this.#nextProgress();
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** Resolves when the changes are durable and in the index. */
@@ -243,7 +237,8 @@ export class LoggedDisk implements KeyValueDisk {
     try {
       while (this.#unindexed.length > 0 && this.#failure === undefined) {
         if (this.#progress.length === 0) await this.#gather();
-        await this.#syncLog();
+        // The index must never contain more than the log, even if clients don't wait for a sync.
+        await this.#log.sync();
         await this.#indexDurable();
       }
     } catch (error) {
@@ -264,14 +259,6 @@ export class LoggedDisk implements KeyValueDisk {
     });
   }
 
-  /** Makes batches durable that were written without sync: their clients don't wait for that, but the index must. */
-  async #syncLog(): Promise<void> {
-    if (this.#durableNumber >= this.#lastNumber) return;
-    const number = this.#lastNumber;
-    await this.#log.sync();
-    this.#durableNumber = Math.max(this.#durableNumber, number);
-  }
-
   /** Adds all durable batches to the index. */
   async #indexDurable(): Promise<void> {
     const count = this.#countDurable();
@@ -289,8 +276,9 @@ export class LoggedDisk implements KeyValueDisk {
   }
 
   #countDurable(): number {
+    const { durableNumber } = this.#log;
     let count = 0;
-    while (count < this.#unindexed.length && this.#unindexed[count]!.logged.number <= this.#durableNumber) count++;
+    while (count < this.#unindexed.length && this.#unindexed[count]!.logged.number <= durableNumber) count++;
     return count;
   }
 
@@ -362,7 +350,7 @@ export class LoggedDisk implements KeyValueDisk {
   async close(): Promise<void> {
     this.#closing = true;
     this.#options.files.stopWaiting?.();
-    await this.#writing;
+    await this.#log.whenWritten();
     try {
       await this.#settling;
       await this.#caughtUp();

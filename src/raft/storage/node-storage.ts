@@ -1,5 +1,5 @@
 /**
- * Owns all durable data of one node: a single database, written one batch at a time, each with its journal record. Any
+ * Owns all durable data of one node: a single database, written in batches, each with its journal record. Any
  * failed write is final, and nothing is written or promised afterwards, because after a failed fsync the content of a
  * disk is unknown.
  */
@@ -78,7 +78,7 @@ export class NodeStorage {
   #durableCounter: number;
   #lastSyncMs: number;
   #unsynced = false;
-  #writing = false;
+  #writesInFlight = 0;
   #failure: StorageError | undefined;
   #onFatal: ((error: StorageError) => void) | undefined;
 
@@ -141,6 +141,11 @@ export class NodeStorage {
     return this.#durableCounter;
   }
 
+  /** A batch of this size is worth writing while another one is in flight. Infinity: batches must not overlap. */
+  get overlapBytes(): number {
+    return this.#options.syncInterval === 'always' ? (this.disk.overlapBytes ?? Infinity) : Infinity;
+  }
+
   get failure(): StorageError | undefined {
     return this.#failure;
   }
@@ -177,12 +182,13 @@ export class NodeStorage {
 
   /**
    * Writes `batch` with its journal record. With `syncInterval` 'always', or with `force`, it is durable when the
-   * promise resolves. Calls must not overlap. @throws {StorageError} after which nothing more is written
+   * promise resolves. Calls may overlap if `overlapBytes` is finite, and then resolve in their order.
+   * @throws {StorageError} after which nothing more is written
    */
   async commit(batch: WriteBatch, force = false): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
-    if (this.#writing) throw this.#fail(new Error('two batches at once'));
-    this.#writing = true;
+    if (this.#writesInFlight > 0 && this.overlapBytes === Infinity) throw this.#fail(new Error('two batches at once'));
+    this.#writesInFlight++;
     for (const node of this.#changedPeerCounters) putPeerCounter(batch, node, this.#peerCounters.get(node)!);
     this.#changedPeerCounters.clear();
     const counter = this.#journal.seal(batch.disk, batch);
@@ -192,7 +198,7 @@ export class NodeStorage {
     } catch (error) {
       throw this.#fail(error);
     } finally {
-      this.#writing = false;
+      this.#writesInFlight--;
     }
     this.#durableCounter = counter;
     this.#unsynced = !sync;
@@ -201,7 +207,7 @@ export class NodeStorage {
 
   /** True if the sync interval has passed, and some data is not durable yet. */
   get needsSync(): boolean {
-    return this.#unsynced && !this.#writing && this.#failure === undefined && this.#syncIsDue();
+    return this.#unsynced && this.#writesInFlight === 0 && this.#failure === undefined && this.#syncIsDue();
   }
 
   /** Highest journal counter that `node` was ever known to have; 0 if unknown. */

@@ -2,7 +2,7 @@
  * Owns the interface between the batch log and the file system, and its implementation with real files. Tests use a
  * disk that can lose power instead.
  */
-import { constants, readvSync, writevSync, type Stats } from 'node:fs';
+import { constants, readvSync, writev, writevSync, type Stats } from 'node:fs';
 import { mkdir, readdir, rm, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { syncDirectory } from '../../base/durable-files.ts';
@@ -11,12 +11,17 @@ import type { DiskSpace } from './disk-space.ts';
 
 /** One segment of the log. */
 export interface SegmentFile {
-  /** Writes `buffers` one after another from `offset` on. With `sync`, they are durable when the promise resolves. */
+  /**
+   * Writes `buffers` one after another from `offset` on. With `sync`, they are durable when the promise resolves, and
+   * so are all writes that had ended before the call. Writes to different pages may overlap, and end in any order.
+   */
   write(buffers: readonly Buffer[], offset: number, sync: boolean): Promise<void>;
   /** Makes everything written so far durable. */
   sync(): Promise<void>;
   /** Returns fewer bytes than requested at the end of the file. */
   read(offset: number, bytes: number): Promise<Buffer>;
+  /** Releases what only writes need. No write may be in flight, here and in `close`. */
+  endWrites?(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -27,6 +32,8 @@ export interface SegmentFiles {
   create(segment: number): Promise<SegmentFile>;
   /** Opens a segment for reading; undefined if it doesn't exist. */
   open(segment: number): Promise<SegmentFile | undefined>;
+  /** Sets the length of a segment. All of it is durable when the promise resolves. */
+  truncate(segment: number, bytes: number): Promise<void>;
   remove(segment: number): Promise<void>;
   /** Resolves when there is enough space for the index's own writes. Default: there always is. */
   whenRoomy?(): Promise<void>;
@@ -44,6 +51,11 @@ const WRITES_CAN_SYNC = process.platform === 'linux';
  * thread.
  */
 const QUICK_WRITE_BYTES = 16 * 1024;
+/**
+ * Linux reports a failed write-back once per open file, to the first sync that asks. So each synced write in flight has
+ * its own handle; otherwise one could take the error of the other, which would then seem durable.
+ */
+const SYNCED_HANDLES = WRITES_CAN_SYNC ? 2 : 0;
 const NO_BYTES = [Buffer.alloc(0)];
 const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_DSYNC } = constants;
 
@@ -88,9 +100,9 @@ export class DirectoryFiles implements SegmentFiles {
   async create(segment: number): Promise<SegmentFile> {
     const path = this.#path(segment);
     const plain = await openPatiently(path, O_RDWR | O_CREAT | O_EXCL, 0o600);
-    let synced: FileHandle | undefined;
+    const synced: FileHandle[] = [];
     try {
-      if (WRITES_CAN_SYNC) synced = await openPatiently(path, O_WRONLY | O_DSYNC);
+      while (synced.length < SYNCED_HANDLES) synced.push(await openPatiently(path, O_WRONLY | O_DSYNC));
       await syncDirectory(this.#directory);
       return new RealFile(plain, synced, this.#shared);
     } catch (error) {
@@ -103,10 +115,20 @@ export class DirectoryFiles implements SegmentFiles {
 
   async open(segment: number): Promise<SegmentFile | undefined> {
     try {
-      return new RealFile(await openPatiently(this.#path(segment), 'r'), undefined, this.#shared);
+      return new RealFile(await openPatiently(this.#path(segment), 'r'), [], this.#shared);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;
+    }
+  }
+
+  async truncate(segment: number, bytes: number): Promise<void> {
+    const file = await openPatiently(this.#path(segment), O_WRONLY);
+    try {
+      await file.truncate(bytes);
+      await file.sync();
+    } finally {
+      await file.close();
     }
   }
 
@@ -126,42 +148,58 @@ interface SharedRoom {
 
 class RealFile implements SegmentFile {
   readonly #plain: FileHandle;
-  readonly #synced: FileHandle | undefined;
+  /** Handles for synced writes that are not in use. */
+  readonly #synced: FileHandle[];
   readonly #shared: SharedRoom;
-  /** Number of writes through `#plain`, and how many of them are synced. */
+  /** Number of ended writes through `#plain`, and how many of them are synced. */
   #writes = 0;
   #syncedWrites = 0;
+  /** The latest sync through `#plain`. These run one at a time, and after a failure all fail. */
+  #lastSync = Promise.resolve();
 
-  constructor(plain: FileHandle, synced: FileHandle | undefined, shared: SharedRoom) {
+  constructor(plain: FileHandle, synced: FileHandle[], shared: SharedRoom) {
     this.#plain = plain;
     this.#synced = synced;
     this.#shared = shared;
   }
 
   async write(buffers: readonly Buffer[], offset: number, sync: boolean): Promise<void> {
-    // A sync through the other handle doesn't cover earlier writes without sync.
-    const atOnce = sync && this.#writes === this.#syncedWrites && this.#synced !== undefined;
-    if (!atOnce) this.#writes++;
-    const file = atOnce ? this.#synced : this.#plain;
-    const bytes = buffers.reduce((sum, buffer) => sum + buffer.length, 0);
-    const isQuick = !sync && bytes <= QUICK_WRITE_BYTES;
-    for (;;) {
-      const failure = isQuick
-        ? writeAtOnce(file, buffers, { offset, bytes })
-        : await writeWhole(file, buffers, { offset, bytes });
-      if (failure === undefined) break;
-      const { room } = this.#shared;
-      if (room === undefined) throw failure;
-      // A later sync could hide that earlier writes were lost. So these are made durable first, or this call fails.
-      // Then the write is repeated from its start; until it succeeds, nothing was promised.
-      if (!atOnce) await this.#plain.datasync();
-      await room.makeRoom();
+    // A synced write doesn't cover earlier writes without sync.
+    const synced = sync && this.#writes === this.#syncedWrites ? this.#synced.pop() : undefined;
+    const file = synced ?? this.#plain;
+    const span = { offset, bytes: buffers.reduce((sum, buffer) => sum + buffer.length, 0) };
+    const isQuick = !sync && span.bytes <= QUICK_WRITE_BYTES;
+    try {
+      for (;;) {
+        const failure = isQuick ? writeAtOnce(file, buffers, span) : await writeWhole(file, buffers, span);
+        if (failure === undefined) break;
+        await this.#makeRoom(failure);
+      }
+    } finally {
+      if (synced !== undefined) this.#synced.push(synced);
     }
-    if (atOnce) this.#checkFileSystem();
-    else if (sync) await this.sync();
+    if (synced !== undefined) {
+      this.#checkFileSystem();
+      return;
+    }
+    this.#writes++;
+    if (sync) await this.sync();
   }
 
-  async sync(): Promise<void> {
+  /** Resolves when a write that lacked space can be repeated from its start. Until it succeeds, nothing was promised. */
+  async #makeRoom(failure: Error): Promise<void> {
+    const { room } = this.#shared;
+    if (room === undefined) throw failure;
+    // A later sync could hide that earlier writes were lost. So these are made durable first, or this call fails.
+    await this.sync();
+    await room.makeRoom();
+  }
+
+  sync(): Promise<void> {
+    return (this.#lastSync = this.#lastSync.then(() => this.#syncPlain()));
+  }
+
+  async #syncPlain(): Promise<void> {
     const writes = this.#writes;
     if (writes === this.#syncedWrites) return;
     await this.#plain.datasync();
@@ -188,8 +226,12 @@ class RealFile implements SegmentFile {
     return buffer.subarray(0, read);
   }
 
+  async endWrites(): Promise<void> {
+    for (const handle of this.#synced.splice(0)) await handle.close();
+  }
+
   async close(): Promise<void> {
-    await this.#synced?.close();
+    await this.endWrites();
     await this.#plain.close();
   }
 }
@@ -200,13 +242,15 @@ interface Span {
 }
 
 /** Resolves with the error if there was not enough space. @throws any other error */
-async function writeWhole(file: FileHandle, buffers: readonly Buffer[], span: Span): Promise<Error | undefined> {
-  try {
-    const { bytesWritten } = await file.writev(buffers, span.offset);
-    return shortfall(bytesWritten, span);
-  } catch (error) {
-    return noRoomOrThrow(error);
-  }
+function writeWhole(file: FileHandle, buffers: readonly Buffer[], span: Span): Promise<Error | undefined> {
+  // `FileHandle.writev` allocates two native arrays for each call, and has three more promises.
+  return new Promise((resolve, reject) => {
+    writev(file.fd, buffers, span.offset, (error, written) => {
+      if (error === null) resolve(shortfall(written, span));
+      else if (isNoRoom(error)) resolve(error);
+      else reject(error);
+    });
+  });
 }
 
 /** Like `writeWhole`, but synchronous. */
@@ -214,7 +258,8 @@ function writeAtOnce(file: FileHandle, buffers: readonly Buffer[], span: Span): 
   try {
     return shortfall(writevSync(file.fd, buffers, span.offset), span);
   } catch (error) {
-    return noRoomOrThrow(error);
+    if (isNoRoom(error)) return error;
+    throw error;
   }
 }
 
@@ -223,7 +268,6 @@ function shortfall(written: number, { bytes }: Span): Error | undefined {
   return written === bytes ? undefined : new Error(`only ${written} of ${bytes} bytes could be written`);
 }
 
-function noRoomOrThrow(error: unknown): Error {
-  if (error instanceof Error && 'code' in error && error.code === 'ENOSPC') return error;
-  throw error;
+function isNoRoom(error: unknown): error is Error & { readonly code: 'ENOSPC' } {
+  return error instanceof Error && 'code' in error && error.code === 'ENOSPC';
 }

@@ -6,6 +6,7 @@
  *     ff 01 <u32 segment>   how many bytes of values in this segment are still referenced by a key
  *     ff 02                 u64 number of the last batch in the index
  *     ff 03                 u64 number | u32 segment | u32 offset: start of replay; earlier batches are in tables
+ *     ff 04 <u64 number>    never stored: a mark in the log (batch-record.ts)
  *
  * Each update is one batch of the database, with the counts that follow from it: applying a logged batch again changes
  * nothing. Only a power cut that loses an update but keeps later ones can leave a count wrong, so nothing is ever

@@ -70,6 +70,7 @@ export class Proposer {
   /** True once the term is over. Tasks that were waiting for something may still call. */
   #isOver = false;
   #proposedMessagesLast = false;
+  #proposedBeside = false;
 
   constructor(
     group: GroupHandle,
@@ -118,6 +119,7 @@ export class Proposer {
     }
     this.#queue.push(submission);
     this.#queuedBytes += messages.length;
+    this.#proposeBeside();
   }
 
   /** Proposes an operation. Resolves with its result when it is applied in this term. @throws {UnavailableError} */
@@ -145,6 +147,7 @@ export class Proposer {
 
   /** Proposes everything that waits, as far as the group accepts it. */
   flush(): void {
+    if (this.#group.canPropose) this.#proposedBeside = false;
     while (this.#operations.length > 0 && this.#group.canPropose) {
       const operation = this.#operations[0]!;
       const index = this.#group.propose(entryWith(operation.kind, this.#nowUs(), operation.payload));
@@ -154,6 +157,16 @@ export class Proposer {
       this.#inFlight.push({ kind: 'operation', index, operation });
     }
     while (this.#queue.length > 0 && this.#group.canPropose) if (!this.#proposeQueued()) return;
+    this.#proposeBeside();
+  }
+
+  /**
+   * Proposes a large backlog while the disk still writes the entry before it. This happens once between two pauses of
+   * the disk, because operations and the progress of consumers are proposed only in such a pause.
+   */
+  #proposeBeside(): void {
+    if (this.#proposedBeside || this.#queue.length === 0 || this.#operations.length > 0) return;
+    if (this.#group.canProposeBeside?.(this.#queuedBytes) === true) this.#proposedBeside = this.#proposeQueued();
   }
 
   /**
