@@ -1,6 +1,7 @@
 /** Owns writing into buffers: copied bytes, decimal numbers, and larger buffers when the space is used up. */
 
 const ZERO = 0x30;
+const MAX_INT32 = 0x7fffffff;
 
 /** Up to this length a loop over eight bytes at a time is faster than a call into native code. */
 const LOOP_BYTES = 64;
@@ -92,7 +93,8 @@ export function writePaddedDecimal(target: Buffer, at: number, value: number, di
   const end = at + digits;
   let rest = value;
   for (let to = end - 1; to >= at; to--) {
-    const tenth = Math.floor(rest / 10);
+    // V8 compiles a division of 32-bit integers to a multiplication.
+    const tenth = rest <= MAX_INT32 ? ((rest | 0) / 10) | 0 : Math.floor(rest / 10);
     target[to] = ZERO + (rest - tenth * 10);
     rest = tenth;
   }

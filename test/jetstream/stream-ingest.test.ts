@@ -7,6 +7,7 @@ import type { ClusterNode } from '../../src/cluster/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
 import { RefusalCounts } from '../../src/server/client/refusal-counts.ts';
 import { LeaderRoute, PATIENCE_MS } from '../../src/server/jetstream/leader-route.ts';
+import { SubmissionPool } from '../../src/server/jetstream/publish/open-submission.ts';
 import { PublishAckWriter } from '../../src/server/jetstream/publish/publish-ack.ts';
 import { StreamIngest, type SubmissionPort } from '../../src/server/jetstream/publish/stream-ingest.ts';
 import type { Publisher, Router } from '../../src/server/router/types.ts';
@@ -58,6 +59,7 @@ class Bench {
       group: GROUP,
       runtime,
       router,
+      pool: new SubmissionPool(),
       route: new LeaderRoute(cluster as unknown as ClusterNode, runtime),
       port,
       acks: new PublishAckWriter(router, { account: 'A', stream: 'S', domain: '', refusals }),

@@ -221,7 +221,7 @@ export class ProtocolParser {
     if (verb === 'PUB' || verb === 'HPUB') {
       const sameSubject = this.#lineBytes > 0 && common > this.#lineParts.subjectEnd;
       if (!this.#readPublish(buffer, at, { start, lineFeed, withHeaders: verb === 'HPUB' })) return FAILED;
-      return this.#publish(buffer, at, end, sameSubject, lineFeed + 1 - at);
+      return this.#publish(buffer, at, end, sameSubject, lineFeed + 1 - at, common);
     }
     return this.#control(verb, buffer, start, lineEnd) ? lineFeed + 1 : FAILED;
   }
@@ -269,8 +269,18 @@ export class ProtocolParser {
     return true;
   }
 
-  /** Publishes the message whose control line is described by `#lineParts` and has `lineBytes` bytes. */
-  #publish(buffer: Buffer, at: number, end: number, sameSubject: boolean, lineBytes = this.#lineBytes): number {
+  /**
+   * Publishes the message whose control line is described by `#lineParts` and has `lineBytes` bytes. The first `common`
+   * of them are already in `#line`.
+   */
+  #publish(
+    buffer: Buffer,
+    at: number,
+    end: number,
+    sameSubject: boolean,
+    lineBytes = this.#lineBytes,
+    common = 0,
+  ): number {
     const parts = this.#lineParts;
     const bodyStart = at + lineBytes;
     const bodyEnd = bodyStart + parts.total;
@@ -280,7 +290,7 @@ export class ProtocolParser {
     }
     if (buffer[bodyEnd] !== CR || buffer[bodyEnd + 1] !== LF) return this.#fail('unknownOperation');
     if (this.#lineBytes === 0 && lineBytes <= REMEMBERED_LINE_BYTES) {
-      copyBytes(this.#line, 0, buffer, at, bodyStart);
+      copyBytes(this.#line, common, buffer, at + common, bodyStart);
       this.#lineBytes = lineBytes;
     }
     const message = this.#message;

@@ -4,7 +4,7 @@
  * every turn would cost the garbage collector much time.
  */
 import { clearArray } from '../../../base/arrays.ts';
-import { copyBytes } from '../../../base/byte-writing.ts';
+import { copyBytes, enlarged } from '../../../base/byte-writing.ts';
 import {
   emptyMessageView,
   FAST_REPLY_SUFFIX,
@@ -20,6 +20,7 @@ const INITIAL_REPLY_BYTES = 1024;
 const INITIAL_MESSAGES = 32;
 /** Larger buffers are not reused. They were needed for a burst, or for one large message. */
 const MAX_KEPT_BYTES = 512 * 1024;
+const MAX_SPARE_SUBMISSIONS = 64;
 const FAST_SUFFIX = Buffer.from(FAST_REPLY_SUFFIX);
 const SPACE = 0x20;
 const CR = 0x0d;
@@ -134,7 +135,7 @@ export class OpenSubmission {
   #addReply(publication: Publication): void {
     const bytes = publication.replyEnd - publication.replyStart;
     if (this.#replyBytes + bytes > this.#replies.length) {
-      this.#replies = grown(this.#replies, this.#replyBytes, this.#replyBytes + bytes);
+      this.#replies = enlarged(this.#replies, this.#replyBytes, this.#replyBytes + bytes);
     }
     const { buffer, replyStart, replyEnd } = publication;
     this.#replyBytes = copyBytes(this.#replies, this.#replyBytes, buffer, replyStart, replyEnd);
@@ -159,14 +160,23 @@ export class OpenSubmission {
 
   #reserveMessage(bytes: number): void {
     const needed = this.#messageBytes + bytes;
-    if (needed > this.#messages.length) this.#messages = grown(this.#messages, this.#messageBytes, needed);
+    if (needed > this.#messages.length) this.#messages = enlarged(this.#messages, this.#messageBytes, needed);
   }
 }
 
-function grown(buffer: Buffer, used: number, needed: number): Buffer {
-  const larger = Buffer.allocUnsafeSlow(Math.max(needed, buffer.length * 2));
-  buffer.copy(larger, 0, 0, used);
-  return larger;
+/** The unused submissions of all streams on a node, so that a stream that was busy once keeps no memory. */
+export class SubmissionPool {
+  readonly #spare: OpenSubmission[] = [];
+
+  take(): OpenSubmission {
+    return this.#spare.pop() ?? new OpenSubmission();
+  }
+
+  /** No view of the submission's memory may be in use any more. */
+  giveBack(submission: OpenSubmission): void {
+    submission.reset();
+    if (this.#spare.length < MAX_SPARE_SUBMISSIONS) this.#spare.push(submission);
+  }
 }
 
 /** Whether the reply subject belongs to a fast batch. */

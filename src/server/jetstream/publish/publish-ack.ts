@@ -2,13 +2,13 @@
  * Owns the replies to publishes. It writes the PubAcks of a whole submission at once, without allocating memory per
  * message.
  */
+import { writeDecimal } from '../../../base/byte-writing.ts';
 import type { SubmissionOutcome } from '../../../stream/index.ts';
 import type { RefusalCounts } from '../../client/refusal-counts.ts';
 import type { Router } from '../../router/types.ts';
 import type { OpenSubmission } from './open-submission.ts';
 
 const MAX_SEQ_DIGITS = 16;
-const ZERO = 0x30;
 const CLOSING_BRACE = 0x7d;
 
 export class PublishAckWriter {
@@ -68,20 +68,8 @@ export class PublishAckWriter {
   }
 
   #formatAck(seq: number): number {
-    const end = this.#prefixBytes + decimalDigits(seq);
-    let rest = seq;
-    for (let at = end - 1; at >= this.#prefixBytes; at--) {
-      const tenth = Math.floor(rest / 10);
-      this.#payload[at] = ZERO + (rest - tenth * 10);
-      rest = tenth;
-    }
+    const end = writeDecimal(this.#payload, this.#prefixBytes, seq);
     this.#payload[end] = CLOSING_BRACE;
     return end + 1;
   }
-}
-
-function decimalDigits(value: number): number {
-  let digits = 1;
-  for (let bound = 10; value >= bound; bound *= 10) digits++;
-  return digits;
 }

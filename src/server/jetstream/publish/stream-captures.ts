@@ -10,6 +10,7 @@ import type { StreamConfig } from '../../../stream/index.ts';
 import type { RefusalCounts } from '../../client/refusal-counts.ts';
 import type { Router } from '../../router/types.ts';
 import type { LeaderRoute } from '../leader-route.ts';
+import { SubmissionPool } from './open-submission.ts';
 import { PublishAckWriter } from './publish-ack.ts';
 import { StreamIngest } from './stream-ingest.ts';
 import type { SubmissionExchange } from './submission-exchange.ts';
@@ -30,6 +31,7 @@ export class StreamCaptures {
   readonly #refusals: RefusalCounts;
   readonly #hasJetStream: (account: string) => boolean;
   readonly #captures = new Map<GroupId, Capture>();
+  readonly #pool = new SubmissionPool();
 
   constructor(options: {
     readonly cluster: ClusterNode;
@@ -107,6 +109,7 @@ export class StreamCaptures {
       port: this.#exchange.portFor(group),
       acks: new PublishAckWriter(this.#router, { account, stream: name, domain: this.#domain, refusals }),
       refusals,
+      pool: this.#pool,
       noAck: config.noAck,
     });
     const subjects = this.#subjectsOf(assignment);

@@ -11,7 +11,7 @@ import type { SubmissionOutcome } from '../../../stream/index.ts';
 import type { RefusalCounts } from '../../client/refusal-counts.ts';
 import type { CaptureHandler, Publication, Publisher, Router } from '../../router/types.ts';
 import { LeaderTask, type Lane, type LeaderRoute } from '../leader-route.ts';
-import { OpenSubmission } from './open-submission.ts';
+import type { OpenSubmission, SubmissionPool } from './open-submission.ts';
 import type { PublishAckWriter } from './publish-ack.ts';
 
 /** A submission of this size is sent at once, so that the disk works while the rest of the socket is parsed. */
@@ -19,11 +19,6 @@ const MAX_SUBMISSION_BYTES = 256 * 1024;
 /** If the stream's unanswered publishes on this node exceed this, its publishers are paused. */
 const PAUSE_AT_BYTES = 16 * 1024 * 1024;
 const RESUME_AT_BYTES = PAUSE_AT_BYTES / 2;
-/**
- * How many answered submissions are kept for reuse: one is filled while another is on its way and a third is being
- * answered.
- */
-const MAX_SPARE_SUBMISSIONS = 3;
 
 type Settle = (outcome: SubmissionOutcome) => void;
 
@@ -103,7 +98,7 @@ export class StreamIngest implements CaptureHandler {
   readonly #refusals: RefusalCounts;
   #keepReplies: boolean;
   #open: OpenSubmission | undefined;
-  readonly #spare: OpenSubmission[] = [];
+  readonly #pool: SubmissionPool;
   #flushScheduled = false;
   /** Submissions that wait for the leader or for its answer. */
   readonly #pending = new Set<PendingSubmission>();
@@ -123,6 +118,7 @@ export class StreamIngest implements CaptureHandler {
     readonly port: SubmissionPort;
     readonly acks: PublishAckWriter;
     readonly refusals: RefusalCounts;
+    readonly pool: SubmissionPool;
     readonly noAck: boolean;
   }) {
     this.stream = options.stream;
@@ -130,6 +126,7 @@ export class StreamIngest implements CaptureHandler {
     this.#router = options.router;
     this.#route = options.route;
     this.#lane = options.route.openLane(options.group);
+    this.#pool = options.pool;
     this.#acks = options.acks;
     this.#refusals = options.refusals;
     this.#keepReplies = !options.noAck;
@@ -156,7 +153,7 @@ export class StreamIngest implements CaptureHandler {
 
   capture(publication: Publication, publisher: Publisher): boolean {
     if (this.#closed) return false;
-    const open = (this.#open ??= this.#spare.pop() ?? new OpenSubmission());
+    const open = (this.#open ??= this.#pool.take());
     const before = open.bytes;
     open.add(publication, publisher, this.#keepReplies);
     this.#unsettledBytes += open.bytes - before;
@@ -228,8 +225,7 @@ export class StreamIngest implements CaptureHandler {
     this.#pending.delete(pending);
     this.#unsettledBytes -= submission.bytes;
     for (const barrier of this.#barriers) this.#passBarrier(barrier, pending);
-    submission.reset();
-    if (this.#spare.length < MAX_SPARE_SUBMISSIONS) this.#spare.push(submission);
+    this.#pool.giveBack(submission);
     if (this.#unsettledBytes > RESUME_AT_BYTES || this.#paused.size === 0) return;
     const resuming = [...this.#paused];
     this.#paused.clear();
