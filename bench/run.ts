@@ -9,6 +9,7 @@ import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { connect, RetentionPolicy, StorageType, type JetStreamManager, type NatsConnection } from 'nats';
 import { freePorts } from '../test/harness/free-ports.ts';
@@ -26,6 +27,8 @@ const filter = process.argv[2] ?? '';
 const BASE_LABEL = process.env['BASE_NAME'] ?? 'base';
 /** Contestants that are not the reference server. */
 const OURS: ReadonlySet<string> = new Set(['configured', BASE_LABEL]);
+/** Time for a server to remove the files of a deleted stream, which would stall the disk in the next run. */
+const REMOVAL_MS = 500;
 const run = promisify(execFile);
 
 interface Measurement {
@@ -66,7 +69,6 @@ async function nodeFor(benchCase: BenchCase, at: Contestant): Promise<ServerProc
 }
 
 async function prepare(benchCase: BenchCase, at: Contestant): Promise<void> {
-  await at.jsm.streams.delete('BENCH').catch(() => undefined);
   if (benchCase.stream === undefined) return;
   await at.jsm.streams.add({
     name: 'BENCH',
@@ -96,6 +98,10 @@ async function measure(benchCase: BenchCase, loadgen: string, at: Contestant): P
     const options = rest.map((option) => (option === OTHER_NODE ? otherPort : option));
     const { stdout } = await run(loadgen, [mode!, String(port), ...options]);
     measurement = JSON.parse(stdout) as Measurement;
+  }
+  if (benchCase.stream !== undefined) {
+    await at.jsm.streams.delete('BENCH');
+    await delay(REMOVAL_MS);
   }
   return measurement!;
 }
