@@ -2,8 +2,9 @@
  * Owns keeping compiled code between starts, for versions of Node.js that can't do it themselves (before 22.1). Without
  * it, compiling takes a quarter of the processor time of a start.
  *
- * As in newer versions, the code is in the folder for temporary files, and is written when a process ends. There is one
- * file for each installation and version of V8. If anything is wrong with it, V8 compiles the sources again.
+ * As in newer versions, the code is in the folder for temporary files, and is written when a process ends or asks for
+ * it. There is one file for each installation and version of V8. If anything is wrong with it, V8 compiles the sources
+ * again.
  */
 'use strict';
 
@@ -21,7 +22,7 @@ const version = v8.cachedDataVersionTag().toString(16);
 
 /** Compiled code by file. `key` changes with the source. */
 let known = new Map();
-/** What was compiled in this process, to be kept. */
+/** Scripts of this process whose code is not kept yet (`isNew`), or only as far as a short run had compiled it. */
 const compiled = new Map();
 
 function keyOf(file) {
@@ -34,7 +35,8 @@ function compile(file) {
   const found = known.get(file);
   const cachedData = found !== undefined && found.key === key ? found.code : undefined;
   const script = new Script(Module.wrap(readFileSync(file, 'utf8')), { filename: file, cachedData });
-  if (cachedData === undefined || script.cachedDataRejected) compiled.set(file, { key, script });
+  const isNew = cachedData === undefined || script.cachedDataRejected;
+  if (isNew || !found.isWarm) compiled.set(file, { key, script, isNew });
   return script;
 }
 
@@ -46,9 +48,12 @@ function isSafe() {
   return user === undefined || (uid === user && (mode & 0o022) === 0);
 }
 
-function store(path) {
-  if (compiled.size === 0) return;
-  for (const [file, { key, script }] of compiled) known.set(file, { key, code: script.createCachedData() });
+/** `isWarm`: the process has run for a while, and so has compiled the functions that a whole start needs. */
+function store(path, isWarm) {
+  const due = [...compiled].filter(([, { isNew }]) => isNew || isWarm);
+  if (due.length === 0) return;
+  for (const [file, { key, script }] of due) known.set(file, { key, code: script.createCachedData(), isWarm });
+  compiled.clear();
   // A build gives new names to the files that it changes.
   for (const file of known.keys()) if (!existsSync(file)) known.delete(file);
   const unfinished = `${path}.${process.pid}`;
@@ -60,7 +65,7 @@ function store(path) {
   }
 }
 
-/** Applies to the files in `directory` that are loaded from now on. */
+/** Applies to the files in `directory` that are loaded from now on. May return a function that writes their code. */
 exports.keepCode = function keepCode(directory) {
   const path = join(folder, `${encodeURIComponent(directory).slice(-100)}-${version}`);
   try {
@@ -78,5 +83,6 @@ exports.keepCode = function keepCode(directory) {
     const run = compile(file).runInThisContext();
     run.call(module.exports, module.exports, Module.createRequire(file), module, file, dirname(file));
   };
-  process.on('exit', () => store(path));
+  process.on('exit', () => store(path, false));
+  return () => store(path, true);
 };
