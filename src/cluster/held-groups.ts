@@ -15,7 +15,12 @@ import type { Catalogue, StreamAssignment } from './types.ts';
  * Groups processed at the same time while a node starts: enough to keep the disk busy, few enough to serve clients
  * meanwhile.
  */
-const STEPS_AT_ONCE = 64;
+const STEPS_AT_ONCE = 32;
+/**
+ * Replaces `STEPS_AT_ONCE` while clients wait for an election. Each of its dozen messages and writes waits for a turn
+ * of the event loop, so the turns must be short.
+ */
+const STEPS_BESIDE_ELECTION = 2;
 
 export interface HeldGroupsOptions {
   readonly node: NodeId;
@@ -36,6 +41,8 @@ export class HeldGroups {
   /** Groups to process, in the order in which they were added. */
   readonly #due = new Set<GroupId>();
   readonly #busy = new Set<GroupId>();
+  /** Groups for which clients wait, until they are open and current. */
+  readonly #preferred = new Set<GroupId>();
   /** Groups that must wait for a current catalogue. */
   readonly #doubtful = new Set<GroupId>();
   #catalogueIsCurrent = false;
@@ -49,6 +56,15 @@ export class HeldGroups {
   review(group: GroupId): void {
     this.#due.add(group);
     this.#next();
+  }
+
+  /** A client waits for the group: after a start, it is opened and elects its leader before the others. */
+  prefer(group: GroupId): void {
+    if (this.#preferred.size < STEPS_AT_ONCE && (this.#due.has(group) || this.#busy.has(group))) {
+      this.#preferred.add(group);
+      this.#next();
+    }
+    this.#options.host.prefer(group);
   }
 
   /** Call it once. It also finds groups that an earlier process had to delete but didn't. */
@@ -77,14 +93,31 @@ export class HeldGroups {
     // A step that has nothing to wait for calls this again at once. Thousands of those would overflow the stack.
     if (this.#isStartingSteps) return;
     this.#isStartingSteps = true;
+    for (const group of this.#preferred) {
+      if (!this.#isAwaited(group)) this.#preferred.delete(group);
+      else if (this.#due.has(group)) this.#startStep(group);
+    }
+    // Until the catalogue is current, clients wait for the election of the meta group.
+    const limit = this.#preferred.size > 0 || !this.#catalogueIsCurrent ? STEPS_BESIDE_ELECTION : STEPS_AT_ONCE;
     for (const group of this.#due) {
-      if (this.#busy.size >= STEPS_AT_ONCE) break;
-      if (this.#busy.has(group)) continue;
-      this.#due.delete(group);
-      this.#busy.add(group);
-      void this.#settle(group);
+      if (this.#busy.size >= limit) break;
+      this.#startStep(group);
     }
     this.#isStartingSteps = false;
+  }
+
+  #isAwaited(group: GroupId): boolean {
+    const status = this.#options.host.group(group)?.status;
+    if (status === undefined) return this.#due.has(group) || this.#busy.has(group);
+    // A repair may take long, and clients don't wait for it.
+    return !status.current && !status.repairing;
+  }
+
+  #startStep(group: GroupId): void {
+    if (this.#busy.has(group)) return;
+    this.#due.delete(group);
+    this.#busy.add(group);
+    void this.#settle(group);
   }
 
   async #settle(group: GroupId): Promise<void> {
@@ -126,6 +159,7 @@ export class HeldGroups {
       machine: (handle) => machine(assignment, handle),
     });
     opened(assignment);
+    if (this.#preferred.has(group)) host.prefer(group);
     // The assignment may have changed meanwhile.
     this.#due.add(group);
   }

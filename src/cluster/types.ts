@@ -141,6 +141,8 @@ export const TRAFFIC = {
   acks: 4,
   /** Acks forwarded once more, by a node that had led the stream when they were sent to it. */
   relayedAcks: 5,
+  /** A client waits for the leader of a stream. */
+  awaitedStream: 6,
 } as const;
 export type TrafficKind = (typeof TRAFFIC)[keyof typeof TRAFFIC];
 

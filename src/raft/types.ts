@@ -338,6 +338,8 @@ export interface RaftHost {
   care(id: GroupId): GroupCare | undefined;
   /** Updates the list of other nodes that hold the group: see `GroupOptions.others`. */
   reviseOthers(id: GroupId, nodes: readonly NodeId[]): void;
+  /** A client waits for this open group. If its first election after a start is still to come, it comes now. */
+  prefer(id: GroupId): void;
   groups(): Iterable<GroupHandle>;
   /** True if any data of the group is stored on this node, whether the group is open or not. */
   isStored(id: GroupId): boolean;

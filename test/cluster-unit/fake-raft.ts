@@ -142,6 +142,10 @@ export class FakeHost implements RaftHost {
     return Promise.resolve(handle);
   }
 
+  prefer(): void {
+    // Not needed: groups have their leaders at once.
+  }
+
   reviseOthers(): void {
     // Not needed: the tests open no group with possible further members.
   }

@@ -5,10 +5,12 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { HeldGroups, type HeldGroupsOptions } from '../../src/cluster/held-groups.ts';
 import type { GroupId } from '../../src/raft/index.ts';
 
-test('a node reviews tens of thousands of groups that it has just opened without overflowing the stack', async () => {
-  const assignments = Array.from({ length: 20_000 }, (_, group) => ({ group, members: ['n1', 'n2'], generation: 0 }));
+/** A node with `count` stored groups, none of which finds a leader. */
+function nodeWith(count: number) {
+  const assignments = Array.from({ length: count }, (_, group) => ({ group, members: ['n1', 'n2'], generation: 0 }));
   const open = new Map<GroupId, object>();
   const revised = new Set<GroupId>();
+  const preferred = new Set<GroupId>();
   const groups = new HeldGroups({
     node: 'n1',
     logger: silentLogger,
@@ -17,13 +19,30 @@ test('a node reviews tens of thousands of groups that it has just opened without
     host: {
       isStored: () => true,
       storedGroups: () => Promise.resolve([]),
-      openGroup: ({ id }: { id: GroupId }) => Promise.resolve(open.set(id, {})),
+      openGroup: ({ id }: { id: GroupId }) => Promise.resolve(open.set(id, { status: { current: false } })),
       group: (id: GroupId) => open.get(id),
+      prefer: (id: GroupId) => open.has(id) && preferred.add(id),
       reviseOthers: (id: GroupId) => revised.add(id),
     },
     opened: () => undefined,
   } as unknown as HeldGroupsOptions);
+  return { groups, open, revised, preferred };
+}
+
+test('a node reviews tens of thousands of groups that it has just opened without overflowing the stack', async () => {
+  const { groups, open, revised } = nodeWith(20_000);
   await groups.start();
   await nextTurn();
-  assert.deepEqual([open.size, revised.size], [assignments.length, assignments.length]);
+  assert.deepEqual([open.size, revised.size], [20_000, 20_000]);
+});
+
+test('a group for which a client waits is opened next, and the others follow even if it finds no leader', async () => {
+  const { groups, open, preferred } = nodeWith(1000);
+  const started = groups.start();
+  const openedBefore = open.size;
+  groups.prefer(900 as GroupId);
+  groups.prefer(5000 as GroupId);
+  await started;
+  await nextTurn();
+  assert.deepEqual([[...open.keys()][openedBefore], [...preferred], open.size], [900, [900], 1000]);
 });

@@ -17,3 +17,17 @@ test('after a start, 256 groups elect at a time, and groups that find no leader 
   assert.equal(tickedAt(4), 258, 'a follower needs no place');
   assert.deepEqual([tickedAt(50), tickedAt(100), tickedAt(150)], [514, 770, 1000]);
 });
+
+test('a preferred group that finds no leader holds up the others only once', () => {
+  const [other, preferred] = [0, 1].map(() => ({ isInUse: true, core: { leader: undefined } }));
+  const elections = new FirstElections();
+  elections.add(other!);
+  elections.add(preferred!);
+  const heldAt = (tick: number): boolean[] => {
+    elections.prefer(preferred!);
+    elections.advance(tick);
+    return [elections.holdsBack(preferred!), elections.holdsBack(other!)];
+  };
+  assert.deepEqual(heldAt(39), [false, true]);
+  assert.deepEqual(heldAt(40), [false, false]);
+});

@@ -132,6 +132,11 @@ export class CataloguePart {
   /** Reviews the links regularly, as the simulation sends no notifications about them. */
   #keepReviewing(): void {
     this.keeper.review();
+    // Clients wait for some of the streams, which changes the order after a start.
+    const { catalogue } = this.meta;
+    for (const account of catalogue.accounts()) {
+      for (const { group } of catalogue.streams(account)) if (group % 2 === 0) this.#held.prefer(group);
+    }
     this.#options.runtime.after(REVIEW_MS, () => {
       this.#keepReviewing();
     });

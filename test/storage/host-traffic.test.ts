@@ -79,3 +79,46 @@ test('after a crash of all nodes, groups do not wait for a former leader that st
   // Two rounds of elections. A former leader that is alive would have precedence for two seconds.
   assert.ok(cluster.time.nowMs - startedMs < 1500, `it took ${cluster.time.nowMs - startedMs} ms`);
 });
+
+/** Starts the hosts of a crashed cluster, and lets `waitMs` pass before any group is opened. */
+async function restartedHosts(waitMs: number): Promise<HostCluster> {
+  const { cluster } = await crashedCluster();
+  for (const node of cluster.nodes) await cluster.startHost(node);
+  await cluster.time.run(waitMs);
+  return cluster;
+}
+
+async function msUntilLeader(cluster: HostCluster): Promise<number> {
+  const startedMs = cluster.time.nowMs;
+  await cluster.untilLeader();
+  return cluster.time.nowMs - startedMs;
+}
+
+test('a restarted node grants no vote while a lease of its previous process may be valid', async () => {
+  const cluster = await restartedHosts(0);
+  for (const node of cluster.nodes) await cluster.openGroup(node, GROUPS[0]!);
+  const lateMs = (await msUntilLeader(cluster)) - DEFAULT_TIMING.electionTimeoutMinMs;
+  assert.ok(lateMs >= 0 && lateMs <= DEFAULT_TIMING.heartbeatMs, `${lateMs} ms`);
+});
+
+test('a voter that opens its group late answers the pre-vote request that it missed', async () => {
+  const cluster = await restartedHosts(1000);
+  await cluster.openGroup(cluster.nodes[0]!, GROUPS[0]!);
+  await cluster.time.run(DEFAULT_TIMING.heartbeatMs);
+  await cluster.openGroup(cluster.nodes[1]!, GROUPS[0]!);
+  assert.ok((await msUntilLeader(cluster)) < DEFAULT_TIMING.heartbeatMs / 2);
+});
+
+test('after a crash of all nodes, a group for which a client waits has the first leader', async () => {
+  const cluster = await restartedHosts(1000);
+  for (const node of cluster.nodes) {
+    for (const group of GROUPS) await cluster.openGroup(node, group);
+    node.host!.prefer(GROUPS.at(-1)!);
+  }
+  const { host } = await cluster.untilLeader();
+  assert.deepEqual(
+    GROUPS.filter((group) => host!.group(group)!.status.ready),
+    [GROUPS.at(-1)],
+  );
+  await leadersOf(cluster);
+});

@@ -16,6 +16,11 @@ import { TICKS_PER_HEARTBEAT } from '../timing.ts';
  * again.
  */
 const PRECEDENCE_MS_PER_GROUP = 5;
+/**
+ * After a start, the former leader needs no random delay, and campaigns with each of this many ticks. Until a voter's
+ * own start is an election timeout ago, it refuses.
+ */
+const EAGER_TICKS = 16;
 
 export class GroupClock {
   readonly #node: NodeView;
@@ -23,6 +28,7 @@ export class GroupClock {
   /** Patience with the leader (see host/patience.ts) when `#electionTick` was drawn. */
   #drawnPatienceMs = 0;
   #quietBeats = 0;
+  #eagerTicks = 0;
   /** The member that this one voted for before its start, as long as that one may campaign first. */
   #precedence: { readonly node: NodeId; readonly sinceMs: number } | undefined;
 
@@ -32,8 +38,8 @@ export class GroupClock {
 
   /** The group was read from disk, with this vote. */
   recovered(votedFor: NodeId | undefined): void {
-    if (votedFor === undefined || votedFor === this.#node.node) return;
-    this.#precedence = { node: votedFor, sinceMs: this.#node.runtime.monotonicMs() };
+    if (votedFor === this.#node.node) this.#eagerTicks = EAGER_TICKS;
+    else if (votedFor !== undefined) this.#precedence = { node: votedFor, sinceMs: this.#node.runtime.monotonicMs() };
   }
 
   /** A candidate with a shorter log can't get this member's vote, so the member may have to campaign itself. */
@@ -48,13 +54,18 @@ export class GroupClock {
 
   /** Restarts the wait before this member campaigns, because `leader` was heard from or for another reason. */
   restartElectionTimer(leader: NodeId | undefined): void {
-    if (leader !== undefined) this.#precedence = undefined;
+    if (leader !== undefined) {
+      this.#precedence = undefined;
+      this.#eagerTicks = 0;
+    }
     this.#electionTick = this.#node.drawElectionTick(leader);
     this.#drawnPatienceMs = this.#node.patienceMs(leader);
   }
 
   tick(tick: number, isBeat: boolean, group: GroupView): Actions {
+    if (group.isLeader) this.#eagerTicks = 0;
     if (group.isLeader) return isBeat ? [{ kind: 'step', input: this.#beat(group) }] : NO_ACTIONS;
+    if (this.#eagerTicks > 0 && this.#campaignsEagerly(group)) return this.#campaign(group);
     const isDue = this.#electionTick < tick + 1 && !this.#hasMorePatience(group.core.leader);
     if (!isDue && !isBeat) return NO_ACTIONS;
     const actions: Action[] = [];
@@ -65,6 +76,12 @@ export class GroupClock {
       actions.push({ kind: 'step', input: { kind: 'heartbeatTimeout', patienceMs } });
     }
     return actions;
+  }
+
+  #campaignsEagerly({ core, mayVote }: GroupView): boolean {
+    if (!mayVote) return false;
+    this.#eagerTicks--;
+    return core.role === 'follower' && !core.repairing;
   }
 
   #givesPrecedence(): boolean {

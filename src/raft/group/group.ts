@@ -107,12 +107,12 @@ export class Group implements HandledGroup {
   // --- Start ---
 
   /**
-   * Restores the state machine and starts the core.
+   * Restores the state machine and starts the core. `silentSinceMs`: see `UnopenedGroups`.
    * @throws {StorageError} STORAGE_CORRUPT, as `StateMachine.restore` may.
    */
-  async start(recovered: RecoveredGroup | undefined): Promise<void> {
+  async start(recovered: RecoveredGroup | undefined, silentSinceMs: number | undefined): Promise<void> {
     if (recovered !== undefined) await this.#recover(recovered);
-    this.#startCore();
+    this.#startCore(recovered && silentSinceMs);
   }
 
   async #recover({ staged, hasCheckpoint, state }: RecoveredGroup): Promise<void> {
@@ -133,13 +133,13 @@ export class Group implements HandledGroup {
     }
   }
 
-  #startCore(): void {
+  #startCore(silentSinceMs?: number): void {
     this.#rebuilding = false;
     const now = this.#host.runtime.monotonicMs();
     this.members.refresh(false);
     const alone = this.members.isAlone;
     // The pause after a restart protects leases granted to other nodes. A group with a single member has none.
-    this.#core.start(alone ? now - this.#host.timing.electionTimeoutMinMs : now, this.#effects);
+    this.#core.start(alone ? now - this.#host.timing.electionTimeoutMinMs : (silentSinceMs ?? now), this.#effects);
     if (alone) this.#core.step({ kind: 'electionTimeout' }, now, this.#effects);
     this.#host.markDirty(this);
   }

@@ -18,10 +18,19 @@ export class FirstElections {
   readonly #waiting = new Set<StartedGroup>();
   /** Groups that are electing, with the tick at which they began. */
   readonly #electing = new Map<StartedGroup, number>();
+  /** Electing groups for which clients wait. */
+  readonly #preferred = new Set<StartedGroup>();
+  #tick = 0;
 
   /** Adds a group that was read from disk. */
   add(group: StartedGroup): void {
     this.#waiting.add(group);
+  }
+
+  /** Lets a group elect now. No further election begins until it has a leader, or its place has expired. */
+  prefer(group: StartedGroup): void {
+    if (this.#waiting.delete(group)) this.#electing.set(group, this.#tick);
+    if (this.#electing.has(group)) this.#preferred.add(group);
   }
 
   /** True if the group must get no tick now. */
@@ -34,8 +43,12 @@ export class FirstElections {
   /** Gives the places of finished elections to waiting groups. */
   advance(tick: number): void {
     for (const [group, since] of this.#electing) {
-      if (!needsElection(group) || tick - since >= PLACE_TICKS) this.#electing.delete(group);
+      if (needsElection(group) && tick - since < PLACE_TICKS) continue;
+      this.#electing.delete(group);
+      this.#preferred.delete(group);
     }
+    this.#tick = tick;
+    if (this.#preferred.size > 0) return;
     for (const group of this.#waiting) {
       if (this.#electing.size >= ELECTIONS_AT_ONCE) return;
       this.#waiting.delete(group);

@@ -13,6 +13,7 @@ import type { Peers } from './peers.ts';
 import type { RecordRepair } from './record-repair.ts';
 import type { NodeStorage } from '../storage/node-storage.ts';
 import type { GroupId } from '../types.ts';
+import type { UnopenedGroups } from './unopened-groups.ts';
 
 export interface FrameIntakeOptions {
   readonly storage: NodeStorage;
@@ -20,6 +21,7 @@ export interface FrameIntakeOptions {
   readonly peers: Peers;
   readonly amnesia: Amnesia;
   readonly repair: RecordRepair;
+  readonly unopened: UnopenedGroups;
   readonly group: (id: GroupId) => Group | undefined;
   /** Runs a function in which a state machine may throw. */
   readonly guard: (group: Group, run: () => void) => void;
@@ -51,11 +53,21 @@ export class FrameIntake {
     }
     for (const { group: id, message } of messages) {
       const group = this.#options.group(id);
-      if (group === undefined) continue;
-      this.#options.guard(group, () => {
-        this.#receiveMessage(group, message);
-      });
+      if (group === undefined) this.#options.unopened.received(id, message);
+      else this.#passOn(group, message);
     }
+  }
+
+  /** Gives a group that was just opened the request that waits for it. */
+  opened(group: Group): void {
+    const request = this.#options.unopened.opened(group.id);
+    if (request !== undefined) this.#passOn(group, request);
+  }
+
+  #passOn(group: Group, message: PeerMessage): void {
+    this.#options.guard(group, () => {
+      this.#receiveMessage(group, message);
+    });
   }
 
   #receiveMessage(group: Group, message: PeerMessage): void {

@@ -30,6 +30,7 @@ import { recoverGroup } from '../storage/recovery.ts';
 import { TickTimer } from './tick-timer.ts';
 import { DEFAULT_TIMING, TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
 import type { GroupCare, GroupHandle, GroupId, GroupOptions, LogIndex, RaftHost, RaftTransport } from '../types.ts';
+import { UnopenedGroups } from './unopened-groups.ts';
 
 /** Memory for recent records of all groups, so that consumers at the end of a stream need no disk access. */
 const RECORD_CACHE_BYTES = 48 * 1024 * 1024;
@@ -84,6 +85,7 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly #intake: FrameIntake;
   readonly #timer: TickTimer;
   readonly #firstElections = new FirstElections();
+  readonly #unopened: UnopenedGroups;
   #dirty = new Set<Group>();
   readonly #appliers = new Set<Group>();
   /** Groups that need ticks. Idle groups are not in this set and cost nothing. */
@@ -138,6 +140,7 @@ class Host implements RaftHost, GroupHost<Group> {
         for (const group of this.#groups.values()) if (!group.members.isAlone) group.promisesLost();
       },
     });
+    this.#unopened = new UnopenedGroups(options.storage.groups(), options.runtime.monotonicMs());
     this.#intake = this.#makeIntake();
     this.#timer = new TickTimer(options.runtime, this.timing.heartbeatMs / TICKS_PER_HEARTBEAT, (tick) => {
       this.#ticked(tick);
@@ -154,6 +157,7 @@ class Host implements RaftHost, GroupHost<Group> {
       peers: this.#peers,
       amnesia: this.#amnesia,
       repair: this.#repair,
+      unopened: this.#unopened,
       group: (id) => this.#groups.get(id),
       guard: (group, run) => {
         this.#guard(group, run);
@@ -199,12 +203,13 @@ class Host implements RaftHost, GroupHost<Group> {
       if (recovered === undefined) storage.putHardState(batch, INITIAL_HARD_STATE);
       if (group.core.repairing) storage.setRepairing(batch, true);
     });
-    await group.start(recovered);
+    await group.start(recovered, this.#unopened.silentSinceMs(options.id));
     this.#groups.set(options.id, group);
     if (recovered !== undefined) this.#firstElections.add(group);
     this.#meet(group.members.relatives);
     this.markDirty(group);
     for (const peer of group.members.relatives) if (!this.#peers.hasAnswered(peer)) this.#beat(peer);
+    this.#intake.opened(group);
     this.#timer.start();
     return group.handle;
   }
@@ -221,6 +226,11 @@ class Host implements RaftHost, GroupHost<Group> {
   reviseOthers(id: GroupId, nodes: readonly NodeId[]): void {
     this.#groups.get(id)?.members.reviseOthers(nodes);
     this.#meet(nodes);
+  }
+
+  prefer(id: GroupId): void {
+    const group = this.#groups.get(id);
+    if (group !== undefined) this.#firstElections.prefer(group);
   }
 
   *groups(): Iterable<GroupHandle> {

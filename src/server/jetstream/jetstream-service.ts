@@ -20,6 +20,7 @@ import {
 import type { RefusalCounts } from '../client/refusal-counts.ts';
 import type { TurnEnd } from '../router/index.ts';
 import type { Router } from '../router/types.ts';
+import { AwaitedStreams } from './awaited-streams.ts';
 import { AccountQuotas } from './upkeep/account-quotas.ts';
 import { Advisories } from './upkeep/advisories.ts';
 import { ClusterRescue } from './upkeep/cluster-rescue.ts';
@@ -98,7 +99,12 @@ export class JetStreamService {
   constructor(options: JetStreamServiceOptions) {
     this.#options = options;
     const { cluster, router, runtime, logger, domain, replyLayout } = options;
-    const route = new LeaderRoute(cluster, runtime);
+    const awaited = new AwaitedStreams(cluster, runtime, (group) => {
+      this.streams.prefer(group);
+    });
+    const route = new LeaderRoute(cluster, runtime, (group) => {
+      awaited.announce(group);
+    });
     this.#route = route;
     const ledger = new StoreLedger();
     const { node, clusterName } = cluster;

@@ -58,13 +58,20 @@ export abstract class LeaderTask {
 export class LeaderRoute {
   readonly #cluster: Pick<ClusterNode, 'node' | 'leaderOf' | 'isUp' | 'onLeaderChange'>;
   readonly #runtime: Runtime;
+  readonly #awaited: ((group: GroupId) => void) | undefined;
   /** Lanes in which tasks wait, by the group whose leader they need. */
   readonly #lanes = new Map<GroupId, Set<Lane>>();
   #waitingBytes = 0;
   #waitingTasks = 0;
   #retryScheduled = false;
 
-  constructor(cluster: Pick<ClusterNode, 'node' | 'leaderOf' | 'isUp' | 'onLeaderChange'>, runtime: Runtime) {
+  /** `awaited` is called repeatedly while tasks wait for a group without a leader. */
+  constructor(
+    cluster: Pick<ClusterNode, 'node' | 'leaderOf' | 'isUp' | 'onLeaderChange'>,
+    runtime: Runtime,
+    awaited?: (group: GroupId) => void,
+  ) {
+    this.#awaited = awaited;
     this.#cluster = cluster;
     this.#runtime = runtime;
     cluster.onLeaderChange((group) => {
@@ -141,6 +148,7 @@ export class LeaderRoute {
     this.#runtime.after(RETRY_MS, () => {
       this.#retryScheduled = false;
       for (const [group, lanes] of [...this.#lanes]) this.#review(group, lanes);
+      for (const group of this.#lanes.keys()) if (this.leaderOf(group) === undefined) this.#awaited?.(group);
       if (this.#lanes.size > 0) this.#scheduleRetry();
     });
   }

@@ -117,6 +117,11 @@ export class LocalStreams {
     void this.#groups.start();
   }
 
+  /** See `HeldGroups.prefer`. */
+  prefer(group: GroupId): void {
+    this.#groups.prefer(group);
+  }
+
   get(group: GroupId): LocalStream | undefined {
     return this.#open.get(group);
   }

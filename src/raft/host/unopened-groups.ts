@@ -1,0 +1,40 @@
+/**
+ * Owns what a host knows about the groups that an earlier process stored, and that this one has not opened yet. Nodes
+ * open their groups at different speeds, so a candidate may ask for a vote shortly before the voter is ready. Its
+ * request waits here, which to Raft is a delay of the network, and saves the candidate an election timeout.
+ */
+import type { PeerMessage, RequestVote } from '../messages.ts';
+import type { GroupId } from '../types.ts';
+
+export class UnopenedGroups {
+  readonly #requests: Map<GroupId, RequestVote | undefined>;
+  readonly #startMs: number;
+
+  /** `startMs`: a time at which this process already had the store for itself. */
+  constructor(stored: readonly GroupId[], startMs: number) {
+    this.#requests = new Map(stored.map((group) => [group, undefined]));
+    this.#startMs = startMs;
+  }
+
+  /** A message arrived for a group that is not open. */
+  received(group: GroupId, message: PeerMessage): void {
+    if (message.kind === 'requestVote' && message.preVote && this.#requests.has(group)) {
+      this.#requests.set(group, message);
+    }
+  }
+
+  /**
+   * Since when the group has sent nothing, so that any lease it granted is older. Undefined if the group is new, or was
+   * open in this process before.
+   */
+  silentSinceMs(group: GroupId): number | undefined {
+    return this.#requests.has(group) ? this.#startMs : undefined;
+  }
+
+  /** The group was opened. Returns the latest pre-vote request that it missed. */
+  opened(group: GroupId): RequestVote | undefined {
+    const request = this.#requests.get(group);
+    this.#requests.delete(group);
+    return request;
+  }
+}
