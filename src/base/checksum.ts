@@ -5,7 +5,7 @@ const POLYNOMIAL = 0x82f63b78 | 0;
 /** The polynomial x^8. Appending a byte multiplies a checksum by it. */
 const ONE_BYTE = 1 << 23;
 /** Up to this length a table is faster than the call that reaches the processor's own instruction. */
-const TABLE_BYTES = 64;
+const TABLE_BYTES = 256;
 
 const TABLE = Int32Array.from({ length: 256 }, (_, byte) => multiply(ONE_BYTE, byte));
 /** At position n: the factor for appending 2^n bytes. */

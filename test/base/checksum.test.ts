@@ -8,7 +8,7 @@ const previousChecksums = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 
 test('short and long data have the checksum that the processor computes', () => {
   assert.equal(crc32c(Buffer.from('123456789')), 0xe3069283);
-  const property = fc.property(fc.uint8Array({ maxLength: 130, size: 'max' }), previousChecksums, (data, previous) => {
+  const property = fc.property(fc.uint8Array({ maxLength: 520, size: 'max' }), previousChecksums, (data, previous) => {
     assert.equal(crc32c(data, previous), nativeCrc32c(data, previous));
   });
   fc.assert(property, { seed: 1, numRuns: 1000 });
@@ -20,5 +20,12 @@ test('appending a known checksum gives the same result as reading the data again
     const data = all.subarray(0, bytes);
     assert.equal(appendChecksum(previous, { checksum: crc32c(data), bytes }), crc32c(data, previous));
   });
-  fc.assert(property, { seed: 1, examples: [[0, 7], [5, 0], [all.length, 7]] });
+  fc.assert(property, {
+    seed: 1,
+    examples: [
+      [0, 7],
+      [5, 0],
+      [all.length, 7],
+    ],
+  });
 });

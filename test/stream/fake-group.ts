@@ -20,6 +20,8 @@ export class FakeGroup implements GroupHandle {
   readonly pending: Entry[] = [];
   /** While this many proposals are pending, `canPropose` is false. */
   maxInFlight = Infinity;
+  /** An entry of this size may be proposed beside a pending one. */
+  overlapBytes = Infinity;
   startedAfterMemoryLoss = false;
   compactions = 0;
   /** Entries after this index may be applied again after a restart, so they can't be compacted. */
@@ -55,6 +57,10 @@ export class FakeGroup implements GroupHandle {
 
   get canPropose(): boolean {
     return this.#status.role === 'leader' && this.pending.length < this.maxInFlight;
+  }
+
+  canProposeBeside(bytes: number): boolean {
+    return bytes >= this.overlapBytes && this.pending.length === 1;
   }
 
   propose(record: Buffer): LogIndex | undefined {

@@ -20,6 +20,20 @@ test('a publish on an idle stream is proposed at once; those that arrive meanwhi
   assert.equal(group.entries.size, 2);
 });
 
+test('a large backlog is proposed beside the entry in flight, but only once until the disk pauses', () => {
+  const { submit, group } = openFixture();
+  Object.assign(group, { maxInFlight: 1, overlapBytes: 1000 });
+  const pendingAfter = (bytes: number): number => {
+    submit([{ subject: 'a', payload: 'p'.repeat(bytes) }]);
+    return group.pending.length;
+  };
+  assert.deepEqual([600, 600, 600, 2000].map(pendingAfter), [1, 1, 2, 2]);
+  group.commit(group.pending.splice(0, 1));
+  assert.equal(pendingAfter(2000), 1);
+  group.commit(group.pending.splice(0, 1));
+  assert.equal(pendingAfter(2000), 2);
+});
+
 test('submissions that share a log entry each get the outcome of their own messages', () => {
   const { submit, group } = openFixture();
   group.maxInFlight = 1;

@@ -39,7 +39,8 @@ export class LogWindow {
     const { snapshot, log } = recovered;
     this.reset(snapshot.index, snapshot.term, snapshot.checksum);
     for (const entry of log) {
-      if (entry.index !== this.#lastIndex + 1) throw new InvariantError(`recovered log has a gap before ${entry.index}`);
+      if (entry.index !== this.#lastIndex + 1)
+        throw new InvariantError(`recovered log has a gap before ${entry.index}`);
       this.#record(entry.index, entry.term, entry.checksum);
     }
     this.#durableIndex = this.#lastIndex;
@@ -99,12 +100,11 @@ export class LogWindow {
   }
 
   append(entry: Entry): void {
-    if (entry.index !== this.#lastIndex + 1) {
-throw new InvariantError(`entry ${entry.index} does not follow ${this.#lastIndex}`);
-}
-    if (entry.term < this.lastTerm) {
-throw new InvariantError(`entry ${entry.index}: term ${entry.term} after ${this.lastTerm}`);
-}
+    if (entry.index !== this.#lastIndex + 1 || entry.term < this.lastTerm) {
+      throw new InvariantError(
+        `entry ${entry.index}@${entry.term} does not follow ${this.#lastIndex}@${this.lastTerm}`,
+      );
+    }
     this.#record(entry.index, entry.term, chainChecksum(entry.record));
     this.#entries.push(entry);
     this.#bytes += entry.record.length;

@@ -1,5 +1,5 @@
 /** Owns a group's changes that wait for the next disk batch, and the actions that follow when they are durable. */
-import { clearArray } from '../../base/arrays.ts';
+import { clearArray } from '../../base/collections.ts';
 import type { Checkpointer } from './checkpoints/checkpointer.ts';
 import type { Effects } from '../core/effects.ts';
 import type { PeerMessage } from '../messages.ts';

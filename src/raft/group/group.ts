@@ -2,7 +2,7 @@
  * Owns one group on this node: it passes inputs to the group's core, and carries out what the core and the other parts
  * of the group ask for. It never acts by itself: the host calls it in its turns.
  */
-import { clearArray } from '../../base/arrays.ts';
+import { clearArray } from '../../base/collections.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { isCorruption } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -474,12 +474,18 @@ export class Group implements HandledGroup {
       const input = { kind: 'digest', index: applier.lastApplied, digest: this.machine.digest() } as const;
       this.#core.step(input, runtime.monotonicMs(), this.#effects);
     }
-    if (this.machine.expectsReads?.() === false) {
-      this.storage.uncache(Math.min(applier.lastApplied, this.#core.durableIndex) as LogIndex);
-    }
+    if (this.machine.expectsReads?.() === false) this.#evictApplied();
     this.#status.applied(this.#core, applier.lastApplied);
     this.#performAll(this.#checkpoints.beginIfDue(this));
     return this.hasToApply;
+  }
+
+  /** Evicts the applied entries that are on disk. The core keeps recent ones as long as a follower lacks them. */
+  #evictApplied(): void {
+    let index = Math.min(this.lastApplied, this.#core.durableIndex) as LogIndex;
+    this.storage.uncache(index);
+    for (const { matchIndex } of this.#core.peers.values()) if (matchIndex < index) index = matchIndex;
+    this.#core.step({ kind: 'evict', index }, this.#host.runtime.monotonicMs(), this.#effects);
   }
 
   // --- Writing ---

@@ -1,7 +1,7 @@
 /**
  * Owns the requests to a group that still wait for their result: reads, leadership transfers and membership changes.
  */
-import { clearArray } from '../../base/arrays.ts';
+import { clearArray } from '../../base/collections.ts';
 import { UnavailableError, type UnavailableReason } from '../../base/errors.ts';
 import type { Applier } from './applier.ts';
 import type { Effects } from '../core/effects.ts';

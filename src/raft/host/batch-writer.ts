@@ -2,6 +2,7 @@
  * Owns a host's writes to disk: batches with all ready writes of all groups. While one batch is written, the next one
  * is collected (group commit). Once that has enough new entries, it is written beside the first.
  */
+import { renewedIfEmpty } from '../../base/collections.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { Group } from '../group/group.ts';
@@ -28,7 +29,7 @@ export interface BatchWriterOptions {
 export class BatchWriter {
   readonly #storage: NodeStorage;
   readonly #options: BatchWriterOptions;
-  readonly #waiting = new Set<Group>();
+  #waiting = new Set<Group>();
   #batchesInFlight = 0;
   /** True while a caller of `exclusively` has the disk. */
   #isExclusive = false;
@@ -59,6 +60,7 @@ export class BatchWriter {
       this.#waiting.delete(group);
       if (group.isInUse && group.needsDisk) writes.push([group, group.collect(batch)]);
     }
+    this.#waiting = renewedIfEmpty(this.#waiting);
     if (!batch.isEmpty) void this.#commit(batch, writes);
     else for (const [group, write] of writes) group.written(write);
   }

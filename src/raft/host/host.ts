@@ -3,6 +3,7 @@
  * turn steps every group with work, sends one frame per peer, and writes one batch for all groups (batch-writer.ts).
  */
 import type { NodeId } from '../../base/brand.ts';
+import { renewedIfEmpty } from '../../base/collections.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -87,7 +88,7 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly #firstElections = new FirstElections();
   readonly #unopened: UnopenedGroups;
   #dirty = new Set<Group>();
-  readonly #appliers = new Set<Group>();
+  #appliers = new Set<Group>();
   /** Groups that need ticks. Idle groups are not in this set and cost nothing. */
   readonly #awake = new Set<Group>();
   /**
@@ -423,6 +424,7 @@ class Host implements RaftHost, GroupHost<Group> {
   }
 
   #applySome(): void {
+    if (this.#appliers.size === 0) return;
     const end = this.runtime.monotonicMs() + APPLY_BUDGET_MS;
     for (const group of this.#appliers) {
       let more = group.hasToApply;
@@ -431,6 +433,7 @@ class Host implements RaftHost, GroupHost<Group> {
       this.#appliers.delete(group);
       if (group.isInUse) this.#dirty.add(group);
     }
+    this.#appliers = renewedIfEmpty(this.#appliers);
   }
 
   /** Runs `run`. An exception of a state machine stops its group, and no other. */

@@ -58,6 +58,8 @@ export class BatchLog {
   readonly #ends = new Map<number, number>();
   /** New segments get higher numbers, even if this one was removed: replaying the log may begin after it. */
   #highest = 0;
+  /** Segments that this process wrote without any value that stays in the log. */
+  readonly #withoutValues = new Set<number>();
   /** Files open for reading, in the order of their last use. */
   readonly #open = new Map<number, OpenFile>();
   #active: ActiveSegment | undefined;
@@ -104,6 +106,11 @@ export class BatchLog {
     return [...this.#ends.keys()].filter((segment) => segment !== this.#active?.segment);
   }
 
+  /** False if the index certainly refers to no place in the segment. */
+  mayHaveValues(segment: number): boolean {
+    return !this.#withoutValues.has(segment);
+  }
+
   bytesOf(segment: number): number {
     return this.#ends.get(segment) ?? 0;
   }
@@ -130,6 +137,7 @@ export class BatchLog {
     if (!this.#fits(batch)) await this.#roll();
     const active = this.#active!;
     const { segment, end: offset } = active;
+    if (batch.hasValues) this.#withoutValues.delete(segment);
     if (sync) this.#syncingNumber = number;
     try {
       await active.append(batch, sync);
@@ -183,6 +191,7 @@ export class BatchLog {
     this.#next = undefined;
     this.#highest = active.segment;
     this.#ends.set(active.segment, 0);
+    this.#withoutValues.add(active.segment);
     this.#active = active;
     if (full !== undefined) {
       this.#keepOpen(full.segment, { file: Promise.resolve(full.file), users: 0, unwanted: false });
@@ -234,6 +243,7 @@ export class BatchLog {
     const open = this.#open.get(segment);
     this.#open.delete(segment);
     this.#ends.delete(segment);
+    this.#withoutValues.delete(segment);
     if (open !== undefined) await release(open);
     await this.#files.remove(segment);
   }

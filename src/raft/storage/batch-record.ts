@@ -69,6 +69,8 @@ export interface EncodedBatch {
   readonly buffers: Buffer[];
   readonly bytes: number;
   readonly changes: LoggedChange[];
+  /** True if a value of the batch stays in the log. */
+  readonly hasValues: boolean;
 }
 
 /** Encodes a batch without copying its values. */
@@ -117,7 +119,7 @@ export function encodeBatch(
   const bytes = paddedBytes(end);
   if (bytes > end) buffers.push(ZEROS.subarray(0, bytes - end));
   if (isMarked) logged.shift();
-  return { buffers, bytes, changes: logged };
+  return { buffers, bytes, changes: logged, hasValues: end > headBytes };
 }
 
 function durableMark(durableNumber: number): Change {

@@ -38,7 +38,7 @@ export class GroupStorage {
   readonly lasting: LastingStore;
   readonly node: NodeStorage;
   readonly #cache: RecordCache;
-  readonly #cached: CachedGroup = new Map();
+  #cached: CachedGroup = new Map();
   readonly #memory: MemoryDisk | undefined;
   /** Where entries and checkpoint pages are stored. */
   readonly #data: KeyValueDisk;
@@ -161,6 +161,8 @@ export class GroupStorage {
    */
   uncache(through: LogIndex): void {
     if (this.#memory === undefined) this.#cache.evict(this.#cached, through);
+    // See `renewedIfEmpty` for the reason.
+    if (this.#cached.size === 0) this.#cached = new Map();
   }
 
   /** Reads a record. @throws {StorageError} STORAGE_CORRUPT if it is missing or damaged */

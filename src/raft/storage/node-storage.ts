@@ -74,7 +74,7 @@ export class NodeStorage {
   readonly #journal: Journal;
   readonly #groups: Set<GroupId>;
   readonly #peerCounters: Map<NodeId, number>;
-  readonly #changedPeerCounters = new Set<NodeId>();
+  #changedPeerCounters = new Set<NodeId>();
   #durableCounter: number;
   #lastSyncMs: number;
   #unsynced = false;
@@ -190,7 +190,7 @@ export class NodeStorage {
     if (this.#writesInFlight > 0 && this.overlapBytes === Infinity) throw this.#fail(new Error('two batches at once'));
     this.#writesInFlight++;
     for (const node of this.#changedPeerCounters) putPeerCounter(batch, node, this.#peerCounters.get(node)!);
-    this.#changedPeerCounters.clear();
+    if (this.#changedPeerCounters.size > 0) this.#changedPeerCounters = new Set();
     const counter = this.#journal.seal(batch.disk, batch);
     const sync = force || this.#syncIsDue();
     try {

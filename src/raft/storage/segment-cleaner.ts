@@ -76,6 +76,7 @@ export class SegmentCleaner {
 
   /** Returns true if no key refers to the segment any more. */
   async #moveLiving(segment: number, recode?: Recode): Promise<boolean> {
+    if (!this.#log.mayHaveValues(segment)) return true;
     let candidates: Candidate[] = [];
     for await (const batch of this.#log.batches(segment, 0, true)) {
       for (const change of batch.changes) {

@@ -3,7 +3,7 @@
  * subjects and publishers. The memory of a submission is reused after it was sent and answered, because new buffers in
  * every turn would cost the garbage collector much time.
  */
-import { clearArray } from '../../../base/arrays.ts';
+import { clearArray } from '../../../base/collections.ts';
 import { copyBytes, enlarged } from '../../../base/byte-writing.ts';
 import {
   emptyMessageView,

@@ -5,6 +5,7 @@
  * All submissions to a stream share a lane (see leader-route.ts), so each connection's publishes keep their order.
  */
 import type { NodeId } from '../../../base/brand.ts';
+import { renewedIfEmpty } from '../../../base/collections.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { SubmissionOutcome } from '../../../stream/index.ts';
@@ -101,7 +102,7 @@ export class StreamIngest implements CaptureHandler {
   readonly #pool: SubmissionPool;
   #flushScheduled = false;
   /** Submissions that wait for the leader or for its answer. */
-  readonly #pending = new Set<PendingSubmission>();
+  #pending = new Set<PendingSubmission>();
   readonly #results: PendingSubmissions;
   #unsettledBytes = 0;
   readonly #paused = new Set<Publisher>();
@@ -223,6 +224,7 @@ export class StreamIngest implements CaptureHandler {
   #release(pending: PendingSubmission): void {
     const { submission } = pending;
     this.#pending.delete(pending);
+    this.#pending = renewedIfEmpty(this.#pending);
     this.#unsettledBytes -= submission.bytes;
     for (const barrier of this.#barriers) this.#passBarrier(barrier, pending);
     this.#pool.giveBack(submission);

@@ -1,0 +1,14 @@
+/** Owns operations on collections whose usual form is too slow for the hot path. */
+
+/** Empties a short array and keeps its memory. Setting `length` calls into V8's runtime, even for an empty array. */
+export function clearArray(array: unknown[]): void {
+  while (array.length > 0) array.pop();
+}
+
+/**
+ * Returns a new set for an empty one. Use it for sets that fill and empty with each batch. V8 then replaces a set's
+ * table each time, in the generation of the previous table, so an old set leaves garbage until a full collection.
+ */
+export function renewedIfEmpty<T>(set: Set<T>): Set<T> {
+  return set.size === 0 ? new Set() : set;
+}
