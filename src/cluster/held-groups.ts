@@ -60,6 +60,8 @@ export class HeldGroups {
 
   /** A client waits for the group: after a start, it is opened and elects its leader before the others. */
   prefer(group: GroupId): void {
+    // A new group needs no election, and must not slow down the creation of others.
+    if (!this.#options.host.isStored(group)) return;
     if (this.#preferred.size < STEPS_AT_ONCE && (this.#due.has(group) || this.#busy.has(group))) {
       this.#preferred.add(group);
       this.#next();

@@ -19,7 +19,7 @@ const LARGE_VALUE_BYTES = 4096;
 /** Batches that are not in the index yet are kept in memory. Above this size, writes wait for the index. */
 const MAX_BEHIND_BYTES = 16 * 1024 * 1024;
 /** A smaller batch waits for the disk and grows meanwhile: each batch costs processor time, and a padded page. */
-const OVERLAP_BYTES = 64 * 1024;
+const OVERLAP_BYTES = 128 * 1024;
 /** Size of a segment, which is cleaned and removed as a whole. */
 export const SEGMENT_BYTES = 64 * 1024 * 1024;
 /** With more segments of earlier starts than this, a start checks at once whether some can be removed. */
