@@ -5,7 +5,7 @@
 import { Socket, type SocketConstructorOpts } from 'node:net';
 
 /** libuv reads a busy socket up to 32 times in a row, so a larger buffer would keep other sockets waiting longer. */
-const READ_BYTES = 128 * 1024;
+const READ_BYTES = 64 * 1024;
 const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
 
 /**
