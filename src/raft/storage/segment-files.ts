@@ -186,7 +186,7 @@ class RealFile implements SegmentFile {
     if (sync) await this.sync();
   }
 
-  /** Resolves when a write that lacked space can be repeated from its start. Until it succeeds, nothing was promised. */
+  /** Resolves when a write that lacked space can be repeated from its start. It has promised nothing yet. */
   async #makeRoom(failure: Error): Promise<void> {
     const { room } = this.#shared;
     if (room === undefined) throw failure;
