@@ -107,8 +107,8 @@ export class StreamReplica {
     const { body } = entry;
     const kind = entryKind(body);
     if (kind === undefined) {
-throw new InvariantError(`stream ${state.config.name}: entry ${entry.index} is of a kind unknown here`);
-}
+      throw new InvariantError(`stream ${state.config.name}: entry ${entry.index} is of a kind unknown here`);
+    }
     const timestampUs = state.advanceClock(entryTimestamp(body));
     state.appliedIndex = entry.index;
     this.#batches.watcher = isOwn && state.config.republish !== undefined ? this.#watcher : undefined;

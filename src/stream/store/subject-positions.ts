@@ -37,8 +37,8 @@ export class SubjectPositions {
     }
     const found = this.next(id, seq);
     if (found === 0) {
-throw new InvariantError(`subject ${subjects.toString(id)} counts messages but has none at or after ${seq}`);
-}
+      throw new InvariantError(`subject ${subjects.toString(id)} counts messages but has none at or after ${seq}`);
+    }
     subjects.setFirst(id, found);
     return found;
   }
