@@ -74,14 +74,47 @@ test('reading single messages at scattered positions reads nothing ahead', async
   assert.deepEqual(fixture.group.reads, [3, 7, 1, 8, 2, 5, 10, 4]);
 });
 
-test('nothing is read ahead for a filter that skips some records', async () => {
+test('only matching records are read ahead for a filter that skips some', async () => {
   const fixture = coldStream(100, { subject: (number) => (number % 10 < 3 ? `a.${number}` : 'b') });
-  const { seqs } = await read(open(fixture, 1, ['a.*']), 1000);
+  const { waits, seqs } = await read(open(fixture, 1, ['a.*']), 1000);
   assert.deepEqual(
     seqs,
     upTo(100).filter((seq) => seq % 10 < 3),
   );
   assert.deepEqual(fixture.group.reads, seqs);
+  assert.equal(waits, 5);
+});
+
+test('records are read ahead for a literal subject, also if each message is put back once', async () => {
+  const fixture = coldStream(2100, { subject: (number) => `a.${number % 3}` });
+  const cursor = open(fixture, 1, ['a.0']);
+  const expected = upTo(2100).filter((seq) => seq % 3 === 0);
+  let waits = 0;
+  for (const seq of expected) {
+    waits += (await read(cursor, 1)).waits;
+    cursor.seek(cursor.view.seq);
+    assert.deepEqual(await read(cursor, 1), { waits: 0, seqs: [seq] });
+  }
+  assert.equal(waits, 5);
+  assert.deepEqual(fixture.group.reads, expected);
+});
+
+test('records that a filter loaded serve the next reader, as far as they fit with their overhead', async () => {
+  const fixture = coldStream(2000, { reads: new ReadBudget({ loadedBytes: MIB / 2 }) });
+  await read(open(fixture, 1, ['a']), 2000);
+  assert.equal((await read(open(fixture, 1501, ['a']), 500)).waits, 0);
+  assert.equal((await read(open(fixture, 900, ['a']), 1)).waits, 1);
+});
+
+test('a changed filter releases the records read ahead, and gets its own', async () => {
+  const reads = new ReadBudget({ aheadBytes: MIB });
+  const fixture = coldStream(100, { subject: (number) => `a.${number % 2}`, reads });
+  const cursor = open(fixture, 1, ['a.0']);
+  await read(cursor, 10);
+  cursor.setFilter(subjectFilter(['a.1']));
+  assert.ok(reads.takeAhead(MIB, 0), 'everything was given back');
+  reads.giveBackAhead(MIB);
+  assert.deepEqual(await read(cursor, 100), { waits: 5, seqs: upTo(80, 21).filter((seq) => seq % 2 === 1) });
 });
 
 test('records are read ahead for a filter that matches every record', async () => {

@@ -2,18 +2,14 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { LogIndex } from '../../raft/index.ts';
-import { BlockRef } from '../store/block-table.ts';
 import type { MessageStore } from '../store/message-store.ts';
+import { MatchScan } from './match-scan.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { RecordLoader } from './record-loader.ts';
 import { recordOrdinal, RecordWalker } from './record-walker.ts';
 import { countFrom } from '../store/store-queries.ts';
-import { hasWildcards } from '../../base/subjects.ts';
-import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
 import type { CursorStep, StoredMessage, StreamCursor, SubjectFilter } from '../types.ts';
 
-/** Most sequences checked in one step without a match, so that other work gets its turn. */
-const MAX_SCAN = 50_000;
 const NO_BUFFER = Buffer.alloc(0);
 
 export interface CursorSource {
@@ -50,16 +46,11 @@ export class BlockCursor implements StreamCursor {
   readonly #walker = new RecordWalker();
   /** Created when the reader first waits for a record. Most readers are at the end of a stream and need none. */
   #ahead: ReadAhead | undefined;
-  readonly #ref = new BlockRef();
-  #position: number;
   #filter: SubjectFilter | undefined;
-  #matcher: SubjectIdMatcher | undefined;
-  /** The filter's subject, if it is a single literal one. */
-  #literal: Buffer | undefined;
+  #scan: MatchScan;
   /** Record of the current block, which is in entry `#recordIndex`. */
   #record: Buffer | undefined;
   #recordIndex = 0;
-  #generation = -1;
   #closed = false;
 
   constructor(
@@ -70,129 +61,83 @@ export class BlockCursor implements StreamCursor {
     this.#store = source.store;
     this.#loader = source.loader;
     this.#runtime = source.runtime;
-    this.#position = Math.max(1, options.position);
     this.#onReady = () => {
       if (!this.#closed) options.onReady();
     };
-    this.setFilter(options.filter);
+    this.#filter = options.filter;
+    this.#scan = new MatchScan(source.store, options.filter, Math.max(1, options.position));
   }
 
   get position(): Seq {
-    return this.#position as Seq;
+    return this.#scan.position as Seq;
   }
 
   seek(position: Seq): void {
-    this.#position = Math.max(1, position);
+    // A consumer that puts its last message back still reads in order.
+    if (position !== this.view.seq) this.#endReadAhead();
+    this.#scan.position = Math.max(1, position);
   }
 
   setFilter(filter: SubjectFilter | undefined): void {
     this.#filter = filter;
-    this.#matcher = filter && new SubjectIdMatcher(this.#store.subjects, filter);
-    const only = filter?.subjects.length === 1 ? filter.subjects[0] : undefined;
-    this.#literal = only === undefined || hasWildcards(only) ? undefined : Buffer.from(only);
+    this.#scan = new MatchScan(this.#store, filter, this.position);
+    this.#endReadAhead();
   }
 
   countPending(): number {
     if (this.#store !== this.#source.store) this.#rebind();
-    return countFrom(this.#store, this.#filter, this.#position);
+    return countFrom(this.#store, this.#filter, this.position);
   }
 
   advance(): CursorStep {
     if (this.#closed) return 'end';
     if (this.#store !== this.#source.store) this.#rebind();
-    let budget = MAX_SCAN;
-    while (this.#enterBlock()) {
-      const { chunk, row } = this.#ref;
-      const first = chunk.firstSeq[row]!;
-      const end = Math.min(chunk.endSeq(row), this.#position + budget);
-      budget -= end - this.#position;
-      const seq = this.#nextInBlock(end);
-      if (seq !== 0) return this.#read(seq, seq - first);
-      this.#position = end;
-      if (budget > 0) continue;
-      this.#runtime.defer(this.#onReady);
-      return 'wait';
+    switch (this.#scan.find()) {
+      case 'match':
+        return this.#read();
+      case 'paused':
+        this.#runtime.defer(this.#onReady);
+        return 'wait';
+      case 'end':
+        this.#release();
+        this.#endReadAhead();
+        return 'end';
     }
-    this.#release();
-    this.#ahead?.stop();
-    return 'end';
   }
 
   close(): void {
     this.#closed = true;
     this.#release();
-    this.#ahead?.stop();
+    this.#endReadAhead();
   }
 
   /** The stream's whole state was replaced: starts again with the new store. */
   #rebind(): void {
     this.#store = this.#source.store;
-    this.#generation = -1;
     this.#release();
-    this.#ahead?.stop();
     this.setFilter(this.#filter);
   }
 
-  /**
-   * Points `#ref` to the block with the next possible match, and moves `#position` there. Returns false if there is
-   * none.
-   */
-  #enterBlock(): boolean {
-    const store = this.#store;
-    if (this.#literal !== undefined && !this.#jumpToLiteral(this.#literal)) return false;
-    if (this.#position > store.lastSeq) return false;
-    const { chunk, row } = this.#ref;
-    const inside =
-      this.#generation === store.table.generation &&
-      this.#position >= chunk.firstSeq[row]! &&
-      this.#position < chunk.endSeq(row);
-    if (!inside) {
-      if (!store.table.seek(this.#position, this.#ref)) {
-        this.#position = store.lastSeq + 1;
-        return false;
-      }
-      this.#generation = store.table.generation;
-      this.#position = Math.max(this.#position, this.#ref.chunk.firstSeq[this.#ref.row]!);
-    }
-    return true;
+  #endReadAhead(): void {
+    this.#ahead?.stop();
+    this.#ahead = undefined;
   }
 
-  #jumpToLiteral(subject: Buffer): boolean {
-    const store = this.#store;
-    const id = store.subjects.find(subject, 0, subject.length);
-    const next = id < 0 ? 0 : store.positions.next(id, this.#position);
-    this.#position = next === 0 ? Math.max(this.#position, store.lastSeq + 1) : next;
-    return next !== 0;
-  }
-
-  /** First match of the current block in [position, end); 0 if there is none. */
-  #nextInBlock(end: number): number {
-    const { chunk, row } = this.#ref;
-    const first = chunk.firstSeq[row]!;
-    const matcher = this.#matcher;
-    if (matcher !== undefined && chunk.side[row]?.subjects === undefined) {
-      if (!matcher.matches(chunk.subjectBase[row]!)) return 0;
-    }
-    for (let seq = this.#position; seq < end; seq++) {
-      if (!chunk.isLive(row, seq - first)) continue;
-      if (matcher === undefined || matcher.matches(chunk.subjectAt(row, seq - first))) return seq;
-    }
-    return 0;
-  }
-
-  #read(seq: number, ordinal: number): CursorStep {
-    const { chunk, row } = this.#ref;
+  /** Reads the message that the scan found into `view`. */
+  #read(): CursorStep {
+    const { ref, position: seq } = this.#scan;
+    const { chunk, row } = ref;
+    const ordinal = seq - chunk.firstSeq[row]!;
     const index = chunk.entryIndex[row]!;
     if (this.#record === undefined || this.#recordIndex !== index) {
       this.#release();
       const record = this.#loader.get(index as LogIndex, this.#onReady);
       if (record === 'wait') {
-        this.#ahead ??= new ReadAhead(this.#loader, this.#runtime);
-        this.#ahead.waits(this.#store.table, this.#ref, this.#matcher === undefined);
-        this.#position = seq;
+        this.#ahead ??= new ReadAhead(this.#source, this.#filter);
+        this.#ahead.waits(ref);
         return 'wait';
       }
-      this.#ahead?.entered(this.#store.table, this.#ref);
+      this.#ahead?.entered(ref);
       if (record === 'lost') return this.#lose();
       this.#record = record;
       this.#recordIndex = index;
@@ -201,12 +146,13 @@ export class BlockCursor implements StreamCursor {
     if (!this.#walker.read(this.#record, index, number, this.view)) return this.#lose();
     this.view.seq = seq as Seq;
     this.view.timestampUs = chunk.timeAt(row, ordinal) as TimestampUs;
-    this.#position = seq + 1;
+    this.#scan.position = seq + 1;
     return 'message';
   }
 
   #lose(): CursorStep {
-    this.#position = this.#ref.chunk.endSeq(this.#ref.row);
+    const { chunk, row } = this.#scan.ref;
+    this.#scan.position = chunk.endSeq(row);
     this.#release();
     return 'lost';
   }

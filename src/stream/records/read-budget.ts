@@ -6,6 +6,10 @@ import type { LogIndex } from '../../raft/index.ts';
 
 const MAX_LOADED_BYTES = 24 * 1024 * 1024;
 const MAX_AHEAD_BYTES = 8 * 1024 * 1024;
+/** Memory of the objects that describe a loaded record. For a small record these are the larger part. */
+const OVERHEAD_BYTES = 512;
+/** Share of the limit that an eviction leaves. Finding the oldest record of a set is slow, so many go at once. */
+const SHARE_KEPT = 15 / 16;
 /** After this time without progress, a reader's read-ahead may be given to another reader. */
 const IDLE_MS = 250;
 
@@ -48,8 +52,9 @@ export class ReadBudget {
     shelf.set(index, slot);
     this.#slots.add(slot);
     this.#loadedBytes += bytesOf(record);
+    if (this.#loadedBytes <= this.#maxLoadedBytes) return;
     for (const oldest of this.#slots) {
-      if (this.#loadedBytes <= this.#maxLoadedBytes || oldest === slot) return;
+      if (this.#loadedBytes <= this.#maxLoadedBytes * SHARE_KEPT || oldest === slot) return;
       this.forget(oldest.shelf, oldest.index);
     }
   }
@@ -94,5 +99,5 @@ export class ReadBudget {
 }
 
 function bytesOf(record: Loaded): number {
-  return record === 'lost' ? 0 : record.length;
+  return OVERHEAD_BYTES + (record === 'lost' ? 0 : record.length);
 }

@@ -59,15 +59,15 @@ export class RecordLoader {
     if (!this.#shelf.has(index) && !this.#loading.has(index)) void this.#load(index, new Set());
   }
 
-  /** Ends a reader's use of a record, which is evicted after the last one. */
-  release(index: LogIndex): void {
+  /** Ends a reader's use of a record, which is evicted after the last one unless `keep` is set. */
+  release(index: LogIndex, keep: boolean): void {
     const expected = this.#expected.get(index) ?? 0;
     if (expected > 1) {
       this.#expected.set(index, expected - 1);
       return;
     }
     this.#expected.delete(index);
-    this.forget(index);
+    if (!keep) this.forget(index);
   }
 
   /** The record changed or is no longer needed. */
