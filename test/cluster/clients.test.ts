@@ -11,6 +11,7 @@ import { AckPolicy, connect, DeliverPolicy, headers, nanos, StringCodec, type Na
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { wholeBatch } from '../harness/whole-batch.ts';
 
 const text = StringCodec();
 /** How long to wait for a new leader before the request is repeated. A leader without a suitable successor stays. */
@@ -131,8 +132,7 @@ describe('the official clients on three nodes', () => {
     await jsm.consumers.add('WORK', config);
     const consumer = await c.jetstream(PATIENT).consumers.get('WORK', 'W');
     const seen: [number, boolean][] = [];
-    const messages = await consumer.fetch({ max_messages: 10, expires: 5000 });
-    for await (const message of messages) {
+    for (const message of await wholeBatch(consumer.fetch({ max_messages: 10, expires: 5000 }))) {
       seen.push([message.seq, message.redelivered]);
       if (message.seq === 3) message.nak();
       else assert.equal(await message.ackAck(), true);

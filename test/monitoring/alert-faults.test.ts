@@ -8,6 +8,7 @@ import { spaceMarks } from '../../src/raft/storage/disk-space.ts';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
 import { startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { wholeBatch } from '../harness/whole-batch.ts';
 import { SmallDisk } from '../storage/small-disk.ts';
 import { ALERTS } from './alert-rules.ts';
 import { ScrapedServers } from './scraped-servers.ts';
@@ -84,7 +85,7 @@ test('alerts of a single server: room, limits, consumers, mirrors and logins', a
     await mustFire(prometheus, 'MillraceConsumerStuck', 0);
     const failing = await js.consumers.get('FULL', 'failing');
     for (let round = 0; round < 2; round++) {
-      for await (const message of await failing.fetch({ max_messages: 12, expires: 5_000 })) {
+      for (const message of await wholeBatch(failing.fetch({ max_messages: 12, expires: 5_000 }))) {
         if (round === 0) message.nak();
       }
     }

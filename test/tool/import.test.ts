@@ -17,6 +17,7 @@ import { microseconds } from '../../src/tool/import/single-messages.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { PEER } from '../leafnode/linked-processes.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { wholeBatch } from '../harness/whole-batch.ts';
 import { commandLine } from './command-line.ts';
 
 const PATIENCE = { timeout: 60_000 };
@@ -110,8 +111,7 @@ describe('import', () => {
     const { consumers } = await jetstreamManager(there, PATIENCE);
     await consumers.add('WORK', { durable_name: 'w', ack_policy: 'explicit', ack_wait: 60e9, max_deliver: 5 });
     const worker = await jetstream(there, PATIENCE).consumers.get('WORK', 'w');
-    const fetched = await worker.fetch({ max_messages: 6, expires: 20_000 });
-    for await (const message of fetched) {
+    for (const message of await wholeBatch(worker.fetch({ max_messages: 6, expires: 20_000 }))) {
       if (message.seq % 2 === 0) await message.ackAck(PATIENCE);
       else if (message.seq === 1) message.nak();
     }
