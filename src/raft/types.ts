@@ -118,8 +118,8 @@ export interface StateMachine {
   staysLeader?(): void;
 
   /**
-   * True if followers may learn of the latest commit half a heartbeat late, because they answer no reads that depend on
-   * it. Only a leader asks. Default: false.
+   * True if followers may learn of the latest proposal and its commit half a heartbeat late, because they answer no
+   * reads that depend on it. Only a leader asks, during `propose` and afterwards. Default: false.
    */
   followersMayLag?(): boolean;
 

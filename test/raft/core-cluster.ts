@@ -25,6 +25,12 @@ export interface ClusterOptions {
   readonly onEvent?: (event: string) => void;
 }
 
+function recordOf(value: string): Buffer {
+  const record = allocateRecord(value.length);
+  record.write(value, RECORD_HEADER_BYTES, 'latin1');
+  return record;
+}
+
 export class CoreCluster {
   readonly nodes = new Map<string, CoreNode>();
   /** Messages sent but not delivered yet. */
@@ -206,12 +212,12 @@ export class CoreCluster {
   }
 
   propose(id: string, ...values: string[]): void {
-    const records = values.map((value) => {
-      const record = allocateRecord(value.length);
-      record.write(value, RECORD_HEADER_BYTES, 'latin1');
-      return record;
-    });
-    this.step(id, { kind: 'propose', records });
+    this.step(id, { kind: 'propose', records: values.map(recordOf) });
+  }
+
+  /** Proposes an entry that the leader may hold back from spare members. */
+  proposeToHold(id: string, value: string): void {
+    this.step(id, { kind: 'propose', records: [recordOf(value)], mayHold: true });
   }
 
   read(id: string, context: number): void {

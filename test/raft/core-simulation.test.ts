@@ -9,6 +9,8 @@ import { CoreSimulation, type SimulationOptions } from './core-simulation.ts';
 const QUICK_SEEDS = 200;
 /** Runs in which members lack processor time. */
 const STARVED_SEEDS = 100;
+/** Runs in which leaders hold entries back from spare members. */
+const HOLDING_SEEDS = 100;
 const seed = process.env['SIM_SEED'];
 const count = Number(process.env['SIM_SEEDS'] ?? QUICK_SEEDS);
 const seeds = seed === undefined ? Array.from({ length: count }, (_, at) => at + 1) : [Number(seed)];
@@ -21,13 +23,21 @@ test(`runs stay safe while members pause and wait longer for silent leaders: SIM
   for (let each = 1; each <= STARVED_SEEDS; each++) run({ seed: each, starved: true });
 });
 
+test(`runs stay safe while leaders hold entries back from spare members: SIM_SEED=1..${HOLDING_SEEDS}`, () => {
+  let holds = 0;
+  for (let each = 1; each <= HOLDING_SEEDS; each++) holds += run({ seed: each, holding: true }).holds;
+  assert.ok(holds > 10 * HOLDING_SEEDS, `entries were held only ${holds} times`);
+});
+
 test('a delayed message that ended one repair does not end the next repair: SIM_SEED=1328', () => {
   run({ seed: 1328 });
 });
 
-function run(options: SimulationOptions): void {
+function run(options: SimulationOptions): CoreSimulation {
   try {
-    new CoreSimulation(options).run();
+    const simulation = new CoreSimulation(options);
+    simulation.run();
+    return simulation;
   } catch (error) {
     throw new Error(`SIM_SEED=${options.seed} replays this failure`, { cause: error });
   }
@@ -71,6 +81,10 @@ test('the checks detect a planted bug: a lease lasts as long as an election take
 
 test('the checks detect a planted bug: a lease lasts as long as members wait for a silent leader', () => {
   assert.match(caught({ leaseMs: 3000, starved: true }, 1, 100), /was committed before/);
+});
+
+test('the checks detect a planted bug: no timer sends the entries that a leader holds back', () => {
+  assert.match(caught({ holding: true, forgetHoldTimer: true }, 1, 20), /without a timer/);
 });
 
 test('two runs with the same seed are identical', () => {

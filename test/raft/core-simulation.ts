@@ -17,6 +17,8 @@ import { Random } from '../sim/random.ts';
 
 const TICK_MS = 10;
 const HEARTBEAT_MS = 60;
+/** Longer than with a real host, so that several proposals fall into it. */
+const HOLD_MS = 80;
 const FAULTY_TICKS = 700;
 /** After this many heartbeats without work a leader hibernates, as with a real host. */
 const QUIET_BEATS = 5;
@@ -39,6 +41,10 @@ export interface SimulationOptions {
   readonly trustReborn?: boolean;
   /** Not a bug: members pause for lack of processor time, and wait longer for silent leaders. */
   readonly starved?: boolean;
+  /** Not a bug: leaders hold most entries back from spare members. */
+  readonly holding?: boolean;
+  /** The timer for entries that are held back never fires. */
+  readonly forgetHoldTimer?: boolean;
 }
 
 interface Travelling {
@@ -52,6 +58,8 @@ interface Member {
   readonly offset: number;
   electionAt: number;
   heartbeatAt: number;
+  /** When the timers for held entries fire. A leader of an earlier term may have left one. */
+  holdTimersAt: number[];
   writeDoneAt: number;
   restartAt: number;
   /** Until this time the process is paused: it receives nothing, writes nothing, and its timers do not fire. */
@@ -81,6 +89,8 @@ export class CoreSimulation {
   readonly #appendBytes: number;
   /** Every message that left a node, in order; used to compare runs. */
   readonly trace: string[] = [];
+  /** How often a leader was found holding entries back. */
+  holds = 0;
   readonly #faults: {
     loss: number;
     delay: number;
@@ -133,6 +143,10 @@ export class CoreSimulation {
       maxInflightMessages: 4,
       windowBytes: 600,
       catchUpEntries: 4,
+      // Nothing is held back from a member that lags because of tight limits.
+      ...(this.#options.holding === true && { maxInflightBytes: 6000, maxInflightMessages: 40, windowBytes: 1200 }),
+      holdMs: HOLD_MS,
+      maxHeldBytes: 600,
     };
     const options = { limits, ...(commitRule && { commitRule }), ...(leaseMs !== undefined && { leaseMs }) };
     const node = new CoreNode(id, first, options, {
@@ -148,18 +162,23 @@ export class CoreSimulation {
       effects: (owner, effects) => {
         assert.equal(effects.brokenChain, undefined, `${owner.id} sees a broken chain`);
         for (const { context, index } of effects.reads) this.#checks.readAnswered(owner.id, context, index);
+        if (effects.holdTimerMs !== undefined && this.#options.forgetHoldTimer !== true) {
+          member.holdTimersAt.push(this.#clock(member) + effects.holdTimerMs);
+        }
+        this.#checkHeld(member);
         for (const { to } of effects.snapshots) {
           this.#snapshots.push({ at: this.#time + random.below(300), from: owner.id, to });
         }
       },
     });
     const rate = 1 + (random.next() * 2 - 1) * CLOCK_DRIFT;
-    const member = {
+    const member: Member = {
       node,
       rate,
       offset: random.below(100_000),
       electionAt: 0,
       heartbeatAt: 0,
+      holdTimersAt: [],
       writeDoneAt: 0,
       restartAt: 0,
       stalledUntil: 0,
@@ -167,6 +186,16 @@ export class CoreSimulation {
     };
     this.#members.set(id, member);
     node.step({ kind: 'wake' }, this.#clock(member));
+  }
+
+  /** Entries are only held back while a timer runs that sends them in time. */
+  #checkHeld(member: Member): void {
+    for (const [to, { heldBytes }] of member.node.core.peers) {
+      if (heldBytes === 0) continue;
+      this.holds++;
+      const dueInMs = Math.min(...member.holdTimersAt) - this.#clock(member);
+      assert.ok(dueInMs <= HOLD_MS + 1, `${member.node.id} holds entries for ${to} without a timer`);
+    }
   }
 
   #clock(member: Member): number {
@@ -245,6 +274,10 @@ export class CoreSimulation {
     if (now >= member.electionAt) {
       member.electionAt = now + ELECTION_TIMEOUT_MIN_MS;
       node.step({ kind: 'electionTimeout' }, now);
+    }
+    if (member.holdTimersAt.some((at) => at <= now)) {
+      member.holdTimersAt = member.holdTimersAt.filter((at) => at > now);
+      node.step({ kind: 'holdTimeout' }, now);
     }
     if (now >= member.heartbeatAt) {
       member.heartbeatAt = now + HEARTBEAT_MS;
@@ -388,7 +421,8 @@ export class CoreSimulation {
       body.copy(record, RECORD_HEADER_BYTES);
       records.push(record);
     }
-    member.node.step({ kind: 'propose', records }, this.#clock(member));
+    const mayHold = this.#options.holding === true && this.#random.chance(0.8);
+    member.node.step({ kind: 'propose', records, mayHold }, this.#clock(member));
   }
 
   #changeMembership(member: Member): void {

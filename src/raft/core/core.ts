@@ -39,6 +39,8 @@
  * - A member continues alone if an operator declares the majority lost (`continueAlone`). Raft can't promise anything
  *   then: entries that only the other members had are lost, and these must never take part in the group again. The
  *   operator vouches for both, and the host enforces the second.
+ * - A busy leader sends each entry at once only to the members that made its last commit. The others get several
+ *   entries together, a few milliseconds later (replicator.ts). To the algorithm that is a delay of the network.
  * - An idle group may stop its heartbeats (hibernate). Only timers rest: votes and leases follow the same rules as
  *   always, and a member that suspects a failure wakes the others by campaigning.
  *
@@ -112,7 +114,10 @@ export class RaftCore {
         this.#stepPeer(input.message, effects);
         break;
       case 'propose':
-        this.#asLeader()?.propose(input.records, effects);
+        this.#asLeader()?.propose(input.records, input.mayHold === true, effects);
+        return;
+      case 'holdTimeout':
+        this.#asLeader()?.replicator.holdTimeout(effects);
         return;
       case 'persisted':
         this.#persisted(input.index, input.term, input.hardState, effects);

@@ -48,6 +48,8 @@ export class Effects {
   /** Remove the stored mark that this replica is repairing. */
   repaired = false;
   restartElectionTimer = false;
+  /** Step `holdTimeout` after this delay. */
+  holdTimerMs: number | undefined;
   /** Role, leader, membership, readiness, repairing or hibernation changed. */
   statusChanged = false;
 
@@ -85,6 +87,7 @@ export class Effects {
     this.brokenChain = undefined;
     this.repaired = false;
     this.restartElectionTimer = false;
+    this.holdTimerMs = undefined;
     this.statusChanged = false;
   }
 }

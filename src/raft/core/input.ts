@@ -26,8 +26,13 @@ export type Input =
    */
   | { readonly kind: 'heartbeatTimeout'; readonly nodeContact?: NodeContact; readonly patienceMs?: number }
   | { readonly kind: 'peer'; readonly message: PeerMessage }
-  /** Records from `allocateRecord` with their bodies filled in. Ignored unless `canPropose`. */
-  | { readonly kind: 'propose'; readonly records: readonly Buffer[] }
+  /**
+   * Records from `allocateRecord` with their bodies filled in. Ignored unless `canPropose`. `mayHold`: the entries may
+   * reach spare members later (see replicator.ts).
+   */
+  | { readonly kind: 'propose'; readonly records: readonly Buffer[]; readonly mayHold?: boolean }
+  /** The delay that the effect `holdTimerMs` asked for has passed. */
+  | { readonly kind: 'holdTimeout' }
   /**
    * A batch is durable. `index` and `term`: the last entry written, or else the snapshot installed; 0 for neither.
    * `hardState`: the one that the batch contained, if any.
@@ -143,6 +148,9 @@ export interface CoreLimits {
   readonly windowBytes: number;
   /** A learner that lacks at most this many entries may become a voter. */
   readonly catchUpEntries: number;
+  /** Entries for a spare member are held until its previous ones were sent this long ago, or up to this many bytes. */
+  readonly holdMs: number;
+  readonly maxHeldBytes: number;
 }
 
 export const DEFAULT_LIMITS: CoreLimits = {
@@ -151,4 +159,6 @@ export const DEFAULT_LIMITS: CoreLimits = {
   maxInflightMessages: 64,
   windowBytes: 8 * 1024 * 1024,
   catchUpEntries: 64,
+  holdMs: 20,
+  maxHeldBytes: 512 * 1024,
 };

@@ -76,7 +76,7 @@ export class Leader {
     return this.#transfer?.to;
   }
 
-  /** The core notifies the replicator when entries were loaded from disk, or a checkpoint was sent. */
+  /** The core notifies the replicator when entries were loaded from disk, a checkpoint was sent, or a timer fired. */
   get replicator(): Replicator {
     return this.#replicator;
   }
@@ -85,11 +85,12 @@ export class Leader {
     return this.ready && this.#rounds.hasLease(now);
   }
 
-  propose(records: readonly Buffer[], effects: Effects): void {
+  propose(records: readonly Buffer[], mayHold: boolean, effects: Effects): void {
     if (!this.canPropose) return;
     this.wake(effects);
     for (const record of records) this.#member.appendOwn(record, 'normal', effects);
-    this.#replicator.replicateAll(effects);
+    if (mayHold) this.#replicator.replicateOrHold(records, effects);
+    else this.#replicator.replicateAll(effects);
   }
 
   /**
@@ -161,8 +162,7 @@ export class Leader {
     if (this.#replicator.hibernating && !this.#isUpToDate(progress)) this.wake(effects);
     this.#vouch(progress);
     this.#advanceCommit(effects);
-    const sent = this.#replicator.replicate(reply.from, progress, effects);
-    if (!sent) this.#replicator.tellCommit(reply.from, progress, effects);
+    this.#replicator.replied(reply.from, progress, effects);
     this.#settleRounds(effects);
     this.#continueTransfer(effects);
     this.#advanceMembership(effects);
@@ -227,8 +227,7 @@ export class Leader {
     if (index <= commitIndex || !commitRule(log.termAt(index) ?? (0 as Term), currentTerm)) return;
     this.#member.commitTo(index, effects);
     if (commitIndex < this.#firstIndex && index >= this.#firstIndex) this.#becameReady(effects);
-    // Under load the next entries carry the new commit index. After the last entry nothing else would.
-    if (index === log.lastIndex) this.#replicator.broadcast(effects);
+    this.#replicator.committed(effects);
     this.#advanceMembership(effects);
   }
 

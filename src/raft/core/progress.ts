@@ -56,6 +56,12 @@ export class Progress {
   repair: Repair | undefined;
   /** Replies to earlier rounds describe the log before a loss, and are ignored. */
   ignoreRoundsBefore = 0;
+  /** True if the latest commit was made without this member. */
+  isSpare = false;
+  /** When the member was last sent entries. */
+  sentAt = Number.NEGATIVE_INFINITY;
+  /** Bytes of new entries that the leader holds back, to send them together. */
+  heldBytes = 0;
 
   constructor(limits: CoreLimits, nextIndex: LogIndex, now: number) {
     this.#limits = limits;
@@ -183,5 +189,6 @@ export class Progress {
     this.#inflightEnds.length = 0;
     this.#inflightBytes.length = 0;
     this.#bytesInFlight = 0;
+    this.heldBytes = 0;
   }
 }

@@ -1,6 +1,11 @@
 /**
  * Owns what a leader sends to each member, and when: heartbeats, entries as far as the member's limits allow, and
  * requests to load old entries or send a checkpoint.
+ *
+ * A commit needs only a majority, and a small entry costs a member as much as a large one: a message, a sync and a
+ * reply. So a member without which the latest commit was made is *spare*, and gets entries at most once per `holdMs`.
+ * If a needed member stalls or fails, the spare one makes the commit after that time, and the two change places. A
+ * group with fewer entries than one per `holdMs` holds nothing back.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { AppendEntries } from '../messages.ts';
@@ -22,6 +27,7 @@ export class Replicator {
   hibernating = false;
   /** Sent with every message. True: leadership transfers up to the round of that message are over. */
   transfersOver = true;
+  #holdTimerRuns = false;
 
   constructor(member: MemberState, peers: ReadonlyMap<NodeId, Progress>, rounds: Rounds) {
     this.#member = member;
@@ -31,18 +37,62 @@ export class Replicator {
 
   /** Sends a heartbeat to every member, with entries if there are any to send. */
   broadcast(effects: Effects): void {
-    for (const [node, progress] of this.#peers) {
-      if (!this.replicate(node, progress, effects)) this.#sendAppend(node, progress, NO_ENTRIES, effects);
-    }
+    for (const [node, progress] of this.#peers) this.#sendHeartbeat(node, progress, effects);
+  }
+
+  #sendHeartbeat(node: NodeId, progress: Progress, effects: Effects): void {
+    if (!this.replicate(node, progress, effects)) this.#sendAppend(node, progress, NO_ENTRIES, effects);
   }
 
   replicateAll(effects: Effects): void {
     for (const [node, progress] of this.#peers) this.replicate(node, progress, effects);
   }
 
+  /** Sends the entries that were just appended for `records`, or holds them back from spare members. */
+  replicateOrHold(records: readonly Buffer[], effects: Effects): void {
+    const { log, limits, now } = this.#member;
+    let bytes = 0;
+    for (const record of records) bytes += record.length;
+    for (const [node, progress] of this.#peers) {
+      const remainingMs = progress.sentAt + limits.holdMs - now;
+      const lacksNoOthers = progress.heldBytes > 0 || progress.nextIndex + records.length > log.lastIndex;
+      const isWorthHolding = remainingMs > 0 && progress.heldBytes + bytes <= limits.maxHeldBytes;
+      if (progress.isSpare && progress.state.kind === 'replicate' && lacksNoOthers && isWorthHolding) {
+        progress.heldBytes += bytes;
+        if (!this.#holdTimerRuns) effects.holdTimerMs = remainingMs;
+        this.#holdTimerRuns = true;
+      } else {
+        this.replicate(node, progress, effects);
+      }
+    }
+  }
+
+  /** Sends all entries that are held back. */
+  holdTimeout(effects: Effects): void {
+    this.#holdTimerRuns = false;
+    for (const [node, progress] of this.#peers) if (progress.heldBytes > 0) this.replicate(node, progress, effects);
+  }
+
+  /** The commit index has advanced. */
+  committed(effects: Effects): void {
+    const { log, commitIndex } = this.#member;
+    for (const [node, progress] of this.#peers) {
+      progress.isSpare = progress.matchIndex < commitIndex;
+      // Later entries carry the new commit index. After the last entry nothing else would.
+      if (commitIndex === log.lastIndex && progress.heldBytes === 0) this.#sendHeartbeat(node, progress, effects);
+    }
+  }
+
+  /** A member has replied: sends what had to wait for that. */
+  replied(node: NodeId, progress: Progress, effects: Effects): void {
+    if (progress.heldBytes > 0 && progress.isSpare) return;
+    if (!this.replicate(node, progress, effects)) this.#tellCommit(node, progress, effects);
+  }
+
   /** Sends entries that the member lacks, as far as its limits allow. Returns true if anything was sent. */
   replicate(node: NodeId, progress: Progress, effects: Effects): boolean {
     const { log, limits } = this.#member;
+    progress.heldBytes = 0;
     // A term that is not on disk must not be used in messages: after a crash this node might lead it again, with
     // another log.
     if (!this.#member.termIsDurable) return false;
@@ -100,6 +150,7 @@ export class Replicator {
     if (entries.length === 0) return;
     let bytes = 0;
     for (const entry of entries) bytes += entry.record.length;
+    progress.sentAt = this.#member.now;
     progress.sent(entries[entries.length - 1]!.index, bytes);
   }
 
@@ -123,7 +174,7 @@ export class Replicator {
    * Tells a member the commit index that could not be sent while it was unclear where the logs match. Otherwise it
    * would wait for the next heartbeat.
    */
-  tellCommit(node: NodeId, progress: Progress, effects: Effects): void {
+  #tellCommit(node: NodeId, progress: Progress, effects: Effects): void {
     const { log, commitIndex } = this.#member;
     if (progress.matchIndex !== log.lastIndex || commitIndex !== log.lastIndex) return;
     if (progress.toldCommitIndex < commitIndex) this.#sendAppend(node, progress, NO_ENTRIES, effects);

@@ -79,10 +79,10 @@ export class Handle implements GroupHandle {
   }
 
   propose(record: Buffer): LogIndex | undefined {
-    const { core, takesInputs } = this.#group;
+    const { core, takesInputs, machine } = this.#group;
     if (!takesInputs || !core.canPropose) return undefined;
     this.#couldPropose = false;
-    this.#group.step({ kind: 'propose', records: [record] });
+    this.#group.step({ kind: 'propose', records: [record], mayHold: machine.followersMayLag?.() === true });
     const index = core.lastIndex;
     this.#proposals.proposed(index, record.length, this.#node.runtime.monotonicMs());
     return index;

@@ -329,6 +329,7 @@ export class Group implements HandledGroup {
       effects.restartElectionTimer = false;
       this.#clock.restartElectionTimer(core.leader);
     }
+    if (effects.holdTimerMs !== undefined) this.#startHoldTimer(effects.holdTimerMs);
     for (const message of effects.send) {
       this.#host.send(this.id, message, this.#urgency.mayWait(message));
       this.#urgency.sent(message);
@@ -355,6 +356,13 @@ export class Group implements HandledGroup {
       this.#sendPromises(effects.sendOncePersisted);
       clearArray(effects.sendOncePersisted);
     }
+  }
+
+  #startHoldTimer(delayMs: number): void {
+    this.#effects.holdTimerMs = undefined;
+    this.#host.runtime.after(delayMs, () => {
+      this.step({ kind: 'holdTimeout' });
+    });
   }
 
   #sendPromises(messages: readonly PeerMessage[]): void {

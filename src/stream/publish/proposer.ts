@@ -150,10 +150,10 @@ export class Proposer {
     if (this.#group.canPropose) this.#proposedBeside = false;
     while (this.#operations.length > 0 && this.#group.canPropose) {
       const operation = this.#operations[0]!;
+      this.#proposedMessagesLast = false;
       const index = this.#group.propose(entryWith(operation.kind, this.#nowUs(), operation.payload));
       if (index === undefined) return;
       this.#operations.shift();
-      this.#proposedMessagesLast = false;
       this.#inFlight.push({ kind: 'operation', index, operation });
     }
     while (this.#queue.length > 0 && this.#group.canPropose) if (!this.#proposeQueued()) return;
