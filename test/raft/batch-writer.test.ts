@@ -58,3 +58,16 @@ test('a group learns that its batch is on disk before its next batch is begun', 
   await new Promise(setImmediate);
   assert.deepEqual(events, ['begin 1', 'written 1', 'begin 2', 'written 2']);
 });
+
+test('a batch that lets frames go first is begun after the tasks of this turn, without another call', async () => {
+  const events: string[] = [];
+  const runtime = new SystemRuntime();
+  const ignore = (): void => undefined;
+  const writer = new BatchWriter(fakeStorage(), { runtime, metrics: NO_METRICS, written: ignore, free: ignore });
+  runtime.defer(() => events.push('frames'));
+  writer.add(writingGroup(events));
+  writer.letFramesGoFirst();
+  writer.write();
+  await new Promise(setImmediate);
+  assert.deepEqual(events, ['frames', 'begin 1']);
+});

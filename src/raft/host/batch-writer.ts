@@ -33,6 +33,7 @@ export class BatchWriter {
   #batchesInFlight = 0;
   /** True while a caller of `exclusively` has the disk. */
   #isExclusive = false;
+  #isPostponed = false;
   /** Callers of `exclusively` that wait for the disk, oldest first. */
   readonly #queued: (() => void)[] = [];
 
@@ -47,11 +48,26 @@ export class BatchWriter {
   }
 
   /**
+   * Postpones the next batch until the links have written their frames, which they do at the end of the event loop's
+   * turn. A commit waits for a follower's disk, and that can't begin before the frame has left.
+   */
+  letFramesGoFirst(): void {
+    if (this.#isPostponed || this.#waiting.size === 0 || this.#batchesInFlight > 0) return;
+    this.#isPostponed = true;
+    this.#options.runtime.defer(this.#resume);
+  }
+
+  readonly #resume = (): void => {
+    this.#isPostponed = false;
+    this.write();
+  };
+
+  /**
    * Starts the next batch if the disk can take it. Groups that only keep memory storage need no batch: their writes
    * are complete at once.
    */
   write(): void {
-    if (this.#isExclusive || this.#waiting.size === 0) return;
+    if (this.#isExclusive || this.#isPostponed || this.#waiting.size === 0) return;
     if (this.#batchesInFlight > 0 && !this.#shouldOverlap()) return;
     const batch = this.#storage.begin();
     const writes: [Group, GroupWrite][] = [];

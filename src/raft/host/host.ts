@@ -46,6 +46,8 @@ const VOTES_IN_PATIENCE = 3;
 const BEATS_PER_REVIEW = 10;
 /** Most steps per group and turn: a group may propose new entries while it is being stepped. */
 const MAX_PASSES = 4;
+/** A leader's frames below this size take less time on the disk than on the way to a follower and back. */
+const SMALL_FRAMES_BYTES = 32 * 1024;
 
 export interface RaftHostOptions {
   readonly node: NodeId;
@@ -396,7 +398,8 @@ class Host implements RaftHost, GroupHost<Group> {
     this.#inTurn = true;
     for (let pass = 0; pass < MAX_PASSES && this.#dirty.size > 0; pass++) this.#stepDirty();
     // The disk and the followers work on the new entries while this node applies committed ones.
-    this.#outbox.flush(this.#tellCounter);
+    const ledBytes = this.#outbox.flush(this.#tellCounter);
+    if (ledBytes > 0 && ledBytes < SMALL_FRAMES_BYTES) this.#writer.letFramesGoFirst();
     this.#writer.write();
     this.#applySome();
     for (let pass = 0; pass < MAX_PASSES && this.#dirty.size > 0; pass++) this.#stepDirty();

@@ -61,14 +61,19 @@ export class MessageOutbox {
 
   /**
    * Sends all queued messages. Calls `led` for every peer that gets messages from a leader on this node, before its
-   * frame is sent.
+   * frame is sent. Returns the bytes of those frames.
    */
-  flush(led: (to: NodeId) => void): void {
+  flush(led: (to: NodeId) => void): number {
+    let ledBytes = 0;
     for (const [to, queue] of this.#queues) {
-      if (queue.leads) led(to);
+      if (queue.leads) {
+        led(to);
+        ledBytes += queue.bytes;
+      }
       queue.leads = false;
       if (queue.messages.length > 0) this.#send(to, queue);
     }
+    return ledBytes;
   }
 
   #send(to: NodeId, queue: Queue): void {
