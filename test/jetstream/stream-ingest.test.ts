@@ -27,6 +27,8 @@ class Bench {
   readonly ingest: StreamIngest;
   /** Number of times that the publisher was paused, minus how often it was resumed. */
   pauses = 0;
+  /** Number of answers that did not wait for the end of the turn. */
+  promptAnswers = 0;
   /** Settles the submissions that the leader has, oldest first. */
   readonly underWay: ((outcome: SubmissionOutcome) => void)[] = [];
   readonly #publisher = {
@@ -49,6 +51,7 @@ class Bench {
       noResponders: (_: Publisher, subject: string, reply: string) =>
         this.answers.push(`${reply}: no responders for ${subject}`),
       flushSoon: () => undefined,
+      flushPromptly: () => this.promptAnswers++,
     } as unknown as Router;
     const { refusals, runtime } = this;
     const port: SubmissionPort = {
@@ -70,13 +73,17 @@ class Bench {
 
   /** Publishes within one turn. */
   async publish(reply: string, payload = ''): Promise<void> {
+    this.capture(reply, payload);
+    await nextTurn();
+  }
+
+  capture(reply: string, payload = ''): void {
     const buffer = Buffer.from(`s${reply}${payload}`);
     const replyEnd = 1 + reply.length;
     const headers = { headersStart: replyEnd, headersEnd: replyEnd };
     const body = { payloadStart: replyEnd, payloadEnd: buffer.length };
     const subject = { subjectStart: 0, subjectEnd: 1, replyStart: 1, replyEnd };
     this.ingest.capture({ buffer, ...subject, ...headers, ...body }, this.#publisher);
-    await nextTurn();
   }
 
   leads(): void {
@@ -104,6 +111,34 @@ test('publishes wait for the next leader, which acknowledges them', async () => 
   await nextTurn();
   assert.equal(isSettled, true);
   assert.deepEqual(bench.answers, ['a: {"stream":"S","seq":1}', 'b: {"stream":"S","seq":2}']);
+});
+
+test('messages that come one by one, and their answers, do not wait for the end of the turn', async () => {
+  const bench = new Bench();
+  bench.leads();
+  await bench.publish('a');
+  bench.apply(1);
+  bench.capture('b');
+  await Promise.resolve();
+  assert.equal(bench.underWay.length, 1);
+  bench.apply(2);
+  assert.equal(bench.promptAnswers, 2);
+});
+
+test('messages of one turn share a submission as soon as several are in flight', async () => {
+  const bench = new Bench();
+  bench.leads();
+  await bench.publish('a');
+  await bench.publish('b');
+  bench.apply(1);
+  bench.capture('c');
+  await Promise.resolve();
+  await bench.publish('d');
+  assert.equal(bench.underWay.length, 2);
+  bench.apply(2);
+  bench.apply(3);
+  assert.equal(bench.answers.length, 4);
+  assert.equal(bench.promptAnswers, 0);
 });
 
 test('publishers are told if there is no leader in time, and get no answer if the outcome is unknown', async () => {

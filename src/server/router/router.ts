@@ -363,6 +363,10 @@ export class SubjectRouter implements Router {
     this.#options.turnEnd.soon();
   }
 
+  flushPromptly(): void {
+    this.#options.turnEnd.promptly();
+  }
+
   remoteInterest(
     node: NodeId,
     interest: {

@@ -52,6 +52,13 @@ export class TurnEnd {
     this.#runtime.defer(this.#run);
   }
 
+  /** Ends the turn right after the current callback, without waiting for other sockets. Call it before `add`. */
+  promptly(): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    this.#runtime.soon(this.#run);
+  }
+
   flush(): void {
     // Flushing may cause more output: a changed route leads to deliveries, and these fill connections.
     for (let round = 0; round < MAX_ROUNDS && this.#first.length + this.#rest.length > 0; round++) this.#flushOnce();

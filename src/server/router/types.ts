@@ -169,6 +169,8 @@ export interface Router {
    * socket.
    */
   flushSoon(): void;
+  /** Call it before an answer that no other output is likely to join: it then doesn't wait for the end of the turn. */
+  flushPromptly(): void;
 
   /**
    * Handle interest and messages from other nodes (see `onInterest`, `onInterestLost` and `onTraffic` of ClusterNode).

@@ -101,6 +101,11 @@ export class StreamIngest implements CaptureHandler {
   #open: OpenSubmission | undefined;
   readonly #pool: SubmissionPool;
   #flushScheduled = false;
+  /**
+   * True if the latest answer was for a single message, and no other message waited. The next one probably comes alone
+   * as well, and neither it nor its answer waits for the end of the turn.
+   */
+  #isOneByOne = false;
   /** Submissions that wait for the leader or for its answer. */
   #pending = new Set<PendingSubmission>();
   readonly #results: PendingSubmissions;
@@ -134,6 +139,8 @@ export class StreamIngest implements CaptureHandler {
     this.#results = {
       port: options.port,
       applied: (pending, outcome) => {
+        this.#isOneByOne = pending.submission.count === 1 && this.#pending.size === 1 && this.#open === undefined;
+        if (this.#isOneByOne) this.#router.flushPromptly();
         this.#acks.write(pending.submission, outcome);
         this.#release(pending);
       },
@@ -163,13 +170,17 @@ export class StreamIngest implements CaptureHandler {
       this.#sendOpen();
     } else if (!this.#flushScheduled) {
       this.#flushScheduled = true;
-      this.#runtime.defer(() => {
-        this.#flushScheduled = false;
-        this.#sendOpen();
-      });
+      if (this.#isOneByOne) this.#runtime.soon(this.#scheduledFlush);
+      else this.#runtime.defer(this.#scheduledFlush);
+      this.#isOneByOne = false;
     }
     return true;
   }
+
+  readonly #scheduledFlush = (): void => {
+    this.#flushScheduled = false;
+    this.#sendOpen();
+  };
 
   /**
    * Resolves once each message captured before the call is stored, or certainly not stored, or its outcome can't be
