@@ -23,13 +23,16 @@ const MAIN = `
   const { basename } = require('path');
   stat('.', () => {
     const threads = existsSync('/proc/self/task') ? readdirSync('/proc/self/task').length : 0;
-    console.log(JSON.stringify({ name: basename(process.argv[1]), threads }));
+    const codeVersion = require('v8').cachedDataVersionTag();
+    console.log(JSON.stringify({ name: basename(process.argv[1]), threads, codeVersion }));
   });
 `;
 
 interface Report {
   readonly name: string;
   readonly threads: number;
+  /** Depends on the version of V8 and on its options. */
+  readonly codeVersion: number;
 }
 
 /** Runs the executable through a link named nats-server. */
@@ -71,6 +74,11 @@ test("the heap may use half of a container's memory by default", () => {
   } finally {
     rmSync(directory, { recursive: true });
   }
+});
+
+test('V8 accepts the compiled code that comes with Node.js, although the executable sets the size of the heap', () => {
+  const plain = execFileSync('node', ['-p', 'require("v8").cachedDataVersionTag()'], { encoding: 'utf8' });
+  assert.equal(run(undefined).codeVersion, Number(plain));
 });
 
 test('the executable uses the name of the link through which it was started', () => {
