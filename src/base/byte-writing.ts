@@ -34,36 +34,39 @@ const MAX_WORDS_BYTES = 128;
 
 /**
  * Copies from buffers that often stay the same between two calls, like the record that a consumer reads. It copies
- * 32-bit words through a DataView of the last source. That is faster than a call into native code, and than a loop over
- * bytes.
+ * 32-bit words through DataViews, which it creates when a source is used for the second time. That is faster than a call
+ * into native code, and than a loop over bytes.
  */
 export class WordCopier {
   #source: Buffer | undefined;
-  #view: DataView | undefined;
+  #sourceView: DataView | undefined;
+  #target: Buffer | undefined;
+  #targetView: DataView | undefined;
 
-  /**
-   * Copies `source[start, end)` to `target` at `at`. `view` must be a view of `target`. Returns where the copy ends.
-   */
-  copy(target: Buffer, view: DataView, at: number, source: Buffer, start: number, end: number): number {
+  /** Copies `source[start, end)` to `target` at `at`. Returns where the copy ends. */
+  copy(target: Buffer, at: number, source: Buffer, start: number, end: number): number {
     const length = end - start;
     if (length < MIN_WORDS_BYTES || length > MAX_WORDS_BYTES) return copyBytes(target, at, source, start, end);
     if (source !== this.#source) {
       this.#source = source;
-      this.#view = undefined;
+      this.#sourceView = undefined;
       return copyBytes(target, at, source, start, end);
     }
-    this.#view ??= viewOf(source);
-    return copyWords(view, at, this.#view, start, end);
+    if (target !== this.#target) {
+      this.#target = target;
+      this.#targetView = viewOf(target);
+    }
+    this.#sourceView ??= viewOf(source);
+    return copyWords(this.#targetView!, at, this.#sourceView, start, end);
   }
 
-  /** Releases the last source buffer. */
+  /** Releases the last buffers. */
   clear(): void {
-    this.#source = undefined;
-    this.#view = undefined;
+    this.#source = this.#sourceView = this.#target = this.#targetView = undefined;
   }
 }
 
-export function viewOf(buffer: Buffer): DataView {
+function viewOf(buffer: Buffer): DataView {
   return new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
 }
 

@@ -1,7 +1,7 @@
 /** Source of the copied pieces. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { copyBytes, viewOf, WordCopier } from '../../src/base/byte-writing.ts';
+import { copyBytes, WordCopier } from '../../src/base/byte-writing.ts';
 
 const SOURCE = Buffer.from(Array.from({ length: 600 }, (_, at) => (at * 167 + 13) & 0xff));
 
@@ -13,10 +13,10 @@ test('copying pieces of any length and position changes exactly those bytes', ()
       const target = Buffer.alloc(400, 0xee).subarray(7);
       const expected = Buffer.from(target);
       SOURCE.copy(expected, 9, start, start + length);
-      assert.equal(copier.copy(target, viewOf(target), 9, SOURCE.subarray(0), start, start + length), 9 + length);
+      assert.equal(copier.copy(target, 9, SOURCE.subarray(0), start, start + length), 9 + length);
       assert.deepEqual(target, expected);
       target.fill(0xee);
-      for (let time = 0; time < 3; time++) copier.copy(target, viewOf(target), 9, SOURCE, start, start + length);
+      for (let time = 0; time < 3; time++) copier.copy(target, 9, SOURCE, start, start + length);
       assert.deepEqual(target, expected, `${length} bytes from ${start}`);
       target.fill(0xee);
       copyBytes(target, 9, SOURCE, start, start + length);
@@ -28,11 +28,10 @@ test('copying pieces of any length and position changes exactly those bytes', ()
 test('if another buffer takes the place of a source, its bytes are copied', () => {
   const copier = new WordCopier();
   const target = Buffer.alloc(64);
-  const view = viewOf(target);
   for (const fill of [1, 1, 1, 2, 2, 3, 1]) {
     const source = Buffer.alloc(40, fill);
     for (let time = 0; time < 2; time++) {
-      copier.copy(target, view, 0, source, 0, 40);
+      copier.copy(target, 0, source, 0, 40);
       assert.deepEqual(target.subarray(0, 40), source);
     }
     copier.clear();

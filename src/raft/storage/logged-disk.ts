@@ -30,7 +30,7 @@ const REPLAY_SLICE = 256;
  * Batches are collected for this long, or up to this many bytes, before they are added to the index, because adding
  * many at once costs little more than adding one.
  */
-const GATHERING_MS = 50;
+const GATHERING_MS = 200;
 const GATHERED_BYTES = 1024 * 1024;
 /** Returned for an unreadable value. It is shorter than any record. */
 const LOST = Buffer.alloc(1);

@@ -3,7 +3,7 @@
  * with one write at a time. The connection can read how much is pending, and close if the client does not read.
  */
 import type { Writable } from 'node:stream';
-import { copyBytes, viewOf, WordCopier, writeDecimal } from '../../base/byte-writing.ts';
+import { copyBytes, WordCopier, writeDecimal } from '../../base/byte-writing.ts';
 import { CR, LF, SPACE } from './bytes.ts';
 import { type ChunkPool, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES } from './chunk-pool.ts';
 import type { Message } from './message.ts';
@@ -19,8 +19,6 @@ const UPPER_M = 0x4d;
 const UPPER_S = 0x53;
 const UPPER_G = 0x47;
 
-const NO_VIEW = new DataView(new ArrayBuffer(0));
-
 interface FilledChunk {
   readonly chunk: Buffer;
   readonly bytes: number;
@@ -34,7 +32,6 @@ export class ProtocolWriter {
   /** Full chunks, oldest first. */
   #filled: FilledChunk[] = [];
   #chunk: Buffer | undefined;
-  #view: DataView = NO_VIEW;
   readonly #replies = new WordCopier();
   readonly #bodies = new WordCopier();
   #used = 0;
@@ -115,7 +112,7 @@ export class ProtocolWriter {
     at = copyBytes(chunk, at, sid, 0, sid.length);
     chunk[at++] = SPACE;
     if (replyEnd > replyStart) {
-      at = this.#replies.copy(chunk, this.#view, at, message.replyBuffer, replyStart, replyEnd);
+      at = this.#replies.copy(chunk, at, message.replyBuffer, replyStart, replyEnd);
       chunk[at++] = SPACE;
     }
     if (headerBytes > 0) {
@@ -135,7 +132,7 @@ export class ProtocolWriter {
       at = copyBytes(chunk, at, message.buffer, headersStart, payloadEnd);
     } else {
       if (headerBytes > 0) at = copyBytes(chunk, at, message.buffer, headersStart, headersEnd);
-      at = this.#bodies.copy(chunk, this.#view, at, message.buffer, payloadStart, payloadEnd);
+      at = this.#bodies.copy(chunk, at, message.buffer, payloadStart, payloadEnd);
     }
     chunk[at] = CR;
     chunk[at + 1] = LF;
@@ -183,7 +180,6 @@ export class ProtocolWriter {
     this.#filled = [];
     if (this.#chunk !== undefined) this.#pool.giveBack(this.#chunk);
     this.#chunk = undefined;
-    this.#view = NO_VIEW;
     this.#replies.clear();
     this.#bodies.clear();
     this.#used = 0;
@@ -224,7 +220,6 @@ export class ProtocolWriter {
       this.#nextChunkBytes = Math.min(this.#nextChunkBytes * 2, MAX_CHUNK_BYTES);
     }
     this.#chunk = this.#pool.take(Math.max(bytes, this.#nextChunkBytes));
-    this.#view = viewOf(this.#chunk);
     return this.#chunk;
   }
 
@@ -241,7 +236,6 @@ export class ProtocolWriter {
       this.#nextChunkBytes = Math.max(MIN_CHUNK_BYTES, this.#nextChunkBytes / 2);
     this.#filled.push({ chunk: this.#chunk, bytes: this.#used, isPooled: true });
     this.#chunk = undefined;
-    this.#view = NO_VIEW;
     this.#used = 0;
   }
 }

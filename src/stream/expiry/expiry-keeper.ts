@@ -43,7 +43,8 @@ export class ExpiryKeeper {
   /** Sets the timer. Call it when the leader is ready, and when messages were stored. */
   schedule(): void {
     if (this.#isBusy || this.#isOver) return;
-    this.#timer.set(this.#finder.nextUs, this.#clock.nowUs());
+    const { nextUs } = this.#finder;
+    if (nextUs !== Infinity) this.#timer.set(nextUs, this.#clock.nowUs());
   }
 
   /** Sets the timer again because the limits changed. */

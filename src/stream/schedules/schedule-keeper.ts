@@ -71,7 +71,7 @@ export class ScheduleKeeper {
   schedule(): void {
     if (this.#isBusy || this.#isOver || this.#state.config.sealed) return;
     if (!this.#isPlanned || this.#fresh.length > 0) void this.#work(() => this.#plan());
-    else this.#timer.set(this.#due.next, this.#runtime.wallUs());
+    else if (this.#due.next !== Infinity) this.#timer.set(this.#due.next, this.#runtime.wallUs());
   }
 
   /** The term is over. */
