@@ -33,6 +33,8 @@ if (files.length === 0) {
 const bundle = await bundleTests(root, files);
 // The runner gives its own options to the processes of the tests, which don't need to compile anything.
 process.execArgv = [];
+// With this variable, each of the many processes would first read all certificates of Node.js. Tests bring their own.
+delete process.env['NODE_EXTRA_CA_CERTS'];
 
 let failed = false;
 const stream = run({ files: bundle.files, concurrency: FILES_AT_ONCE, timeout: TEST_FILE_TIMEOUT_MS });
