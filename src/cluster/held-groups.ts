@@ -75,20 +75,22 @@ export class HeldGroups {
     this.#reviewAll();
     await catalogueIsCurrent();
     this.#catalogueIsCurrent = true;
-    this.#reviewAll();
-    for (const group of this.#doubtful) this.review(group);
+    for (const group of this.#doubtful) this.#due.add(group);
     this.#doubtful.clear();
+    this.#reviewAll();
     for (const group of await host.storedGroups()) {
       // Groups that the catalogue doesn't know are never deleted automatically.
-      if (catalogue.streamOfGroup(group) !== undefined) this.review(group);
+      if (catalogue.streamOfGroup(group) !== undefined) this.#due.add(group);
     }
+    this.#next();
   }
 
   #reviewAll(): void {
     const { catalogue } = this.#options;
     for (const account of catalogue.accounts()) {
-      for (const { group } of catalogue.streams(account)) this.review(group);
+      for (const { group } of catalogue.streams(account)) this.#due.add(group);
     }
+    this.#next();
   }
 
   #next(): void {

@@ -16,6 +16,7 @@ const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const BLOCK_CACHE_BYTES = 8 * 1024 * 1024;
 const ITERATOR_BUFFER_BYTES = 256 * 1024;
+const ITERATOR_BUFFER_ITEMS = 1000;
 
 const BEFORE_ALL_KEYS = Buffer.from([0]);
 const BEHIND_ALL_KEYS = Buffer.from([0xff, 0xff]);
@@ -134,21 +135,27 @@ export class LevelDisk implements IndexDatabase {
     }
   }
 
-  async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
-    const iterator = this.#database.iterator(within(range));
-    try {
-      yield* iterator;
-    } catch (error) {
-      throw this.#failure('STORAGE_READ', 'reading the database failed', error);
-    }
+  entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
+    return this.#iterate(() => this.#database.iterator(within(range)));
   }
 
-  async *keys(range: KeyRange): AsyncIterable<Buffer> {
-    const iterator = this.#database.keys(within(range));
+  keys(range: KeyRange): AsyncIterable<Buffer> {
+    return this.#iterate(() => this.#database.keys(within(range)));
+  }
+
+  /** The library's own iteration costs several promises per item, and a call of the thread pool for the first alone. */
+  async *#iterate<T>(open: () => { nextv(size: number): Promise<T[]>; close(): Promise<void> }): AsyncIterable<T> {
+    const iterator = open();
     try {
-      yield* iterator;
+      for (;;) {
+        const items = await iterator.nextv(ITERATOR_BUFFER_ITEMS);
+        if (items.length === 0) return;
+        for (const item of items) yield item;
+      }
     } catch (error) {
       throw this.#failure('STORAGE_READ', 'reading the database failed', error);
+    } finally {
+      await iterator.close();
     }
   }
 
