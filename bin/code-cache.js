@@ -65,7 +65,10 @@ function store(path, isWarm) {
   }
 }
 
-/** Applies to the files in `directory` that are loaded from now on. May return a function that writes their code. */
+/**
+ * Applies to the files in `directory` that are loaded from now on, and to the packages that these load. May return a
+ * function that writes their code.
+ */
 exports.keepCode = function keepCode(directory) {
   const path = join(folder, `${encodeURIComponent(directory).slice(-100)}-${version}`);
   try {
@@ -75,11 +78,13 @@ exports.keepCode = function keepCode(directory) {
     if (error.code !== undefined && error.code !== 'ENOENT') return;
   }
   const load = Module._extensions['.js'];
+  const loaded = new Set();
   Module._extensions['.js'] = (module, file) => {
-    if (!file.startsWith(directory)) {
+    if (!file.startsWith(directory) && !loaded.has(module.parent?.filename)) {
       load(module, file);
       return;
     }
+    loaded.add(file);
     const run = compile(file).runInThisContext();
     run.call(module.exports, module.exports, Module.createRequire(file), module, file, dirname(file));
   };
