@@ -64,6 +64,11 @@ export type LoggedChange =
       readonly from: Place;
     };
 
+/** Position of a change's value, if its record begins at `record`. */
+export function placeOf({ offset, bytes }: Omit<Place, 'segment'>, record: Omit<Place, 'bytes'>): Place {
+  return { segment: record.segment, offset: record.offset + offset, bytes };
+}
+
 export interface EncodedBatch {
   /** The parts of the record, to be written one after another. */
   readonly buffers: Buffer[];

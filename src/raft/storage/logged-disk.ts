@@ -6,7 +6,7 @@
  */
 import { invariant, StorageError } from '../../base/errors.ts';
 import { BatchLog, type LoggedBatch, type LogPosition } from './batch-log.ts';
-import type { Change, Place } from './batch-record.ts';
+import { placeOf, type Change, type Place } from './batch-record.ts';
 import type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { findReplay } from './log-replay.ts';
@@ -16,7 +16,7 @@ import { isSamePlace, ValueIndex, type IndexDatabase } from './value-index.ts';
 
 /** Values from this size on stay in the log, if their key allows it. Smaller ones are stored in the index. */
 const LARGE_VALUE_BYTES = 4096;
-/** Batches that are not in the index yet are kept in memory. Above this size, writes wait for the index. */
+/** Small values that are not in the index yet are kept in memory. Above this size of their batches, writes wait. */
 const MAX_BEHIND_BYTES = 16 * 1024 * 1024;
 /** A smaller batch waits for the disk and grows meanwhile: each batch costs processor time, and a padded page. */
 const OVERLAP_BYTES = 128 * 1024;
@@ -27,11 +27,12 @@ const MAX_SEGMENTS_LEFT = 4;
 /** Batches added to the index at a time during a start. */
 const REPLAY_SLICE = 256;
 /**
- * Batches are collected for this long, or up to this many bytes, before they are added to the index, because adding
- * many at once costs little more than adding one.
+ * Batches are collected for this long, or up to this number or size, before they are added to the index: each update
+ * takes three calls of the thread pool, whatever its size.
  */
 const GATHERING_MS = 200;
-const GATHERED_BYTES = 1024 * 1024;
+const GATHERED_BATCHES = 256;
+const GATHERED_BYTES = 4 * 1024 * 1024;
 /** Returned for an unreadable value. It is shorter than any record. */
 const LOST = Buffer.alloc(1);
 
@@ -45,13 +46,6 @@ export interface LoggedDiskOptions {
   readonly segmentBytes?: number;
   /** A conversion of all values before the disk is used. */
   readonly recoding?: Recoding | undefined;
-}
-
-/** A batch that is in the log but not in the index yet. */
-interface UnindexedBatch {
-  readonly logged: LoggedBatch;
-  readonly changes: readonly Change[];
-  readonly bytes: number;
 }
 
 class LogBatch implements DiskBatch {
@@ -80,7 +74,7 @@ export class LoggedDisk implements KeyValueDisk {
   readonly #index: ValueIndex;
   readonly #cleaner: SegmentCleaner;
   /** Batches that are not in the index yet, in order of their numbers. */
-  readonly #unindexed: UnindexedBatch[] = [];
+  readonly #unindexed: LoggedBatch[] = [];
   #unindexedBytes = 0;
   #lastNumber: number;
   #indexed: LogPosition & { readonly number: number };
@@ -150,30 +144,30 @@ export class LoggedDisk implements KeyValueDisk {
     }
   }
 
-  async get(key: Buffer): Promise<Buffer | undefined> {
-    const change = this.#unindexedChange(key);
-    if (change !== undefined) return change.kind === 'delete' ? undefined : change.value;
+  get(key: Buffer): Promise<Buffer | undefined> {
     return this.#reading(async () => {
-      const found = await this.#index.get(key);
+      const found = await this.#find(key);
       return found === undefined || Buffer.isBuffer(found) ? found : this.#valueOf(key, found);
     });
   }
 
-  #unindexedChange(key: Buffer): Change | undefined {
+  /** Returns the key's value, or its position in the log. */
+  async #find(key: Buffer): Promise<Buffer | Place | undefined> {
     for (let at = this.#unindexed.length - 1; at >= 0; at--) {
-      const { changes } = this.#unindexed[at]!;
-      for (let each = changes.length - 1; each >= 0; each--) {
-        if (changes[each]!.key.equals(key)) return changes[each];
-      }
+      const batch = this.#unindexed[at]!;
+      const change = batch.changes.findLast((each) => each.key.equals(key));
+      if (change === undefined) continue;
+      if (change.kind === 'delete') return undefined;
+      return change.kind === 'put' ? change.value : placeOf(change, batch);
     }
-    return undefined;
+    return this.#index.get(key);
   }
 
   async #valueOf(key: Buffer, place: Place): Promise<Buffer | undefined> {
     for (;;) {
       const value = await this.#log.read(place);
       if (value !== undefined) return value;
-      const found = await this.#index.get(key);
+      const found = await this.#find(key);
       if (found === undefined || Buffer.isBuffer(found)) return found;
       // The value was not moved meanwhile, so it is lost. No reader accepts this result as a valid value.
       if (isSamePlace(found, place)) return LOST;
@@ -210,13 +204,13 @@ export class LoggedDisk implements KeyValueDisk {
       const logged = await this.#log.append(changes, sync, whenReady);
       this.#lastNumber = logged.number;
       const bytes = logged.end - logged.offset;
-      this.#unindexed.push({ logged, changes, bytes });
+      this.#unindexed.push(logged);
       this.#unindexedBytes += bytes;
       this.#bytesSinceSettled += bytes;
     } catch (error) {
       throw this.#fail(error);
     }
-    if (this.#unindexedBytes > GATHERED_BYTES) this.#stopGathering?.();
+    if (this.#unindexed.length >= GATHERED_BATCHES || this.#unindexedBytes > GATHERED_BYTES) this.#stopGathering?.();
     if (!this.#indexing) void this.#keepIndexing();
   }
 
@@ -266,11 +260,11 @@ export class LoggedDisk implements KeyValueDisk {
     // Once LevelDB has run out of space, it accepts no more writes until it is opened again.
     await this.#options.files.whenRoomy?.();
     const taken = this.#unindexed.slice(0, count);
-    await this.#index.apply(taken.map(({ logged }) => logged));
-    const { number, segment, end } = taken[count - 1]!.logged;
+    await this.#index.apply(taken);
+    const { number, segment, end } = taken[count - 1]!;
     this.#indexed = { number, segment, offset: end };
     this.#unindexed.splice(0, count);
-    for (const { bytes } of taken) this.#unindexedBytes -= bytes;
+    for (const batch of taken) this.#unindexedBytes -= batch.end - batch.offset;
     this.#madeProgress();
     if (this.#shouldSettle()) this.#settleInBackground();
   }
@@ -278,7 +272,7 @@ export class LoggedDisk implements KeyValueDisk {
   #countDurable(): number {
     const { durableNumber } = this.#log;
     let count = 0;
-    while (count < this.#unindexed.length && this.#unindexed[count]!.logged.number <= durableNumber) count++;
+    while (count < this.#unindexed.length && this.#unindexed[count]!.number <= durableNumber) count++;
     return count;
   }
 

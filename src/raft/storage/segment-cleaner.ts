@@ -4,7 +4,7 @@
  * positions in its tables, so that no restart can need the old segment.
  */
 import type { BatchLog, LogPosition } from './batch-log.ts';
-import type { Change, LoggedChange, Place } from './batch-record.ts';
+import { placeOf, type Change, type LoggedChange, type Place } from './batch-record.ts';
 import { isSamePlace, type ValueIndex } from './value-index.ts';
 
 /**
@@ -81,8 +81,7 @@ export class SegmentCleaner {
     for await (const batch of this.#log.batches(segment, 0, true)) {
       for (const change of batch.changes) {
         if (!isLarge(change)) continue;
-        const place = { segment, offset: batch.offset + change.offset, bytes: change.bytes };
-        candidates.push({ key: change.key, place });
+        candidates.push({ key: change.key, place: placeOf(change, batch) });
         if (candidates.length < MOVES_PER_BATCH) continue;
         if (!(await this.#move(candidates, recode))) return false;
         candidates = [];

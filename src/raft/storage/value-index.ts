@@ -14,7 +14,7 @@
  */
 import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
 import type { LoggedBatch, LogPosition } from './batch-log.ts';
-import type { LoggedChange, Place } from './batch-record.ts';
+import { placeOf, type LoggedChange, type Place } from './batch-record.ts';
 import type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
 import { openValue, sealValue } from './sealed-value.ts';
 
@@ -157,10 +157,7 @@ export class ValueIndex {
     const name = this.#mayBeLarge(key) ? key.toString('latin1') : undefined;
     const before = name === undefined ? undefined : places.get(name);
     if (change.kind === 'move' && (before === undefined || !isSamePlace(before, change.from))) return;
-    const after =
-      change.kind === 'bulk' || change.kind === 'move'
-        ? { segment: batch.segment, offset: batch.offset + change.offset, bytes: change.bytes }
-        : undefined;
+    const after = change.kind === 'bulk' || change.kind === 'move' ? placeOf(change, batch) : undefined;
     if (before !== undefined) {
       this.#freedBytes += before.bytes;
       this.#count(before.segment, -before.bytes, counted);
