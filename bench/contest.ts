@@ -57,6 +57,23 @@ function row(cells: readonly string[]): string {
   return cells.map((cell, at) => (at === 0 ? cell.padEnd(52) : cell.padStart(28))).join('');
 }
 
+export function median(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[values.length >> 1]!;
+}
+
+/** Measures each of `contestants` `runs` times, in alternation, and returns their medians. */
+export async function alternate<T>(
+  contestants: readonly T[],
+  runs: number,
+  measure: (contestant: T) => Promise<number>,
+): Promise<number[]> {
+  const results = contestants.map((): number[] => []);
+  for (let round = 0; round < runs; round++) {
+    for (const [at, contestant] of contestants.entries()) results[at]!.push(await measure(contestant));
+  }
+  return results.map(median);
+}
+
 /** The node that leads the stream. */
 export async function leaderOf(stream: string, { servers, jsm }: Contestant): Promise<ServerProcess> {
   const name = await waitFor('a stream leader', async () => (await jsm.streams.info(stream)).cluster?.leader);

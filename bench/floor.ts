@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { connect } from 'nats';
 import { MILLRACE, startServers, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
-import { leaderOf, withLoadGenerator } from './contest.ts';
+import { alternate, leaderOf, withLoadGenerator } from './contest.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 9);
 const PEER = process.env['PEER'];
@@ -54,18 +54,11 @@ async function startBare(
 }
 
 /** The median rate at each port. */
-async function ratesAt(ports: readonly number[], { count, clients }: FloorCase, loadgen: string): Promise<number[]> {
-  const rates = ports.map((): number[] => []);
-  for (let round = 0; round < RUNS; round++) {
-    for (const [at, port] of ports.entries()) {
-      const { stdout } = await run(
-        loadgen,
-        [clients === 1 ? 'js' : 'each', port, 'bench', count, 128, clients].map(String),
-      );
-      rates[at]!.push((JSON.parse(stdout) as { readonly rate: number }).rate);
-    }
-  }
-  return rates.map((each) => each.sort((a, b) => a - b)[RUNS >> 1]!);
+function ratesAt(ports: readonly number[], { count, clients }: FloorCase, loadgen: string): Promise<number[]> {
+  return alternate(ports, RUNS, async (port) => {
+    const args = [clients === 1 ? 'js' : 'each', port, 'bench', count, 128, clients].map(String);
+    return (JSON.parse((await run(loadgen, args)).stdout) as { readonly rate: number }).rate;
+  });
 }
 
 function print(name: string, cells: readonly string[]): void {

@@ -16,6 +16,7 @@ import { freePorts } from '../test/harness/free-ports.ts';
 import { startServers, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
 import { CASES, OTHER_NODE, type BenchCase } from './cases.ts';
+import { median } from './contest.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 3);
 const SCALE = Number(process.env['SCALE'] ?? 1);
@@ -104,10 +105,6 @@ async function measure(benchCase: BenchCase, loadgen: string, at: Contestant): P
     await delay(REMOVAL_MS);
   }
   return measurement!;
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)]!;
 }
 
 function row(cells: readonly (string | number)[]): string {
