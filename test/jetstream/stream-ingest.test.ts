@@ -125,6 +125,18 @@ test('messages that come one by one, and their answers, do not wait for the end 
   assert.equal(bench.promptAnswers, 2);
 });
 
+test('messages without a reply subject always wait for the end of the turn', async () => {
+  const bench = new Bench();
+  bench.leads();
+  await bench.publish('');
+  bench.apply(1);
+  bench.capture('');
+  await Promise.resolve();
+  assert.equal(bench.underWay.length, 0);
+  await nextTurn();
+  assert.equal(bench.underWay.length, 1);
+});
+
 test('messages of one turn share a submission as soon as several are in flight', async () => {
   const bench = new Bench();
   bench.leads();

@@ -139,7 +139,7 @@ export class StreamIngest implements CaptureHandler {
     this.#results = {
       port: options.port,
       applied: (pending, outcome) => {
-        this.#isOneByOne = pending.submission.count === 1 && this.#pending.size === 1 && this.#open === undefined;
+        this.#isOneByOne = this.#isAwaitedAlone(pending.submission);
         if (this.#isOneByOne) this.#router.flushPromptly();
         this.#acks.write(pending.submission, outcome);
         this.#release(pending);
@@ -175,6 +175,14 @@ export class StreamIngest implements CaptureHandler {
       this.#isOneByOne = false;
     }
     return true;
+  }
+
+  /**
+   * Messages without a reply subject don't count: two streams may republish them to each other without end, and must
+   * let the event loop run in between.
+   */
+  #isAwaitedAlone(submission: OpenSubmission): boolean {
+    return submission.count === 1 && submission.replyEnd(0) > 0 && this.#pending.size === 1 && this.#open === undefined;
   }
 
   readonly #scheduledFlush = (): void => {
