@@ -111,6 +111,12 @@ test('a cluster keeps its catalogue through restarts and a change of leaders, an
     await Promise.all([1, 2, 3].map((number) => cluster.start(number)));
     const first = await cluster.untilLeader();
     await until('the members are admitted', () => first.catalogue.nodes().length === 3);
+    // A node that missed the formation joins without a vote. The leader must not stop before it has one: the streams
+    // below are committed after that change.
+    await until('every node has a vote', () =>
+      [...cluster.nodes.values()].every((node) => node.metaStatus()?.current === true),
+    );
+    await cluster.untilVoters(['n1', 'n2', 'n3']);
     const results = await Promise.all(Array.from({ length: 100 }, (_, i) => first.change(create(`S${i}`))));
     assert.ok(results.every(({ kind }) => kind === 'applied'));
 
