@@ -270,3 +270,54 @@ test('a user gets messages as the API has them, and may do no more than as a cli
     }
   });
 });
+
+test('an action on a stream of another account is refused, and never reaches the API', () => {
+  const asked: string[] = [];
+  const router = apiRouter((subject) => {
+    asked.push(subject);
+    return {};
+  });
+  const browser = { Origin: 'http://console.example' };
+  const input = { stream: 'S', bucket: 'B', consumer: 'C', seq: 1 };
+  return withConsole({ options: { messages: true, actions: true }, router }, async ({ act }) => {
+    for (const name of ['messages', 'keys', 'deleteMessage', 'purgeStream', 'stepDownStream', 'pauseConsumer']) {
+      const foreign = await act(name, { ...input, account: 'B' }, browser);
+      assert.equal(foreign.status, 403, name);
+      assert.deepEqual(await foreign.json(), { error: 'You are logged in to A, but this stream belongs to B' });
+      assert.equal((await act(name, input, browser)).status, 400, `${name} from a page that names no account`);
+    }
+    assert.deepEqual(asked, []);
+    assert.equal((await act('deleteMessage', { ...input, account: 'A' }, browser)).status, 200);
+    assert.deepEqual(asked, ['$JS.API.STREAM.MSG.DELETE.S']);
+  });
+});
+
+test('the page of a stream asks for it by account and exact name', () => {
+  const streams = [
+    streamLoad('S', { account: 'A' }),
+    streamLoad('S', { account: 'B' }),
+    streamLoad('S2', { account: 'B' }),
+  ];
+  return withConsole(
+    { from: sources({ loads: loads({ streams: () => streams, nodes: () => [] }) }) },
+    async ({ get }) => {
+      const rows = await rowsOf(await get('/console/data/streams?account=B&stream=S'));
+      assert.deepEqual(
+        rows.map(({ account, name }) => [account, name]),
+        [['B', 'S']],
+      );
+    },
+  );
+});
+
+test('a payload is shown as text only if all its bytes are text, except where it was cut', () =>
+  withConsole({}, async ({ get }) => {
+    const source = await (await get('/console/format.js')).text();
+    const { readable } = (await import(`data:text/javascript,${encodeURIComponent(source)}`)) as {
+      readonly readable: (base64: string, isCut: boolean) => string;
+    };
+    assert.equal(readable(btoa('Caf\xc3\xa9'), false), 'Café');
+    assert.equal(readable(btoa('Caf\xe9'), false), '43 61 66 e9');
+    assert.equal(readable(btoa('\xff\xfe'), false), 'ff fe');
+    assert.equal(readable(btoa('Caf\xc3'), true), 'Caf');
+  }));

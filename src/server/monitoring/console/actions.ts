@@ -7,6 +7,8 @@ export type Input = Readonly<Record<string, unknown>>;
 interface Action {
   /** Whether the action changes something. The configuration must allow that. */
   readonly changes: boolean;
+  /** Whether the action concerns a stream, whose account the input names. */
+  readonly isInAccount: boolean;
   readonly run: (session: UserSession, input: Input) => Promise<object>;
 }
 
@@ -19,15 +21,21 @@ const MAX_PAUSE_MINUTES = 7 * 24 * 60;
 const NOT_FOUND = 404;
 
 export const ACTIONS: Readonly<Record<string, Action>> = {
-  login: { changes: false, run: (session) => Promise.resolve({ account: session.identity.account }) },
-  messages: { changes: false, run: readMessages },
-  keys: { changes: false, run: readKeys },
+  login: {
+    changes: false,
+    isInAccount: false,
+    run: (session) => Promise.resolve({ account: session.identity.account }),
+  },
+  messages: { changes: false, isInAccount: true, run: readMessages },
+  keys: { changes: false, isInAccount: true, run: readKeys },
   deleteMessage: {
     changes: true,
+    isInAccount: true,
     run: (session, input) => session.ask(`STREAM.MSG.DELETE.${name(input, 'stream')}`, { seq: sequence(input, 'seq') }),
   },
   purgeStream: {
     changes: true,
+    isInAccount: true,
     run: (session, input) => {
       const filter = text(input, 'subject');
       return session.ask(`STREAM.PURGE.${name(input, 'stream')}`, filter === '' ? {} : { filter });
@@ -35,11 +43,13 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   },
   stepDownStream: {
     changes: true,
+    isInAccount: true,
     run: (session, input) => session.ask(`STREAM.LEADER.STEPDOWN.${name(input, 'stream')}`),
   },
-  stepDownMeta: { changes: true, run: (session) => session.ask('META.LEADER.STEPDOWN') },
+  stepDownMeta: { changes: true, isInAccount: false, run: (session) => session.ask('META.LEADER.STEPDOWN') },
   pauseConsumer: {
     changes: true,
+    isInAccount: true,
     run: (session, input) => {
       const minutes = Math.min(MAX_PAUSE_MINUTES, Math.max(0, Number(input['minutes']) || 0));
       const until = minutes === 0 ? {} : { pause_until: new Date(Date.now() + minutes * 60_000).toISOString() };

@@ -89,6 +89,7 @@ export class Console {
       },
     );
     const { account, user } = session.identity;
+    if (action.isInAccount) checkAccount(input, account, request);
     if (action.changes) logger.info({ account, user, address: remoteAddress, action: name, input }, 'console.action');
     return action.run(session, input);
   }
@@ -112,6 +113,19 @@ async function readInput({ method, headers, body }: ConsoleRequest): Promise<Inp
     // Reported below, like other input that is not an object.
   }
   throw new ConsoleError(400, 'The request is not a JSON object');
+}
+
+/**
+ * Refuses an action on a stream of another account than the login's. The JetStream API knows a stream only by its name,
+ * so it would act on the stream with that name in the login's account.
+ */
+function checkAccount(input: Input, loginAccount: string, { headers }: ConsoleRequest): void {
+  // A program that names no account means its own. A browser, which sends `Origin`, shows the streams of all accounts.
+  const named = input['account'] ?? (headers.origin === undefined ? loginAccount : undefined);
+  if (typeof named !== 'string') throw new ConsoleError(400, 'The request names no account: load the page again');
+  if (named !== loginAccount) {
+    throw new ConsoleError(403, `You are logged in to ${loginAccount}, but this stream belongs to ${named}`);
+  }
 }
 
 function json(status: number, value: object): Answer {

@@ -101,8 +101,8 @@ export class Views {
       const isLedHere = replica?.role === 'leader';
       const rate = isLedHere ? watch.stream(stream.id, replica.lastSeq).rate : 0;
       const isOurs = isLedHere || (covered !== undefined && (leader === undefined || !covered.has(leader)));
-      if (isOurs && name.startsWith(request.prefix) && matches(request, account, [name]))
-        rows.push(streamRow(stream, rate));
+      const isAsked = request.stream === '' ? name.startsWith(request.prefix) : name === request.stream;
+      if (isOurs && isAsked && matches(request, account, [name])) rows.push(streamRow(stream, rate));
     }
     watch.end();
   }

@@ -1,14 +1,14 @@
 /** Owns the key-value buckets: which there are, and their keys with the latest values. */
 import { element, field } from './elements.js';
-import { bytes, count, time } from './format.js';
+import { bytes, count, pageLink, time } from './format.js';
 import { listPage } from './list-page.js';
 import { messageBody } from './messages.js';
 import { act, may, view } from './server.js';
 
 const PREFIX = 'KV_';
 
-export function bucketsPage(bucket) {
-  if (bucket !== undefined) return keysPage(bucket);
+export function bucketsPage(account, bucket) {
+  if (bucket !== undefined) return keysPage(account, bucket);
   return listPage({
     view: 'streams',
     title: 'Key-value buckets',
@@ -19,7 +19,7 @@ export function bucketsPage(bucket) {
         title: 'Bucket',
         sort: 'name',
         text: ({ name }) => name.slice(PREFIX.length),
-        link: ({ name }) => `#/buckets/${encodeURIComponent(name.slice(PREFIX.length))}`,
+        link: ({ account, name }) => pageLink('buckets', { account, name: name.slice(PREFIX.length) }),
         isName: true,
       },
       { title: 'Account', sort: 'account', text: ({ account }) => account },
@@ -29,11 +29,11 @@ export function bucketsPage(bucket) {
   });
 }
 
-function keysPage(bucket) {
+function keysPage(account, bucket) {
   const list = element('div', { class: 'card' });
   let next;
   const load = async (input) => {
-    const answer = await act('keys', { bucket, ...input });
+    const answer = await act('keys', { account, bucket, ...input });
     if (answer === undefined) return;
     next = answer.next && { ...input, from: answer.next };
     list.replaceChildren(...(answer.keys.length > 0 ? answer.keys.map(keyDetails) : ['There are no more keys.']));
@@ -50,7 +50,7 @@ function keysPage(bucket) {
     element: element(
       'div',
       {},
-      element('h2', {}, `Bucket ${bucket}`),
+      element('h2', {}, `Bucket ${bucket} in ${account}`),
       element(
         'form',
         { class: 'tools', submit: submitted },

@@ -107,6 +107,7 @@ function replicaTable(names, rates) {
     keyOf: ({ account, name }) => `${account} ${name}`,
     columns: [
       { title: 'Stream', text: ({ name }) => name, link: streamLink, isName: true },
+      { title: 'Account', text: ({ account }) => account, isMinor: true },
       {
         title: 'Leader',
         text: ({ leader }) => leader ?? 'none',

@@ -17,6 +17,7 @@ function columns(rates) {
       link: ({ account, stream }) => streamLink({ account, name: stream }),
       isName: true,
     },
+    { title: 'Account', sort: 'account', text: ({ account }) => account, isMinor: true },
     {
       title: 'Delivered',
       isNumber: true,
@@ -41,11 +42,11 @@ function columns(rates) {
   ];
 }
 
-async function pauseOrResume({ stream, name, isPaused }) {
+async function pauseOrResume({ account, stream, name, isPaused }) {
   let minutes = 0;
   if (!isPaused) {
     const given = await ask({
-      title: `Pause ${name}`,
+      title: `Pause ${name} of ${stream} in ${account}`,
       text: 'Nothing is delivered meanwhile; messages stay in the stream.',
       fields: [field('Minutes', { name: 'minutes', type: 'number', min: 1, max: 10_080, value: 10, required: true })],
       button: 'Pause',
@@ -53,7 +54,7 @@ async function pauseOrResume({ stream, name, isPaused }) {
     if (given === undefined) return;
     minutes = Number(given.minutes);
   }
-  if ((await act('pauseConsumer', { stream, consumer: name, minutes })) === undefined) return;
+  if ((await act('pauseConsumer', { account, stream, consumer: name, minutes })) === undefined) return;
   notify(isPaused ? `${name} delivers again` : `${name} is paused`);
 }
 

@@ -1,9 +1,15 @@
 /** Owns how numbers, sizes and times are written, rates between two samples, and the addresses of pages. */
 
-export function streamLink({ account, name }) {
-  return `#/streams/${encodeURIComponent(account)}/${encodeURIComponent(name)}`;
+/** Returns the address of a page about a stream or bucket. Names are unique only within an account. */
+export function pageLink(page, { account, name }) {
+  return `#/${page}/${encodeURIComponent(account)}/${encodeURIComponent(name)}`;
 }
 
+export function streamLink(stream) {
+  return pageLink('streams', stream);
+}
+
+const MAX_HEX_BYTES = 1024;
 const PREFIXES = ['', 'k', 'M', 'G', 'T', 'P'];
 
 function scaled(value, base) {
@@ -42,20 +48,15 @@ export function time(text) {
   return new Date(text).toLocaleString();
 }
 
-const DECODER = new TextDecoder('utf-8', { fatal: true });
-
-/** Base64 as text if it is UTF-8, otherwise as bytes in hexadecimal. */
-export function readable(base64) {
+/** Base64 as text if it is UTF-8, otherwise as bytes in hexadecimal. `isCut`: it may end within a character. */
+export function readable(base64, isCut = false) {
   const raw = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
-  for (let cut = 0; cut < 4; cut++) {
-    try {
-      // The displayed bytes may be cut off within a character.
-      return DECODER.decode(raw.subarray(0, raw.length - cut));
-    } catch {
-      // The bytes are not text, or end within a character.
-    }
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(raw, { stream: isCut });
+  } catch {
+    const hex = Array.from(raw.subarray(0, MAX_HEX_BYTES), (byte) => byte.toString(16).padStart(2, '0')).join(' ');
+    return raw.length > MAX_HEX_BYTES ? `${hex} …` : hex;
   }
-  return Array.from(raw.subarray(0, 1024), (byte) => byte.toString(16).padStart(2, '0')).join(' ');
 }
 
 /** Computes the growth rates of counters. Only the samples of the last two refreshes are kept. */

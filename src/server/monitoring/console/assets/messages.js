@@ -2,18 +2,20 @@
 import { ask, element, field, notify } from './elements.js';
 import { bytes, readable, time } from './format.js';
 import { act, may, view } from './server.js';
+import { streamsPage } from './streams.js';
 
 const PAGE = 20;
 
-export function messagesPage(stream) {
+export function messagesPage(account, stream) {
+  if (stream === undefined) return streamsPage();
   const list = element('div', { class: 'card' }, 'Choose where to begin.');
   let next;
 
   const load = async (input) => {
-    const answer = await act('messages', { stream, count: PAGE, ...input });
+    const answer = await act('messages', { account, stream, count: PAGE, ...input });
     if (answer === undefined) return;
     next = answer.next && { ...input, from: answer.next };
-    const shown = answer.messages.map((message) => messageDetails(stream, message));
+    const shown = answer.messages.map((message) => messageDetails({ account, stream }, message));
     list.replaceChildren(...(shown.length > 0 ? shown : ['There are no more messages.']));
     more.hidden = next === undefined;
   };
@@ -27,7 +29,7 @@ export function messagesPage(stream) {
     element: element(
       'div',
       {},
-      element('h2', {}, `Messages of ${stream}`),
+      element('h2', {}, `Messages of ${stream} in ${account}`),
       element(
         'form',
         { class: 'tools', submit: submitted },
@@ -44,8 +46,8 @@ export function messagesPage(stream) {
 
 /** Renders a message's headers and payload, or the value of a key. */
 export function messageBody({ headers, data, bytes: size }) {
-  const text = readable(data);
   const isCut = size > (data.length / 4) * 3;
+  const text = readable(data, isCut);
   return [
     headers !== '' && element('pre', { 'aria-label': 'Headers' }, readable(headers).trim()),
     element('pre', { 'aria-label': 'Data' }, text === '' ? '(empty)' : text),
@@ -53,12 +55,12 @@ export function messageBody({ headers, data, bytes: size }) {
   ];
 }
 
-function messageDetails(stream, message) {
+function messageDetails({ account, stream }, message) {
   const { seq, subject, bytes: size } = message;
   const remove = async () => {
-    const text = `Message ${seq} on ${subject} is gone for all consumers.`;
+    const text = `Message ${seq} of ${stream} in ${account}, on ${subject}, is gone for all consumers.`;
     const confirmed = await ask({ title: 'Delete this message?', text, button: 'Delete', isDangerous: true });
-    if (confirmed === undefined || (await act('deleteMessage', { stream, seq })) === undefined) return;
+    if (confirmed === undefined || (await act('deleteMessage', { account, stream, seq })) === undefined) return;
     shown.remove();
     notify(`Message ${seq} is deleted`);
   };

@@ -1,6 +1,6 @@
 /** Owns the list of streams, and the page of one of them. */
 import { ask, chip, element, factList, field, notify } from './elements.js';
-import { bytes, count, perSecond, Rates, streamLink } from './format.js';
+import { bytes, count, pageLink, perSecond, Rates, streamLink } from './format.js';
 import { consumerTable } from './consumers.js';
 import { listPage } from './list-page.js';
 import { act, may, view } from './server.js';
@@ -61,20 +61,20 @@ function oneStream(account, name) {
   const table = consumerTable();
   let offered;
   const done = async (text, action, input) => {
-    if ((await act(action, { stream: name, ...input })) !== undefined) notify(text);
+    if ((await act(action, { account, stream: name, ...input })) !== undefined) notify(text);
   };
   const offer = ({ messages, actions }) =>
     [
-      messages && element('a', { href: `#/messages/${encodeURIComponent(name)}` }, 'Look into messages'),
+      messages && element('a', { href: pageLink('messages', { account, name }) }, 'Look into messages'),
       actions &&
         element('button', { click: () => done('Another server is about to lead it', 'stepDownStream') }, 'Move leader'),
-      actions && element('button', { class: 'danger', click: () => purge(name, done) }, 'Purge …'),
+      actions && element('button', { class: 'danger', click: () => purge({ account, name }, done) }, 'Purge …'),
     ].filter(Boolean);
   return {
     element: element('div', {}, element('h2', {}, name), facts, buttons, element('h2', {}, 'Consumers'), table.element),
     async refresh() {
       const [streams, consumers] = await Promise.all([
-        view('streams', { account, search: name, limit: 200 }),
+        view('streams', { account, stream: name, search: name, limit: 200 }),
         view('consumers', { account, stream: name, limit: 200 }),
       ]);
       const stream = streams.rows.find((row) => row.name === name);
@@ -108,9 +108,9 @@ function factsOf(stream, rates) {
   ];
 }
 
-async function purge(name, done) {
+async function purge({ account, name }, done) {
   const given = await ask({
-    title: `Delete messages of ${name}`,
+    title: `Delete messages of ${name} in ${account}`,
     text: 'They are gone for all consumers. Write the name of the stream to confirm.',
     fields: [
       field('Only on this subject', { name: 'subject', placeholder: 'all subjects', autocomplete: 'off' }),
