@@ -1,14 +1,15 @@
 /**
- * Owns keeping compiled code between starts, for versions of Node.js that can't do it themselves (before 22.1). Without
- * it, compiling takes a quarter of the processor time of a start.
+ * Owns keeping compiled code between starts. Without it, compiling takes a quarter of the processor time of a start.
  *
- * As in newer versions, the code is in the folder for temporary files, and is written when a process ends or asks for
- * it. There is one file for each installation and version of V8. If anything is wrong with it, V8 compiles the sources
- * again.
+ * The code is in the folder for temporary files, and is written when a process ends or asks for it. There is one file
+ * for each installation and version of V8. If anything is wrong with it, V8 compiles the sources again.
+ *
+ * The compile cache of Node.js 22 and later is not used: it reads and writes its folder without checking the owner, so
+ * another user of the machine could have this process run their code.
  */
 'use strict';
 
-const { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } = require('fs');
+const fs = require('fs');
 const Module = require('module');
 const { tmpdir } = require('os');
 const { dirname, join } = require('path');
@@ -26,7 +27,7 @@ let known = new Map();
 const compiled = new Map();
 
 function keyOf(file) {
-  const { mtimeMs, size } = statSync(file);
+  const { mtimeMs, size } = fs.statSync(file);
   return `${mtimeMs} ${size}`;
 }
 
@@ -34,48 +35,75 @@ function compile(file) {
   const key = keyOf(file);
   const found = known.get(file);
   const cachedData = found !== undefined && found.key === key ? found.code : undefined;
-  const script = new Script(Module.wrap(readFileSync(file, 'utf8')), { filename: file, cachedData });
+  const script = new Script(Module.wrap(fs.readFileSync(file, 'utf8')), { filename: file, cachedData });
   const isNew = cachedData === undefined || script.cachedDataRejected;
   if (isNew || !found.isWarm) compiled.set(file, { key, script, isNew });
   return script;
 }
 
-/** Others could otherwise make this user run their code. */
-function isSafe() {
-  // Not recursive: Node.js then never returns if the folder for temporary files is in a file system like /proc.
-  if (!existsSync(folder)) mkdirSync(folder, { mode: 0o700 });
-  const { uid, mode } = lstatSync(folder);
+function onlyUserCanChange({ uid, mode }) {
   return user === undefined || (uid === user && (mode & 0o022) === 0);
+}
+
+/**
+ * Creates the folder if it is missing. Call it before each access: while a server runs, a cleaner of temporary files may
+ * remove the folder, and another user may then create it.
+ */
+function claimFolder() {
+  // Not recursive: Node.js then never returns if the folder for temporary files is in a file system like /proc.
+  if (!fs.existsSync(folder)) fs.mkdirSync(folder, { mode: 0o700 });
+  const stats = fs.lstatSync(folder);
+  return stats.isDirectory() && onlyUserCanChange(stats);
+}
+
+/** Checks the open file too, because the folder may have been replaced since it was checked. */
+function read(path) {
+  if (!claimFolder()) return new Map();
+  const descriptor = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW);
+  try {
+    return onlyUserCanChange(fs.fstatSync(descriptor)) ? v8.deserialize(fs.readFileSync(descriptor)) : new Map();
+  } finally {
+    fs.closeSync(descriptor);
+  }
+}
+
+function write(path, bytes) {
+  const unfinished = `${path}.${process.pid}`;
+  try {
+    fs.rmSync(unfinished, { force: true });
+    // Exclusive creation follows no link.
+    fs.writeFileSync(unfinished, bytes, { mode: 0o600, flag: 'wx' });
+    fs.renameSync(unfinished, path);
+  } finally {
+    fs.rmSync(unfinished, { force: true });
+  }
 }
 
 /** `isWarm`: the process has run for a while, and so has compiled the functions that a whole start needs. */
 function store(path, isWarm) {
   const due = [...compiled].filter(([, { isNew }]) => isNew || isWarm);
-  if (due.length === 0) return;
-  for (const [file, { key, script }] of due) known.set(file, { key, code: script.createCachedData(), isWarm });
   compiled.clear();
-  // A build gives new names to the files that it changes.
-  for (const file of known.keys()) if (!existsSync(file)) known.delete(file);
-  const unfinished = `${path}.${process.pid}`;
   try {
-    writeFileSync(unfinished, v8.serialize(known), { mode: 0o600 });
-    renameSync(unfinished, path);
+    if (due.length === 0 || !claimFolder()) return;
+    for (const [file, { key, script }] of due) known.set(file, { key, code: script.createCachedData(), isWarm });
+    // A build gives new names to the files that it changes.
+    for (const file of known.keys()) if (!fs.existsSync(file)) known.delete(file);
+    write(path, v8.serialize(known));
   } catch {
-    rmSync(unfinished, { force: true });
+    // The folder is full or read-only: the next start compiles the sources.
   }
 }
 
 /**
- * Applies to the files in `directory` that are loaded from now on, and to the packages that these load. May return a
+ * Applies to the files in `directory` that are loaded from now on, and to the packages that these load. Returns a
  * function that writes their code.
  */
 exports.keepCode = function keepCode(directory) {
   const path = join(folder, `${encodeURIComponent(directory).slice(-100)}-${version}`);
   try {
-    if (!isSafe()) return;
-    known = v8.deserialize(readFileSync(path));
-  } catch (error) {
-    if (error.code !== undefined && error.code !== 'ENOENT') return;
+    known = read(path);
+  } catch {
+    // The file is missing or damaged: this start compiles the sources.
   }
   const load = Module._extensions['.js'];
   const loaded = new Set();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
+  chownSync,
   cpSync,
   existsSync,
   mkdirSync,
@@ -10,9 +11,9 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
-import * as nodeModule from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -98,34 +99,72 @@ test('a start needs no folder for temporary files', { skip: !existsSync('/proc/s
   }
 });
 
-test(
-  'compiled code is kept for the next start, unless others could have changed it',
-  { skip: 'enableCompileCache' in nodeModule && 'this version of Node.js does it itself' },
-  () => {
-    const directory = mkdtempSync(join(tmpdir(), 'millrace-bin-'));
-    const kept = join(directory, `millrace-code-${process.getuid?.()}`);
-    const start = (text: string): string => {
-      writeFileSync(join(directory, 'dist', 'server', 'main.js'), `console.log('${text}');`);
-      const env = { ...process.env, TMPDIR: directory };
-      return execFileSync(join(directory, 'bin', 'millrace'), [], { env, encoding: 'utf8' }).trim();
-    };
-    try {
-      cpSync(join(import.meta.dirname, '..', '..', 'bin'), join(directory, 'bin'), { recursive: true });
-      mkdirSync(join(directory, 'dist', 'server'), { recursive: true });
-      writeFileSync(join(directory, 'package.json'), '{ "type": "commonjs" }');
-      assert.equal(start('one'), 'one');
-      const [file = ''] = readdirSync(kept);
-      const first = readFileSync(join(kept, file));
-      assert.equal(start('two'), 'two');
-      assert.notDeepEqual(readFileSync(join(kept, file)), first);
-      writeFileSync(join(kept, file), first.subarray(0, 200));
-      assert.equal(start('three'), 'three');
-      chmodSync(kept, 0o777);
-      writeFileSync(join(kept, file), '');
-      assert.equal(start('four'), 'four');
-      assert.equal(readFileSync(join(kept, file), 'utf8'), '');
-    } finally {
-      rmSync(directory, { recursive: true });
+interface Installation {
+  readonly directory: string;
+  /** The folder for compiled code. */
+  readonly kept: string;
+  /** Runs `source` in place of the server, and returns what it prints. */
+  readonly start: (source: string) => string;
+}
+
+function withInstallation(use: (installation: Installation) => void): void {
+  const directory = mkdtempSync(join(tmpdir(), 'millrace-bin-'));
+  const start = (source: string): string => {
+    const main = join(directory, 'dist', 'server', 'main.js');
+    writeFileSync(main, source);
+    // With the same time and length, a new source gets the kept code of the old one, which shows that it was used.
+    utimesSync(main, 0, 0);
+    const env = { ...process.env, TMPDIR: directory };
+    return execFileSync(join(directory, 'bin', 'millrace'), [], { env, encoding: 'utf8' }).trim();
+  };
+  try {
+    cpSync(join(import.meta.dirname, '..', '..', 'bin'), join(directory, 'bin'), { recursive: true });
+    mkdirSync(join(directory, 'dist', 'server'), { recursive: true });
+    writeFileSync(join(directory, 'package.json'), '{ "type": "commonjs" }');
+    use({ directory, kept: join(directory, `millrace-code-${process.getuid?.()}`), start });
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+const printing = (text: string): string => `console.log('${text}');`;
+
+test('compiled code is kept for the next start, and compiled again if the source changed or the code is damaged', () => {
+  withInstallation(({ directory, kept, start }) => {
+    assert.equal(start(printing('one')), 'one');
+    assert.equal(start(printing('two')), 'one');
+    assert.equal(start(printing('three')), 'three');
+    const file = join(kept, readdirSync(kept)[0]!);
+    writeFileSync(file, readFileSync(file).subarray(0, 200));
+    assert.equal(start(printing('seven')), 'seven');
+    assert.equal(existsSync(join(directory, 'node-compile-cache')), false);
+  });
+});
+
+test('compiled code that others could have changed is neither run nor replaced', () => {
+  withInstallation(({ kept, start }) => {
+    start(printing('one'));
+    const file = join(kept, readdirSync(kept)[0]!);
+    const first = readFileSync(file);
+    chmodSync(kept, 0o777);
+    assert.equal(start(printing('two')), 'two');
+    chmodSync(kept, 0o700);
+    if (process.getuid?.() === 0) {
+      chownSync(kept, 1, 1);
+      assert.equal(start(printing('two')), 'two');
+      chownSync(kept, 0, 0);
     }
-  },
-);
+    assert.deepEqual(readFileSync(file), first);
+    chmodSync(file, 0o666);
+    assert.equal(start(printing('two')), 'two');
+  });
+});
+
+test('compiled code is not written to a folder that was replaced while the process ran', () => {
+  withInstallation(({ directory, kept, start }) => {
+    const other = join(directory, 'other');
+    mkdirSync(other);
+    start(`const fs = require('fs'); fs.rmdirSync('${kept}'); fs.symlinkSync('${other}', '${kept}');`);
+    assert.deepEqual(readdirSync(other), []);
+  });
+});
