@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 
 /** Replaces the server: prints its program name, and its number of threads once the pool is in use. */
@@ -46,35 +46,69 @@ function run(threadPoolSize: string | undefined): Report {
     writeFileSync(join(directory, 'dist', 'server', 'main.js'), MAIN);
     const link = join(directory, 'nats-server');
     symlinkSync(join(directory, 'bin', 'millrace'), link);
-    const env = { ...process.env, UV_THREADPOOL_SIZE: threadPoolSize, TMPDIR: directory };
+    const env = {
+      ...process.env,
+      UV_THREADPOOL_SIZE: threadPoolSize,
+      TMPDIR: directory,
+      MILLRACE_MEMORY_LIMIT: `${2 ** 28}`,
+    };
     return JSON.parse(execFileSync(link, { env, encoding: 'utf8' })) as Report;
   } finally {
     rmSync(directory, { recursive: true });
   }
 }
 
-test("the heap may use half of a container's memory by default", () => {
+const MIB = 2 ** 20;
+
+/**
+ * Runs the executable's shell part on made-up cgroups. `own`: the text of /proc/self/cgroup. `files`: contents by path
+ * below /sys/fs/cgroup. Returns the limit that it tells the server, and its options for Node.js.
+ */
+function launch(own: string, files: Record<string, string | number>, variables: Record<string, string> = {}): string {
   const directory = mkdtempSync(join(tmpdir(), 'millrace-bin-'));
   try {
-    const limit = join(directory, 'memory.max');
-    const program = readFileSync(join(import.meta.dirname, '..', '..', 'bin', 'millrace'), 'utf8');
-    const files = /\/sys\/fs\/cgroup\/memory\.max \S+limit_in_bytes/;
-    assert.match(program, files);
-    writeFileSync(join(directory, 'millrace'), program.replace(files, limit), { mode: 0o755 });
-    writeFileSync(join(directory, 'node'), '#!/bin/sh\necho "$1 $2"\n', { mode: 0o755 });
-    const options = (content: string, nodeOptions = ''): string => {
-      writeFileSync(limit, content);
-      const env = { PATH: `${directory}:${process.env['PATH']}`, NODE_OPTIONS: nodeOptions };
-      return execFileSync(join(directory, 'millrace'), ['-js'], { env, encoding: 'utf8' }).trim();
-    };
-    const unlimited = `--initial-old-space-size=192 ${join(directory, 'millrace')}`;
-    assert.equal(options(`${8 * 2 ** 30}\n`), '--initial-old-space-size=192 --max-old-space-size=4096');
-    assert.equal(options(`${2 ** 28}\n`), '--initial-old-space-size=64 --max-old-space-size=128');
-    assert.equal(options(`${2 ** 30}\n`, '--max-old-space-size=700'), unlimited);
-    for (const none of ['max\n', '9223372036854771712\n', '']) assert.equal(options(none), unlimited);
+    for (const [path, content] of Object.entries(files)) {
+      mkdirSync(dirname(join(directory, 'cgroup', path)), { recursive: true });
+      writeFileSync(join(directory, 'cgroup', path), `${content}\n`);
+    }
+    writeFileSync(join(directory, 'own'), `${own}\n`);
+    const program = readFileSync(join(import.meta.dirname, '..', '..', 'bin', 'millrace'), 'utf8')
+      .replaceAll('/sys/fs/cgroup', join(directory, 'cgroup'))
+      .replaceAll('/proc/self/cgroup', join(directory, 'own'));
+    const executable = join(directory, 'millrace');
+    writeFileSync(executable, program, { mode: 0o755 });
+    writeFileSync(join(directory, 'node'), '#!/bin/sh\necho "${MILLRACE_MEMORY_LIMIT:-none} $*"\n', { mode: 0o755 });
+    const env = { PATH: `${directory}:${process.env['PATH']}`, ...variables };
+    return execFileSync(executable, [], { env, encoding: 'utf8' }).replace(executable, '').trim();
   } finally {
     rmSync(directory, { recursive: true });
   }
+}
+
+test("the heap may use half of a container's memory by default, and a small one gets a small young generation", () => {
+  const options = (limit: string | number, nodeOptions = ''): string =>
+    launch('0::/', { 'memory.max': limit }, { NODE_OPTIONS: nodeOptions }).replace(/^\S+ /, '');
+  const unlimited = '--initial-old-space-size=192';
+  assert.equal(options(8192 * MIB), '--initial-old-space-size=192 --max-old-space-size=4096');
+  assert.equal(options(256 * MIB), '--initial-old-space-size=64 --max-old-space-size=128 --max-semi-space-size=4');
+  assert.equal(options(1024 * MIB, '--max-old-space-size=700'), unlimited);
+  for (const none of ['max', '9223372036854771712', '']) assert.equal(options(none), unlimited);
+});
+
+test('the memory limit is the lowest of the cgroup, its parents and MILLRACE_MEMORY_LIMIT', () => {
+  const limitMib = (...setup: Parameters<typeof launch>): number => parseInt(launch(...setup)) / MIB;
+  const slice = { 'a.slice/memory.max': 300 * MIB, 'a.slice/b.service/memory.max': 'max', 'c/memory.max': MIB };
+  assert.equal(limitMib('0::/a.slice/b.service', slice), 300);
+  assert.equal(limitMib('0::/a.slice/b.service', { ...slice, 'a.slice/b.service/memory.max': 280 * MIB }), 280);
+  assert.equal(limitMib('0::/a.slice/b.service', slice, { MILLRACE_MEMORY_LIMIT: `${260 * MIB}` }), 260);
+  assert.equal(limitMib('0::/a.slice/b.service', slice, { MILLRACE_MEMORY_LIMIT: `${900 * MIB}` }), 300);
+  const v1 = { 'memory/a/memory.limit_in_bytes': 400 * MIB, 'memory/a/b/memory.limit_in_bytes': '9223372036854771712' };
+  assert.equal(limitMib('5:cpu:/\n4:memory:/a/b\n0::/', v1), 400);
+  // A container without a namespace for cgroups: its own cgroup is mounted as the root.
+  const inside = { 'memory/memory.limit_in_bytes': 500 * MIB, 'memory/job/memory.limit_in_bytes': 450 * MIB };
+  assert.equal(limitMib('4:memory:/docker/1f2e', inside), 500);
+  assert.equal(limitMib('4:memory:/docker/1f2e/job', inside), 450);
+  assert.match(launch('0::/a', {}), /^none /);
 });
 
 test('V8 accepts the compiled code that comes with Node.js, although the executable sets the size of the heap', () => {

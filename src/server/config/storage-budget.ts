@@ -3,6 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { freeBytesSync } from '../../base/free-space.ts';
+import { memoryLimitBytes } from '../../base/memory-limit.ts';
 import type { JetStreamOptions } from './options.ts';
 
 /**
@@ -31,15 +32,10 @@ export function storageBudget(options: JetStreamOptions): StorageBudget {
 
 /**
  * Returns the memory that messages may use: the machine's, or that of the process's container less what the process
- * itself needs, because a container that exceeds its limit is ended. Without a limit `constrained` is 0, undefined or a
- * number near 2^64, depending on the system.
+ * itself needs, because a container that exceeds its limit is ended.
  */
-export function usableMemoryBytes(
-  total = totalmem(),
-  constrained = process.constrainedMemory() as number | undefined,
-): number {
-  if (constrained === undefined || constrained === 0 || constrained >= total) return total;
-  return Math.max(0, constrained - PROCESS_BYTES);
+export function usableMemoryBytes(total = totalmem(), limit = memoryLimitBytes()): number {
+  return limit === 0 || limit >= total ? total : Math.max(0, limit - PROCESS_BYTES);
 }
 
 /**
