@@ -1,8 +1,22 @@
 /** Owns the one-line description of an error, including its cause, which often contains the real reason. */
+import { InvariantError } from './errors.ts';
+
+/** Classes of errors that point to a bug. Their messages make little sense without the class. */
+const BUG_CLASSES = [TypeError, RangeError, ReferenceError, SyntaxError, InvariantError];
 
 export function errorText(error: unknown): string {
+  return withCauses(error, ({ message }) => message);
+}
+
+/** Like `errorText`, for logs: an error that points to a bug starts with its class, as in `TypeError: ...`. */
+export function errorWithClass(error: unknown): string {
+  return withCauses(error, (each) => (BUG_CLASSES.some((bug) => each instanceof bug) ? String(each) : each.message));
+}
+
+function withCauses(error: unknown, describe: (error: Error) => string): string {
   if (!(error instanceof Error)) return String(error);
+  const text = describe(error);
   // Some errors already repeat their cause in the message.
-  const cause = error.cause === undefined ? '' : errorText(error.cause);
-  return cause === '' || error.message.includes(cause) ? error.message : `${error.message}: ${cause}`;
+  const cause = error.cause === undefined ? '' : withCauses(error.cause, describe);
+  return cause === '' || text.includes(cause) ? text : `${text}: ${cause}`;
 }

@@ -10,6 +10,7 @@ import { openSync, closeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from './free-ports.ts';
+import { exceptionsInLog, failOnExceptions } from './logged-exceptions.ts';
 import { waitFor } from './wait-for.ts';
 
 /** Path of the executable. MILLRACE can name another build. */
@@ -46,6 +47,8 @@ export class ServerProcess {
   binary: string;
   readonly #env: NodeJS.ProcessEnv;
   #child: ChildProcess | undefined;
+  /** Length of the log when the previous process had ended. */
+  #checkedLogLength = 0;
 
   constructor(options: {
     readonly name: string;
@@ -116,19 +119,30 @@ export class ServerProcess {
     return (Number(fields[11]) + Number(fields[12])) / 100;
   }
 
-  /** Sends `signal`, waits until the process has ended, and resolves with its exit code. Null: the signal ended it. */
+  /**
+   * Sends `signal`, waits until the process has ended, and resolves with its exit code. Null: the signal ended it.
+   * The running test fails if the process has logged an unexpected exception.
+   */
   async kill(signal: NodeJS.Signals): Promise<number | null> {
     const child = this.#child;
     if (child === undefined) return null;
     this.#child = undefined;
-    if (child.exitCode !== null || child.signalCode !== null) return child.exitCode;
-    const gone = once(child, 'exit') as Promise<[number | null]>;
-    child.kill(signal);
-    const lastResort = setTimeout(() => child.kill('SIGKILL'), STOP_PATIENCE_MS);
-    const [code] = await gone;
-    clearTimeout(lastResort);
-    return code;
+    await end(child, signal);
+    const log = await this.log();
+    // The bugs of other builds, such as the last release, can't be mended here.
+    if (child.spawnfile === MILLRACE) failOnExceptions(this.name, exceptionsInLog(log.slice(this.#checkedLogLength)));
+    this.#checkedLogLength = log.length;
+    return child.exitCode;
   }
+}
+
+async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  const gone = once(child, 'exit');
+  child.kill(signal);
+  const lastResort = setTimeout(() => child.kill('SIGKILL'), STOP_PATIENCE_MS);
+  await gone;
+  clearTimeout(lastResort);
 }
 
 /** The servers of a test, and their directory. */

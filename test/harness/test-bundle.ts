@@ -10,7 +10,9 @@ import { build, type Plugin } from 'esbuild';
 /** Packages are found from there. */
 const cache = resolve(import.meta.dirname, '..', '..', 'node_modules', '.cache');
 
-/** Tests find other files by the place of their own source. */
+const PRELUDE = `import ${JSON.stringify(join(import.meta.dirname, 'prelude.ts'))};`;
+
+/** Tests find other files by the place of their own source. Each test file starts with the prelude. */
 const sourcePlaces: Plugin = {
   name: 'source-places',
   setup(bundler) {
@@ -19,7 +21,7 @@ const sourcePlaces: Plugin = {
       const contents = text
         .replaceAll('import.meta.dirname', JSON.stringify(dirname(path)))
         .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path).href));
-      return { contents, loader: 'ts' };
+      return { contents: path.endsWith('.test.ts') ? PRELUDE + contents : contents, loader: 'ts' };
     });
   },
 };

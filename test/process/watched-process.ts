@@ -1,11 +1,12 @@
-/** Owns a server process for tests. It is started from the sources, observed through its log, and always stopped. */
+/** Owns a server process for tests. It is started with flags, observed through its log, and always stopped. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { exceptionsInLog, failOnExceptions } from '../harness/logged-exceptions.ts';
+import { MILLRACE } from '../harness/server-process.ts';
 
-const MAIN = join(import.meta.dirname, '..', '..', 'src', 'server', 'main.ts');
 const LINE_TIMEOUT_MS = 60_000;
 
 export class WatchedProcess {
@@ -16,7 +17,7 @@ export class WatchedProcess {
   #onOutput: () => void = () => undefined;
 
   constructor(flags: readonly string[], cwd: string) {
-    this.#child = spawn(process.execPath, ['--import', import.meta.resolve('tsx'), MAIN, ...flags], { cwd });
+    this.#child = spawn(MILLRACE, flags, { cwd });
     this.#exited = once(this.#child, 'close');
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.#stderr += text;
@@ -70,6 +71,7 @@ export class WatchedProcess {
   async end(): Promise<void> {
     this.#child.kill('SIGKILL');
     await this.#exited;
+    failOnExceptions('server', exceptionsInLog(this.#stderr));
   }
 }
 

@@ -20,6 +20,7 @@ import {
 import { isNodeFrame } from '../../src/raft/wire/node-frame.ts';
 import { StreamSourcing, type UpstreamPort } from '../../src/sourcing/index.ts';
 import { createStream, type StreamConfig, type StreamInstance } from '../../src/stream/index.ts';
+import { exceptionsInFields } from '../harness/logged-exceptions.ts';
 import type { AccountNetwork } from './account-network.ts';
 import { CataloguePart, type CataloguePartOptions } from './catalogue-part.ts';
 import type { PromiseChecker } from './checkers.ts';
@@ -408,6 +409,7 @@ export class SimulatedNode {
     const report = (fields: object, event: string): void => {
       if (life.isOver()) return;
       log.note(`${this.id} ${event}${TOLD_IN_FULL.includes(event) ? ` ${JSON.stringify(fields)}` : ''}`);
+      for (const exception of exceptionsInFields(fields)) log.complain(`${this.id}: ${event}: ${exception}`);
       if (event === 'stream.notOpened' && !this.#expectsFailure) log.complain(`${this.id}: ${JSON.stringify(fields)}`);
       if (event === 'group.failed') {
         const { error } = fields as { error: unknown };

@@ -9,6 +9,7 @@ import {
   type GroupId,
   type RaftHost,
 } from '../../src/raft/index.ts';
+import { checkLogCall } from '../harness/logged-exceptions.ts';
 import { SimulatedNetwork } from '../sim/network.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedDisk, type PowerCut } from '../sim/simulated-disk.ts';
@@ -187,7 +188,8 @@ export class HostCluster {
 }
 
 function recordingLogger(events: string[]): Logger {
-  const record = (_fields: object, event: string): void => {
+  const record = (fields: object, event: string): void => {
+    checkLogCall(fields, event);
     events.push(event);
   };
   const logger: Logger = { ...silentLogger, info: record, warn: record, error: record, child: () => logger };

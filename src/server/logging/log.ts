@@ -1,6 +1,6 @@
 /** Owns creating the server's log, based on pino, and applying changes after a signal or a reload. */
 import { pino, type Logger as PinoLogger } from 'pino';
-import { errorText } from '../../base/error-text.ts';
+import { errorWithClass } from '../../base/error-text.ts';
 import type { Logger } from '../../base/logger.ts';
 import { systemTimeUs } from '../../base/runtime.ts';
 import type { LogOptions } from '../config/index.ts';
@@ -99,7 +99,8 @@ function createPino(options: LogOptions, write: (json: string) => void): PinoLog
 /** Logs an error's message and causes, but no stack. Stacks are only logged for bugs, which end the process. */
 function describeErrors(fields: Fields): Fields {
   const described: Fields = {};
-  for (const [key, value] of Object.entries(fields)) described[key] = value instanceof Error ? errorText(value) : value;
+  for (const [key, value] of Object.entries(fields))
+    described[key] = value instanceof Error ? errorWithClass(value) : value;
   return described;
 }
 
