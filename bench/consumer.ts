@@ -9,7 +9,7 @@ import { silentLogger } from '../src/base/logger.ts';
 import { SystemRuntime } from '../src/base/runtime.ts';
 import { createConsumers, type ConsumerSet, type DeliveryTarget, type Outlet } from '../src/consumer/index.ts';
 import type { LogIndex, Term } from '../src/raft/index.ts';
-import { emptyMessageView, type StoredMessage, type StreamCursor } from '../src/stream/index.ts';
+import { APPLY_LEVEL, emptyMessageView, type StoredMessage, type StreamCursor } from '../src/stream/index.ts';
 import { consumerConfig } from '../test/consumer/configs.ts';
 import { FakeStream, STATUS_FOLLOWER, encodeMessage } from '../test/consumer/fake-stream.ts';
 import { plainStreamConfig } from '../test/harness/stream-config.ts';
@@ -150,7 +150,7 @@ async function run(): Promise<void> {
       client.entries++;
       if (entry.kind === 'progress') client.entryBytes += entry.body.length;
       runtime.after(COMMIT_MS, () => {
-        stream.apply(entry, { timestampUs: runtime.wallUs(), ownProposal: true });
+        stream.apply(entry, { timestampUs: runtime.wallUs(), level: APPLY_LEVEL, ownProposal: true });
       });
       return true;
     },

@@ -5,7 +5,7 @@
 export type * from './types.ts';
 export * from './config/config.ts';
 export * from './messages/message-format.ts';
-export { APPLY_LEVEL } from './apply-level.ts';
+export { APPLY_LEVEL, LEVEL_3 } from './apply-level.ts';
 export type { AbandonReason } from './batches/atomic-intake.ts';
 export { BatchBudget, type BatchLimits } from './batches/batch-limits.ts';
 export { FAST_REPLY_SUFFIX } from './batches/fast-reply.ts';
@@ -13,7 +13,7 @@ export { emptyStoredMessage } from './records/block-cursor.ts';
 export { ReadBudget } from './records/read-budget.ts';
 export { createStream, type CreatedStream, type StreamEvents, type StreamOptions } from './stream.ts';
 export { emptyPlacedBatch, PlacedBatchWriter } from './entries/placed-batch.ts';
-export { subjectFilter } from './store/subject-filter.ts';
+export { requestedFilter, subjectFilter } from './store/subject-filter.ts';
 export { originsOf } from './config/origin-rules.ts';
 export type { SourcePosition } from './source-positions.ts';
 export type { Shortage, StoreGate } from './publish/store-gate.ts';

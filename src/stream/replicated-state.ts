@@ -35,6 +35,8 @@ export class ReplicatedState {
   /** Time of the latest entry. It never decreases: an entry with an earlier time gets this one. */
   clockUs = 0 as TimestampUs;
   appliedIndex = 0 as LogIndex;
+  /** Level of the rules for the entry that is being applied, or was applied last. Not part of checkpoints. */
+  entryLevel = 0;
   /** `Nats-Msg-Id` of the last stored message, in the first `lastMsgIdBytes` bytes. */
   lastMsgId = Buffer.alloc(64);
   lastMsgIdBytes = 0;

@@ -2,6 +2,7 @@
 import type { NodeId, Seq } from '../base/brand.ts';
 import type { LogIndex } from '../raft/index.ts';
 import type { AppliedWaiters } from './applied-waiters.ts';
+import { LEVEL_2 } from './apply-level.ts';
 import type { StreamRoles } from './stream-roles.ts';
 import type { SourcePosition } from './source-positions.ts';
 import { StreamReads, type ReadOptions } from './stream-reads.ts';
@@ -9,13 +10,13 @@ import type { OperationResult, StreamInstance, StreamOperation, Submission } fro
 
 export interface AccessOptions extends ReadOptions {
   readonly waiters: AppliedWaiters;
-  /** Returns whether all members apply entries by the newest rules. */
-  readonly rulesAreKnown: () => boolean;
+  /** Returns whether all members know the rules of an apply level. */
+  readonly rulesAreKnown: (level: number) => boolean;
 }
 
 export class StreamAccess extends StreamReads implements StreamInstance {
   readonly #waiters: AppliedWaiters;
-  readonly #rulesAreKnown: () => boolean;
+  readonly #rulesAreKnown: (level: number) => boolean;
 
   constructor(roles: StreamRoles, options: AccessOptions) {
     super(roles, options);
@@ -36,7 +37,7 @@ export class StreamAccess extends StreamReads implements StreamInstance {
   }
 
   get mayStartAgain(): boolean {
-    return this.#rulesAreKnown();
+    return this.#rulesAreKnown(LEVEL_2);
   }
 
   sourcePosition(index: string): SourcePosition | undefined {

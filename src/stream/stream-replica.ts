@@ -20,6 +20,7 @@ import {
   ENTRY_PREFIX_BATCH,
   ENTRY_PRODUCED_BATCH,
   entryKind,
+  entryLevel,
   entryPayload,
   entryTimestamp,
 } from './entries/entry-format.ts';
@@ -111,6 +112,7 @@ export class StreamReplica {
     }
     const timestampUs = state.advanceClock(entryTimestamp(body));
     state.appliedIndex = entry.index;
+    state.entryLevel = entryLevel(body);
     this.#batches.watcher = isOwn && state.config.republish !== undefined ? this.#watcher : undefined;
     if (kind === ENTRY_BATCH || kind === ENTRY_ATOMIC_BATCH || kind === ENTRY_PREFIX_BATCH) {
       const exceptions: SubmissionException[] | undefined = isOwn ? [] : undefined;
@@ -121,7 +123,7 @@ export class StreamReplica {
       this.#finish();
       return exceptions && ({ firstSeq, exceptions } satisfies BatchResult);
     }
-    const context = { timestampUs, ownProposal: isOwn };
+    const context = { timestampUs, level: state.entryLevel, ownProposal: isOwn };
     let result: unknown;
     switch (kind) {
       case ENTRY_PLACED_BATCH:

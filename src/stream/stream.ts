@@ -41,8 +41,8 @@ export interface StreamOptions {
   readonly events?: StreamEvents;
   /** Called for each stored message if the stream republishes. */
   readonly watcher?: StoredWatcher;
-  /** Returns whether all given nodes apply entries by the rules of `APPLY_LEVEL`. Default: they do. */
-  readonly knowsRules?: (nodes: readonly NodeId[]) => boolean;
+  /** Returns whether all given nodes know the rules of an apply level. Default: they do. */
+  readonly knowsRules?: (nodes: readonly NodeId[], level: number) => boolean;
   /** Limits what may be stored. Default: no limit. */
   readonly gate?: StoreGate;
   /** Number of messages per step of a purge; tests use a small one. */
@@ -113,9 +113,11 @@ class Stream implements StateMachine {
         events.configChanged?.(changed, this.#roles.replica.state.configRevision);
       },
     };
-    const rulesAreKnown = (): boolean => {
+    const rulesAreKnown = (level: number): boolean => {
+      // Every member must apply the entries in the log anyway, so a stream does not return to older rules.
+      if (this.#roles.replica.state.entryLevel >= level) return true;
       const { voters, learners } = group.status;
-      return options.knowsRules?.([...voters, ...learners]) ?? true;
+      return options.knowsRules?.([...voters, ...learners], level) ?? true;
     };
     this.#roles = new StreamRoles(new StreamReplica(this.#replicaOptions), {
       createdUs,

@@ -279,6 +279,8 @@ export interface StoredWatcher {
 export interface ApplyContext {
   /** The leader's time when it proposed the entry. Never decreases within a stream. */
   readonly timestampUs: TimestampUs;
+  /** Level of the rules by which the entry is applied (apply-level.ts). */
+  readonly level: number;
   /** True on the leader that proposed this entry. */
   readonly ownProposal: boolean;
 }

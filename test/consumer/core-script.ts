@@ -26,7 +26,7 @@ import type { ConsumerConfig, DeliveryTarget } from '../../src/consumer/index.ts
 import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { replaySteps, type ProgressSteps } from '../../src/consumer/state/progress-log.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
-import type { StreamExtension } from '../../src/stream/index.ts';
+import { APPLY_LEVEL, type StreamExtension } from '../../src/stream/index.ts';
 import { parseCommand, type ScriptRun } from '../harness/golden-scripts.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
 import { consumerConfig } from './configs.ts';
@@ -112,7 +112,7 @@ export class ConsumerScript implements ScriptRun {
         const before = this.#stream.state().lastSeq;
         const messages = Array.from({ length: Number(first) }, (_, at) => encodeMessage('s', `m${before + at + 1}`));
         const timestampUs = (EPOCH_US + this.#nowMs * 1000) as TimestampUs;
-        this.#stream.apply({ kind: 'store', messages }, { timestampUs, ownProposal: true });
+        this.#stream.apply({ kind: 'store', messages }, { timestampUs, level: APPLY_LEVEL, ownProposal: true });
         return;
       }
       case 'remove':

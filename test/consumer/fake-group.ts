@@ -6,7 +6,7 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { createConsumers, type ConsumerConfig, type ConsumerInfo, type ConsumerSet } from '../../src/consumer/index.ts';
 import type { Term } from '../../src/raft/index.ts';
-import type { StreamConfig } from '../../src/stream/index.ts';
+import { APPLY_LEVEL, type StreamConfig } from '../../src/stream/index.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 import { FakeOutlet, type Sent } from './fake-outlet.ts';
@@ -239,7 +239,11 @@ export class FakeGroup {
       this.committed.push(entry);
       const timestampUs = this.leader.runtime.wallUs();
       this.replicas.forEach((replica, at) => {
-        replica.stream.apply(entry, { timestampUs, ownProposal: at === proposer && term === this.#term });
+        replica.stream.apply(entry, {
+          timestampUs,
+          level: APPLY_LEVEL,
+          ownProposal: at === proposer && term === this.#term,
+        });
       });
     }
   }

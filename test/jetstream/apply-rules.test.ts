@@ -20,3 +20,9 @@ test('new rules wait for older nodes that may become members, but not for remove
   assert.equal(newestRulesAreKnown(members, [...members.map(upgraded), earlier(n4)]), false);
   assert.equal(newestRulesAreKnown(members, [...members.map(upgraded), unseen(n4)]), true);
 });
+
+test('members of two versions keep using the rules that both know', () => {
+  const nodes = [upgraded(n1), upgraded(n2), { node: n3, version: '1', applyLevel: 2 }];
+  assert.equal(newestRulesAreKnown([n1, n2, n3], nodes, 2), true);
+  assert.equal(newestRulesAreKnown([n1, n2, n3], nodes, 3), false);
+});

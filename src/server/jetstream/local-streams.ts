@@ -202,7 +202,7 @@ export class LocalStreams {
       watcher: new Republisher({ router, runtime, account: assignment.account, config: () => instance.config }),
       batches: this.#batches,
       reads: this.#reads,
-      knowsRules: (members) => newestRulesAreKnown(members, this.#options.cluster.nodes()),
+      knowsRules: (members, level) => newestRulesAreKnown(members, this.#options.cluster.nodes(), level),
       gate: this.#options.gate(assignment),
       events: {
         configChanged: () => {

@@ -1,7 +1,7 @@
 /**
  * Owns the layout of a stream's log entries.
  *
- * Every body starts with `u8 kind | u8 version | f64 timestampUs`, big-endian. What follows depends on the kind:
+ * Every body starts with `u8 kind | u8 level | f64 timestampUs`, big-endian. What follows depends on the kind:
  * batch (1): `u32 count`, then `count` messages in stored form; operation (2): JSON; extension operation (3) and
  * extension progress (4): defined by the extension; atomic batch (5): like a batch; placed batch (6): see
  * placed-batch.ts; produced batch (7): see produced-batch.ts; prefix batch (8): like a batch; placed batch whose
@@ -9,6 +9,7 @@
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../raft/index.ts';
+import { APPLY_LEVEL, FIRST_LEVEL } from '../apply-level.ts';
 
 export const ENTRY_BATCH = 1;
 export const ENTRY_OPERATION = 2;
@@ -26,8 +27,7 @@ export type StreamEntryKind = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
 /** Kinds of entries that contain publishes. */
 export type PublishEntryKind = typeof ENTRY_BATCH | typeof ENTRY_ATOMIC_BATCH | typeof ENTRY_PREFIX_BATCH;
 
-const ENTRY_VERSION = 1;
-const AT_VERSION = 1;
+const AT_LEVEL = 1;
 const AT_TIMESTAMP = 2;
 /** Length of the part that all kinds of entries share. */
 export const ENTRY_HEADER_BYTES = 10;
@@ -40,7 +40,7 @@ export const RECORD_MESSAGES_START = RECORD_HEADER_BYTES + BATCH_HEADER_BYTES;
 function allocateEntry(kind: StreamEntryKind, timestampUs: TimestampUs, payloadBytes: number): Buffer {
   const record = allocateRecord(ENTRY_HEADER_BYTES + payloadBytes);
   record[RECORD_HEADER_BYTES] = kind;
-  record[RECORD_HEADER_BYTES + AT_VERSION] = ENTRY_VERSION;
+  record[RECORD_HEADER_BYTES + AT_LEVEL] = FIRST_LEVEL;
   record.writeDoubleBE(timestampUs, RECORD_HEADER_BYTES + AT_TIMESTAMP);
   return record;
 }
@@ -66,7 +66,8 @@ export function entryWith(kind: StreamEntryKind, timestampUs: TimestampUs, paylo
 
 /** Kind of an entry, by its body; undefined if this version doesn't know it. */
 export function entryKind(body: Buffer): StreamEntryKind | undefined {
-  if (body.length < ENTRY_HEADER_BYTES || body[AT_VERSION] !== ENTRY_VERSION) return undefined;
+  if (body.length < ENTRY_HEADER_BYTES || entryLevel(body) < FIRST_LEVEL || entryLevel(body) > APPLY_LEVEL)
+    return undefined;
   switch (body[0]) {
     case ENTRY_BATCH:
       return body.length < BATCH_HEADER_BYTES ? undefined : ENTRY_BATCH;
@@ -90,6 +91,16 @@ export function entryKind(body: Buffer): StreamEntryKind | undefined {
     default:
       return undefined;
   }
+}
+
+/** Level of the rules by which the entry is applied (apply-level.ts). */
+export function entryLevel(body: Buffer): number {
+  return body.readUInt8(AT_LEVEL);
+}
+
+/** Sets the level of a record that has not been proposed yet. */
+export function setEntryLevel(record: Buffer, level: number): void {
+  record[RECORD_HEADER_BYTES + AT_LEVEL] = level;
 }
 
 export function entryTimestamp(body: Buffer): TimestampUs {

@@ -9,6 +9,7 @@ import { formatRfc3339 } from '../../base/rfc3339.ts';
 import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';
+import { APPLY_LEVEL, FIRST_LEVEL, LEVEL_2 } from '../apply-level.ts';
 import type { AbandonReason } from '../batches/atomic-intake.ts';
 import type { BatchBudget } from '../batches/batch-limits.ts';
 import { CounterSink } from '../counters/counter-sink.ts';
@@ -47,8 +48,8 @@ export interface LeaderSurroundings {
   readonly gate: StoreGate | undefined;
   /** Number of messages per step of a purge. */
   readonly purgeStep: number;
-  /** Returns whether all members apply entries by the newest rules. */
-  readonly rulesAreKnown: () => boolean;
+  /** Returns whether all members know the rules of an apply level. */
+  readonly rulesAreKnown: (level: number) => boolean;
   /** Called before messages are proposed to an idle group. */
   readonly beforeBatch: () => void;
   readonly batchAbandoned: (batch: string, reason: AbandonReason) => void;
@@ -76,7 +77,8 @@ export class StreamLeader {
     this.#state = state;
     this.#surroundings = surroundings;
     const nowUs = (): TimestampUs => clock.nowUs();
-    this.proposer = new Proposer(group, { term, nowUs, beforeBatch: surroundings.beforeBatch });
+    const level = (): number => (surroundings.rulesAreKnown(APPLY_LEVEL) ? APPLY_LEVEL : FIRST_LEVEL);
+    this.proposer = new Proposer(group, { term, nowUs, level, beforeBatch: surroundings.beforeBatch });
     const { proposer } = this;
     this.#counters = state.config.allowMsgCounter
       ? new CounterSink({ proposer, group, nowUs, replies, state, read })
@@ -154,7 +156,7 @@ export class StreamLeader {
   async place(batch: Buffer): Promise<Seq> {
     this.admission.checkRoom(batch.length);
     const { mirror, duplicateWindowMs } = this.#state.config;
-    const keepsIds = mirror !== undefined && duplicateWindowMs > 0 && this.#surroundings.rulesAreKnown();
+    const keepsIds = mirror !== undefined && duplicateWindowMs > 0 && this.#surroundings.rulesAreKnown(LEVEL_2);
     const kind = keepsIds ? ENTRY_PLACED_BATCH_WITH_IDS : ENTRY_PLACED_BATCH;
     return (await this.proposer.execute(kind, batch)) as Seq;
   }
@@ -193,7 +195,7 @@ export class StreamLeader {
     return new PurgeKeeper(
       {
         store,
-        propose: (step) => this.#log(rulesAreKnown() ? { ...step, freesIds: true } : step),
+        propose: (step) => this.#log(rulesAreKnown(LEVEL_2) ? { ...step, freesIds: true } : step),
         pause: () => yieldToEventLoop(runtime),
         messagesPerStep: purgeStep,
       },

@@ -10,6 +10,7 @@ import {
   allocateBatch,
   entryWith,
   RECORD_MESSAGES_START,
+  setEntryLevel,
   type ENTRY_ATOMIC_BATCH,
   type ENTRY_PREFIX_BATCH,
   type StreamEntryKind,
@@ -59,6 +60,8 @@ export class Proposer {
   readonly #term: Term;
   /** Returns the stream's time. */
   readonly #nowUs: () => TimestampUs;
+  /** Returns the level of the rules for the next entry. */
+  readonly #level: () => number;
   /** Called before messages are proposed to an idle group. */
   readonly #beforeBatch: () => void;
   #queue: Publishes[] = [];
@@ -74,11 +77,17 @@ export class Proposer {
 
   constructor(
     group: GroupHandle,
-    options: { readonly term: Term; readonly nowUs: () => TimestampUs; readonly beforeBatch: () => void },
+    options: {
+      readonly term: Term;
+      readonly nowUs: () => TimestampUs;
+      readonly level: () => number;
+      readonly beforeBatch: () => void;
+    },
   ) {
     this.#group = group;
     this.#term = options.term;
     this.#nowUs = options.nowUs;
+    this.#level = options.level;
     this.#beforeBatch = options.beforeBatch;
   }
 
@@ -139,7 +148,7 @@ export class Proposer {
   /** Proposes progress of the extension. Returns false if that is impossible now. */
   proposeProgress(kind: StreamEntryKind, payload: Buffer): boolean {
     if (this.#isOver || !this.#group.canPropose) return false;
-    const index = this.#group.propose(entryWith(kind, this.#nowUs(), payload));
+    const index = this.#propose(entryWith(kind, this.#nowUs(), payload));
     if (index === undefined) return false;
     this.#inFlight.push({ kind: 'progress', index });
     return true;
@@ -151,7 +160,7 @@ export class Proposer {
     while (this.#operations.length > 0 && this.#group.canPropose) {
       const operation = this.#operations[0]!;
       this.#proposedMessagesLast = false;
-      const index = this.#group.propose(entryWith(operation.kind, this.#nowUs(), operation.payload));
+      const index = this.#propose(entryWith(operation.kind, this.#nowUs(), operation.payload));
       if (index === undefined) return;
       this.#operations.shift();
       this.#inFlight.push({ kind: 'operation', index, operation });
@@ -225,11 +234,16 @@ export class Proposer {
     const record = allocateBatch(this.#nowUs(), count, bytes, batch[0]?.kind);
     let at = RECORD_MESSAGES_START;
     for (const { messages } of batch) at += messages.copy(record, at);
-    const index = this.#group.propose(record);
+    const index = this.#propose(record);
     if (index === undefined) return false;
     this.#proposedMessagesLast = true;
     this.#inFlight.push({ kind: 'batch', index, submissions: batch });
     return true;
+  }
+
+  #propose(record: Buffer): LogIndex | undefined {
+    setEntryLevel(record, this.#level());
+    return this.#group.propose(record);
   }
 
   #abandon(proposal: OpenProposal): void {

@@ -6,3 +6,16 @@ import type { SubjectFilter } from '../types.ts';
 export function subjectFilter(subjects: readonly string[]): SubjectFilter | undefined {
   return subjects.length === 0 || subjects.includes('>') ? undefined : new SubjectMatcher(subjects);
 }
+
+/**
+ * The filter for subjects that a client sent unchecked. As in the reference server, one with `>` before its end matches
+ * nothing: taking that `>` for a wildcard would select more than the client named.
+ */
+export function requestedFilter(subjects: readonly string[]): SubjectFilter {
+  return new SubjectMatcher(subjects.filter(canMatch));
+}
+
+/** False if the token `>` is followed by another one. */
+export function canMatch(subject: string): boolean {
+  return !subject.startsWith('>.') && !subject.includes('.>.');
+}
