@@ -5,8 +5,14 @@
 import { yieldToEventLoop, type Runtime } from '../base/runtime.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { replyRun } from '../base/reply-run.ts';
-import { SubjectMatcher } from '../base/subjects.ts';
-import { emptyStoredMessage, type StoredMessage, type StreamCursor, type StreamReader } from '../stream/index.ts';
+import {
+  emptyStoredMessage,
+  requestedFilter,
+  type StoredMessage,
+  type StreamCursor,
+  type StreamReader,
+  type SubjectFilter,
+} from '../stream/index.ts';
 import { endOfBatchReply, ReplyWriter, statusReply } from './direct-reply.ts';
 import { lookUpMessage, lowerBound, readMessage } from './message-lookup.ts';
 import type { MessageSelector } from './message-lookup.ts';
@@ -146,7 +152,7 @@ async function getBatch(
   response: Response,
   runtime: Runtime,
 ): Promise<Buffer[]> {
-  const filter = request.nextBySubject === '' ? undefined : new SubjectMatcher([request.nextBySubject]);
+  const filter = request.nextBySubject === '' ? undefined : requestedFilter([request.nextBySubject]);
   const reading = new Reading(stream, { position: lowerBound(stream, request), filter }, runtime);
   let pending = reading.countPending();
   try {
@@ -174,7 +180,7 @@ async function getMultiLast(
   runtime: Runtime,
 ): Promise<Buffer[]> {
   const upToSeq = upperBound(stream, request);
-  const filter = new SubjectMatcher(request.multiLast);
+  const filter = requestedFilter(request.multiLast);
   const found =
     upToSeq >= stream.state().lastSeq
       ? stream.lastSeqPerSubject(filter, MAX_SUBJECTS)
@@ -205,7 +211,7 @@ function upperBound(stream: StreamReader, request: DirectGetRequest): number {
 /** The last sequence of each matching subject at or below `upToSeq`, ascending. Stops when there are too many. */
 async function lastSeqsUpTo(
   stream: StreamReader,
-  filter: SubjectMatcher,
+  filter: SubjectFilter,
   upToSeq: number,
   runtime: Runtime,
 ): Promise<Float64Array> {
@@ -240,7 +246,7 @@ class Reading {
 
   constructor(
     stream: StreamReader,
-    range: { readonly position: Seq; readonly filter: SubjectMatcher | undefined },
+    range: { readonly position: Seq; readonly filter: SubjectFilter | undefined },
     runtime: Runtime,
   ) {
     this.#runtime = runtime;

@@ -1,7 +1,6 @@
 /** Owns the search for a single message of a stream, for STREAM.MSG.GET and direct gets. */
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import { SubjectMatcher } from '../base/subjects.ts';
-import { emptyStoredMessage, type StoredMessage, type StreamReader } from '../stream/index.ts';
+import { emptyStoredMessage, requestedFilter, type StoredMessage, type StreamReader } from '../stream/index.ts';
 
 /** A message may be removed between finding and reading it. The search is then repeated, up to this many times. */
 const MAX_ATTEMPTS = 8;
@@ -40,9 +39,9 @@ export async function lookUpMessage(stream: StreamReader, selector: MessageSelec
 
 async function findSeq(stream: StreamReader, selector: MessageSelector): Promise<Seq> {
   const { lastBySubject, nextBySubject } = selector;
-  if (lastBySubject !== '') return stream.lastSeqOf(new SubjectMatcher([lastBySubject]));
+  if (lastBySubject !== '') return stream.lastSeqOf(requestedFilter([lastBySubject]));
   const from = lowerBound(stream, selector);
-  if (nextBySubject !== '') return stream.nextSeqOf(new SubjectMatcher([nextBySubject]), from);
+  if (nextBySubject !== '') return stream.nextSeqOf(requestedFilter([nextBySubject]), from);
   return from > stream.state().lastSeq ? NO_SEQ : from;
 }
 

@@ -389,4 +389,32 @@ const PUBLISH: readonly Scenario[] = [
   ),
 ];
 
-export const MESSAGE_SCENARIOS: readonly Scenario[] = [...PURGE, ...DELETE, ...GET, ...DIRECT, ...PUBLISH];
+const MISPLACED_WILDCARD = scenario(
+  'a filter with > before its end matches nothing',
+  ['P'],
+  [
+    stream('P', { subjects: ['p.>'], allow_direct: true }),
+    messages(['p.a', '1'], ['p.b.test', '2']),
+    answers('STREAM.PURGE.P', { filter: 'p.>.test' }, { purged: 0 }),
+    answers('STREAM.INFO.P', { subjects_filter: 'p.>.test' }, { state: { messages: 2, subjects: ABSENT } }),
+    fails('STREAM.MSG.GET.P', { last_by_subj: 'p.>.*' }, 404, 10037, 'no message found'),
+    fails('STREAM.MSG.GET.P', { next_by_subj: 'p.>.*' }, 404, 10037, 'no message found'),
+    direct('P', { next_by_subj: 'p.>.*', batch: 2 }, [{ status: '404 Message Not Found' }]),
+    direct('P', { multi_last: ['p.>.*'] }, [{ status: '404 No Results' }]),
+    publishes(
+      'p.c',
+      '3',
+      'Nats-Expected-Last-Subject-Sequence: 0\r\nNats-Expected-Last-Subject-Sequence-Subject: p.>.*',
+      { seq: 3 },
+    ),
+  ],
+);
+
+export const MESSAGE_SCENARIOS: readonly Scenario[] = [
+  ...PURGE,
+  MISPLACED_WILDCARD,
+  ...DELETE,
+  ...GET,
+  ...DIRECT,
+  ...PUBLISH,
+];

@@ -164,7 +164,7 @@ class Run {
 
   async #purge(): Promise<void> {
     const random = this.#random;
-    const filter = random.pick([undefined, 'a', 'k.*', 'c.>', '*.*']);
+    const filter = random.pick([undefined, 'a', 'k.*', 'c.>', '*.*', '>']);
     const seq = random.pick([undefined, random.integer(0, this.model.lastSeq + 10)]);
     const keep = seq === undefined && random.chance(0.8) ? random.integer(1, 10) : undefined;
     const purge = { op: 'purge' as const, filter, seq, keep };
@@ -269,7 +269,7 @@ function survivors(
   const matching = model.matching(filter === undefined ? () => true : matcherOf(filter));
   let doomed = matching;
   if (keep > 0) doomed = matching.slice(0, Math.max(0, matching.length - keep));
-  else if (seq > 1 || (seq === 1 && filter === undefined)) doomed = matching.filter((each) => each < seq);
+  else if (seq > 0) doomed = matching.filter((each) => each < seq);
   const gone = new Set(doomed);
   return [...model.messages.keys()].filter((each) => !gone.has(each));
 }

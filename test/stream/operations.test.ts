@@ -41,6 +41,11 @@ const PURGES = [
   { name: 'filter', options: { filter: 'a' }, left: [2, 4, 6], purged: 3 },
   { name: 'filter >', options: { filter: '>' }, left: [], purged: 6 },
   { name: 'filter and seq', options: { filter: 'a', seq: 5 }, left: [2, 4, 5, 6], purged: 2 },
+  { name: 'filter and seq 1', options: { filter: 'a', seq: 1 }, left: [1, 2, 3, 4, 5, 6], purged: 0 },
+  { name: 'filter > and seq 1', options: { filter: '>', seq: 1 }, left: [1, 2, 3, 4, 5, 6], purged: 0 },
+  { name: 'filter > and keep', options: { filter: '>', keep: 2 }, left: [5, 6], purged: 4 },
+  { name: 'a filter with > before its end', options: { filter: '>.a' }, left: [1, 2, 3, 4, 5, 6], purged: 0 },
+  { name: 'such a filter and keep', options: { filter: '>.a', keep: 1 }, left: [1, 2, 3, 4, 5, 6], purged: 0 },
   { name: 'filter and keep', options: { filter: '*', keep: 2 }, left: [5, 6], purged: 4 },
 ];
 for (const { name, options, left, purged } of PURGES) {

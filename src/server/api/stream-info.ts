@@ -1,7 +1,6 @@
 /** Owns STREAM.INFO. On request it also counts messages by subject, in pages, and lists deleted sequences. */
-import { SubjectMatcher } from '../../base/subjects.ts';
 import type { Seq } from '../../base/brand.ts';
-import type { StreamReader } from '../../stream/index.ts';
+import { requestedFilter, type StreamReader } from '../../stream/index.ts';
 import { JETSTREAM_UNAVAILABLE } from '../../base/api-errors.ts';
 import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
 import { decodeOptionalBody, failure, success } from './call.ts';
@@ -51,7 +50,7 @@ async function subjectPage(
   requestedOffset: number,
 ): Promise<{ readonly page: object; readonly subjects: Readonly<Record<string, number>> | undefined }> {
   if (filter === '') return { page: NO_PAGE, subjects: undefined };
-  const counts = await stream.subjectCounts(new SubjectMatcher([filter]));
+  const counts = await stream.subjectCounts(requestedFilter([filter]));
   if (counts.length === 0) return { page: NO_PAGE, subjects: undefined };
   const offset = Math.max(requestedOffset, 0);
   const selected = counts.slice(offset, offset + MAX_SUBJECTS_PER_PAGE);

@@ -32,6 +32,7 @@ import {
   wrongLastSequence,
   type ApiError,
 } from '../../base/api-errors.ts';
+import { LEVEL_3 } from '../apply-level.ts';
 import type { BatchStage } from '../batches/batch-stage.ts';
 import { isSourced, type MessageView } from '../messages/message-format.ts';
 import { messageTtl, NO_TTL } from '../expiry/message-ttl.ts';
@@ -55,7 +56,7 @@ import {
 import type { ReplicatedState } from '../replicated-state.ts';
 import { checkSchedule, checkScheduler, lastSchedule, PURGE_SCHEDULE } from '../schedules/schedule-checks.ts';
 import { parseProvenance } from '../source-positions.ts';
-import { subjectFilter } from '../store/subject-filter.ts';
+import { canMatch, subjectFilter } from '../store/subject-filter.ts';
 import { lastSeqOf } from '../store/store-queries.ts';
 
 const MAX_HEADERS_BYTES = 65_535;
@@ -296,9 +297,10 @@ export class PublishChecks {
 
   /** Last sequence of the message's own subject, or of the subjects that a header names instead. */
   #lastOfSubject(view: MessageView, other: boolean): number {
-    const { store } = this.#state;
+    const { store, entryLevel } = this.#state;
     if (other) {
-      return lastSeqOf(store, subjectFilter([this.headers.text(EXPECTED_LAST_SUBJECT_SEQUENCE_SUBJECT)]));
+      const subject = this.headers.text(EXPECTED_LAST_SUBJECT_SEQUENCE_SUBJECT);
+      return entryLevel >= LEVEL_3 && !canMatch(subject) ? 0 : lastSeqOf(store, subjectFilter([subject]));
     }
     return store.positions.lastOfSubject(view.buffer, view.subjectStart, view.headersStart);
   }

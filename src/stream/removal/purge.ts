@@ -11,7 +11,7 @@ import type { OpenPurge } from './open-purges.ts';
 import type { PurgeStep } from './purge-step.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import { collectMatching, type YieldTurn } from '../store/store-queries.ts';
-import { subjectFilter } from '../store/subject-filter.ts';
+import { canMatch, requestedFilter, subjectFilter } from '../store/subject-filter.ts';
 import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
 import type { OperationResult, StreamExtension, StreamOperation, SubjectFilter } from '../types.ts';
 
@@ -89,16 +89,18 @@ export function rangeOfPurge(purge: Purge, context: PurgeContext): PurgeRange | 
   const seq = purge.seq ?? 0;
   const keep = purge.keep ?? 0;
   if (seq > 0 && keep > 0) return undefined;
-  const filter = purge.filter === '' ? undefined : purge.filter;
+  const filter = purge.filter === '' || purge.filter === '>' ? undefined : purge.filter;
   if (filter === undefined) {
     const below = keep > 0 ? keptFrom(context.store, keep) : seq;
     return { filter, next: 0, end: below === 0 ? undefined : below };
   }
+  // Replicas of earlier versions would take the misplaced `>` for a wildcard, so the range is empty.
+  if (!canMatch(filter)) return { filter, next: 0, end: 1 };
   if (keep > 0) {
-    return matchingKeptFrom(subjectFilter([filter])!, keep, context).then((end) => ({ filter, next: 0, end }));
+    return matchingKeptFrom(requestedFilter([filter]), keep, context).then((end) => ({ filter, next: 0, end }));
   }
   const end = context.store.lastSeq + 1;
-  return { filter, next: 0, end: seq > 1 ? Math.min(seq, end) : end };
+  return { filter, next: 0, end: seq > 0 ? Math.min(seq, end) : end };
 }
 
 /** Proposes the steps of a purge one after another. */
