@@ -139,7 +139,8 @@ class StreamConsumers implements ConsumerSet {
     if (config === undefined) return { ok: false, error: CONSUMER_NOT_FOUND };
     if (!config.priorityGroups.includes(group)) return { ok: false, error: NO_SUCH_PRIORITY_GROUP };
     const term = this.#leading();
-    const consumer = term.find(name)!;
+    const consumer = term.find(name);
+    if (consumer === undefined) return { ok: false, error: CONSUMER_NOT_FOUND };
     consumer.unpin();
     await term.recorder.recorded(consumer);
     return { ok: true, value: undefined };

@@ -1,7 +1,8 @@
 /** The dispatch of API calls and their use of the catalogue, on several nodes that share a catalogue. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findEndpoint, peerId } from '../../src/server/api/index.ts';
+import { silentLogger } from '../../src/base/logger.ts';
+import { Api, findEndpoint, peerId } from '../../src/server/api/index.ts';
 import { FakeCluster, TOLD_INDEX, UNLIMITED } from './fake-node.ts';
 
 const NOTHING = Buffer.alloc(0);
@@ -276,4 +277,24 @@ test('calls are counted per account, including failed ones', async () => {
 
 test('answers identify peers by the hash of their names', () => {
   assert.deepEqual(['N1', 'N2', 'N3'].map(peerId), ['xZ93l5JM', 'gX64jrmD', 'jaYVmptb']);
+});
+
+test('a call whose handler throws is answered with an error, and the exception is logged', async () => {
+  const node = new FakeCluster(['n1']).node('n1');
+  await node.call('STREAM.CREATE.S', { name: 'S', allow_direct: true });
+  const logged: unknown[] = [];
+  const api = new Api(node, { ...silentLogger, error: (fields) => logged.push(fields['subject']) });
+  // The streams of a fake node can neither be purged nor read.
+  const call = (subject: string) => api.handle({ account: 'A', subject, headers: NOTHING, body: NOTHING });
+  const purge = await call('$JS.API.STREAM.PURGE.S');
+  assert.ok(purge.kind === 'json');
+  assert.deepEqual(JSON.parse(purge.body.toString()), {
+    type: 'io.nats.jetstream.api.v1.stream_purge_response',
+    error: { code: 500, err_code: 10051, description: 'internal error' },
+    purged: 0,
+  });
+  const get = await call('$JS.API.DIRECT.GET.S.a');
+  assert.ok(get.kind === 'messages');
+  assert.match(Buffer.concat(get.runs).toString(), /NATS\/1\.0 500 Internal Error/);
+  assert.deepEqual(logged, ['$JS.API.STREAM.PURGE.S', '$JS.API.DIRECT.GET.S.a']);
 });

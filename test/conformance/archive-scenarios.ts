@@ -422,4 +422,22 @@ function transfers(): readonly Scenario[] {
   ];
 }
 
-export const ARCHIVE_SCENARIOS: readonly Scenario[] = [...requests, ...transfers()];
+const lateReceiver = scenario(
+  'a backup waits for the subscription to its own subject, although a wildcard inbox would receive it',
+  ['LATE'],
+  [
+    stream('LATE', { subjects: ['late'] }),
+    messages(['late', '1']),
+    async (client) => {
+      client.subscribe('tool.*');
+      await client.request('$JS.API.STREAM.SNAPSHOT.LATE', JSON.stringify({ deliver_subject: 'tool.chunks' }));
+      // A server that does not wait sends its chunks during this call.
+      await messages(['late', '2'])(client);
+      const { received } = client.subscribe('tool.chunks');
+      const first = await waitFor('the first chunk', () => received[0]);
+      assert.deepEqual(first.bytes.subarray(0, S2_IDENTIFIER.length), S2_IDENTIFIER);
+    },
+  ],
+);
+
+export const ARCHIVE_SCENARIOS: readonly Scenario[] = [...requests, lateReceiver, ...transfers()];

@@ -7,6 +7,7 @@
 import type { Seq } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { SubjectMatcher } from '../../base/subjects.ts';
 import { subjectFilter, type ExtensionHost, type SubjectFilter } from '../../stream/index.ts';
 import type { Member } from '../member.ts';
 import type { Consumer } from './consumer.ts';
@@ -14,7 +15,7 @@ import type { Consumer } from './consumer.ts';
 const PAUSE_MS = 20;
 const MAX_PATIENCE_MS = 10_000;
 const NONE = 0 as Seq;
-const EVERYTHING = subjectFilter(['>'])!;
+const EVERYTHING = new SubjectMatcher(['>']);
 
 export interface PassedOverOptions {
   readonly host: ExtensionHost;

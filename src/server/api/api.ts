@@ -7,11 +7,14 @@ import {
   JETSTREAM_NOT_ENABLED_FOR_ACCOUNT,
   JETSTREAM_UNAVAILABLE,
   STREAM_NOT_FOUND,
+  streamFailed,
 } from '../../base/api-errors.ts';
 import { isSupportedLevel } from '../../base/api-level.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
+import { silentLogger, type Logger } from '../../base/logger.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
+import { statusReply } from '../../kv/index.ts';
 import { META_GROUP, type GroupId, type LogIndex } from '../../raft/index.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import { envelope } from './answer-envelope.ts';
@@ -27,16 +30,21 @@ const LEADER_TIMEOUT_MS = 4000;
 const NONE: ApiResponse = { kind: 'none' };
 const NO_RESPONDERS: ApiResponse = { kind: 'noResponders' };
 const LEADERLESS: ApiResponse = { kind: 'leaderless' };
+const INTERNAL_ERROR = streamFailed('internal error');
+/** The same for direct gets, whose errors are status messages. */
+const INTERNAL_ERROR_STATUS: ApiResponse = { kind: 'messages', runs: [statusReply('500 Internal Error')] };
 
 type StreamEndpoint = Extract<Endpoint, { place: 'streamLeader' }>;
 
 export class Api {
   readonly #backend: ApiBackend;
+  readonly #logger: Logger;
   readonly #turns: AccountTurns;
   readonly #totals = new Map<string, ApiTotals>();
 
-  constructor(backend: ApiBackend) {
+  constructor(backend: ApiBackend, logger: Logger = silentLogger) {
     this.#backend = backend;
+    this.#logger = logger;
     this.#turns = new AccountTurns(backend.runtime);
   }
 
@@ -111,8 +119,27 @@ export class Api {
     return up[Math.floor(this.#backend.runtime.random() * up.length)];
   }
 
-  /** Handles a call on this node, which `nodeFor` has chosen. Never rejects because of what a client sent. */
+  /** Handles a call on this node, which `nodeFor` has chosen. Never rejects. */
   async handle(request: ApiRequest): Promise<ApiResponse> {
+    try {
+      return await this.#dispatch(request);
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) return this.failed(request.subject, error);
+      // The change may have been made, so the client must not be told that it failed. It gets no answer, and can check
+      // after its timeout.
+      return error.safeToRetry ? LEADERLESS : NONE;
+    }
+  }
+
+  /** Logs an exception that no code expected, and returns the error for the client that made the call. */
+  failed(subject: string, error: unknown): ApiResponse {
+    this.#logger.error({ subject, stack: error instanceof Error ? error.stack : String(error) }, 'api request failed');
+    const endpoint = findEndpoint(subject)?.endpoint;
+    if (endpoint === undefined) return NONE;
+    return endpoint.place === 'anyReplica' ? INTERNAL_ERROR_STATUS : envelopeOf(endpoint, failure(INTERNAL_ERROR));
+  }
+
+  async #dispatch(request: ApiRequest): Promise<ApiResponse> {
     const found = findEndpoint(request.subject);
     if (found === undefined) return NONE;
     const { endpoint, args } = found;
@@ -129,11 +156,6 @@ export class Api {
         if (answer.kind === 'error') totals.errors++;
       }
       return envelopeOf(endpoint, answer);
-    } catch (error) {
-      if (!(error instanceof UnavailableError)) throw error;
-      // The change may have been made, so the client must not be told that it failed. It gets no answer, and can check
-      // after its timeout.
-      return error.safeToRetry ? LEADERLESS : NONE;
     } finally {
       totals.inflight--;
     }

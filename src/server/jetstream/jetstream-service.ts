@@ -174,7 +174,7 @@ export class JetStreamService {
       localConsumers: (group) => this.streams.get(group)?.consumers,
     });
     this.backend = new NodeBackend({ ...options, route, streams: this.streams, advisories, told });
-    this.api = new Api(this.backend);
+    this.api = new Api(this.backend, logger);
     this.backend.serve(this.api);
     this.rescue = new ClusterRescue({
       cluster,

@@ -88,6 +88,7 @@ export class ApiGateway implements ServiceHandler {
     };
     const reply = buffer.toString('latin1', publication.replyStart, publication.replyEnd);
     this.#answer(request)
+      .catch((error: unknown) => this.#api.failed(subject, error))
       .then((response) => {
         if (response.kind === 'json' && response.progress !== undefined) {
           this.#told.note(response.progress.group, response.progress.appliedIndex);

@@ -121,8 +121,8 @@ export class RestoreSession {
       this.#receivedBytes += payload.length;
       if (this.#problem === undefined) await this.#load(payload);
     } catch (error) {
-      if (!(error instanceof ArchiveError)) throw error;
-      this.#problem = error.message;
+      // Any other exception is logged as the problem of this restore, and must not end the node.
+      this.#problem = error instanceof ArchiveError ? error.message : String(error);
       // The sender expects errors only as the answer to its last message.
       if (payload.length === 0) this.#refuse(reply, this.#problem);
     }

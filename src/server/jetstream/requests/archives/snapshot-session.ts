@@ -18,6 +18,7 @@ const ACK_TIMEOUT_MS = 5_000;
 const BLOCK_BYTES = 128 * 1024;
 const NO_INTEREST = 'NATS/1.0 408 No Interest\r\n\r\n';
 const NO_FLOW_RESPONSE = 'NATS/1.0 408 No Flow Response\r\n\r\n';
+const INTERNAL_ERROR = 'NATS/1.0 500 internal error\r\n\r\n';
 const END_OF_CHUNKS = 'NATS/1.0 204\r\n\r\n';
 const NOTHING = Buffer.alloc(0);
 
@@ -71,21 +72,26 @@ export class SnapshotSession {
       this.#publish(NOTHING, { headers: this.#chunks > 0 ? END_OF_CHUNKS : '' });
       return undefined;
     } catch (error) {
+      this.#publish(NOTHING, { headers: error instanceof Aborted ? error.status : INTERNAL_ERROR });
       if (!(error instanceof Aborted)) throw error;
-      this.#publish(NOTHING, { headers: error.status });
       return error.message;
     } finally {
       unsubscribe();
     }
   }
 
+  /**
+   * Waits for a subscription to exactly the deliver subject. The `nats` tool subscribes only when it has the answer, and
+   * drops the chunks that reach its wildcard inbox before that. Any other receiver counts once the time is over.
+   */
   async #awaitInterest(): Promise<void> {
     const { router, account, request } = this.#options;
     const route = router.openRoute(account, byteString(request.deliverSubject), () => {
       this.#wake();
     });
     try {
-      await this.#until(() => route.taken, INTEREST_TIMEOUT_MS, new Aborted('no interest', NO_INTEREST));
+      const isSubscribed = await this.#until(() => route.exactPlain() > 0, INTEREST_TIMEOUT_MS);
+      if (!isSubscribed && !route.taken) throw new Aborted('no interest', NO_INTEREST);
     } finally {
       route.close();
     }
@@ -145,7 +151,7 @@ export class SnapshotSession {
     this.#framed = Buffer.concat([this.#framed, await this.#encoder.encode(this.#writer.take())]);
     while (this.#framed.length >= chunkBytes) {
       const room = (): boolean => (this.#unacked + 1) * chunkBytes <= windowBytes;
-      await this.#until(room, ACK_TIMEOUT_MS, new Aborted('no flow response', NO_FLOW_RESPONSE));
+      if (!(await this.#until(room, ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
       const reply = `${this.#ackSubject}.${chunkBytes}.${++this.#chunks}`;
       this.#unacked++;
       this.#publish(this.#framed.subarray(0, chunkBytes), { reply });
@@ -173,18 +179,18 @@ export class SnapshotSession {
     });
   }
 
-  /** Waits until the condition holds. Rejects with `failure` if nothing happens for `timeoutMs`. */
-  async #until(condition: () => boolean, timeoutMs: number, failure: Aborted): Promise<void> {
-    while (!condition()) {
-      let timer: Timer | undefined;
-      const timeout = new Promise<boolean>((resolve) => {
-        timer = this.#options.runtime.after(timeoutMs, () => {
-          resolve(true);
-        });
+  /** Waits until the condition holds. Resolves with false if it does not within `timeoutMs`. */
+  async #until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
+    if (condition()) return true;
+    let timer: Timer | undefined;
+    const timeout = new Promise<boolean>((resolve) => {
+      timer = this.#options.runtime.after(timeoutMs, () => {
+        resolve(true);
       });
-      const timedOut = await Promise.race([this.#nextWake().then(() => false), timeout]);
-      timer?.cancel();
-      if (timedOut && !condition()) throw failure;
-    }
+    });
+    let timedOut = false;
+    while (!timedOut && !condition()) timedOut = await Promise.race([this.#nextWake().then(() => false), timeout]);
+    timer?.cancel();
+    return condition();
   }
 }
