@@ -77,6 +77,8 @@ export class Server {
   #monitoring: MonitoringServer | undefined;
   #webSocket: WebSocketListener | undefined;
   #leafNodes: LeafNodes | undefined;
+  /** True from the moment at which the leaf links begin to load. */
+  #wantsLeafNodes = false;
   #clockReport: ClockReport | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -195,6 +197,9 @@ export class Server {
         budget: this.#budget,
         webSocket: this.#webSocket,
         leafNodes: this.#leafNodes,
+        leafNodesWanted: () => {
+          if (this.#state.listening) this.#startLeafNodes().catch(this.#parts.fatal);
+        },
         portsDirectoryChanged: () => {
           this.#writePortsFile();
         },
@@ -341,7 +346,8 @@ export class Server {
 
   async #startLeafNodes(): Promise<void> {
     const { leafNodes: options } = this.#state.options;
-    if (options === undefined) return;
+    if (options === undefined || this.#wantsLeafNodes) return;
+    this.#wantsLeafNodes = true;
     const { startLeafNodes } = await import('./leafnode/index.ts');
     this.#leafNodes = await startLeafNodes({
       options,
@@ -356,8 +362,12 @@ export class Server {
       logger: this.#logger,
       accounts: this.#logins.accounts,
       cluster: this.#cluster,
+      webSocketUrls: () => this.#introduction.infoForWebSocket().connectUrls,
       watcher: this.#events,
     });
+    // The server may have been reloaded or stopped in the meantime.
+    if (this.#state.options.leafNodes !== options) this.#leafNodes.reload(this.#state.options.leafNodes);
+    if (this.#stopping !== undefined) this.#leafNodes.close();
   }
 
   #welcomeClients(): void {

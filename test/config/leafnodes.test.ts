@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { planReload } from '../../src/server/config/index.ts';
 import { load, problemsOf } from './fixture.ts';
 
 const leafNodes = (block: string, others = '') => load(`${others}\nleafnodes { ${block} }`).options.leafNodes;
@@ -33,6 +34,32 @@ test('the URLs of a remote are read with their defaults', () => {
   );
 });
 
+test('a remote takes any scheme, and options that change nothing here', () => {
+  const harmless = 'ws_compression: true, compression { mode: fast, rtt_thresholds: ["10ms"] }';
+  for (const url of ['leaf://h:80', 'nats-route://h:80', 'http://h:80', 'a+b2://h:80', '//h:80']) {
+    const [remote] = leafNodes(`remotes: [{ url: "${url}", ${harmless} }]`)!.remotes;
+    const { host, port, secure, webSocket } = remote!.urls[0]!;
+    assert.deepEqual([host, port, secure, webSocket, remote!.compression], ['h', 80, false, false, 's2_fast'], url);
+  }
+});
+
+test('jetstream_cluster_migrate is a boolean or has a delay', () => {
+  const delayOf = (value: string) =>
+    leafNodes(`remotes: [{ url: "nats://h", jetstream_cluster_migrate: ${value} }]`)!.remotes[0]!.migrateAfterMs;
+  assert.deepEqual(['false', 'true', '{ leader_migrate_delay: "3s" }'].map(delayOf), [undefined, 0, 3000]);
+});
+
+test('a reload may add, change and remove remotes, but not the listener', () => {
+  const remote = (more: string): string => `leafnodes { remotes: [{ url: "nats://u:secret@h", ${more} }] }`;
+  const plan = (before: string, after: string) => planReload(load(before).options, load(after).options);
+  assert.deepEqual(plan(remote(''), remote('deny_imports: a')), {
+    kind: 'apply',
+    changes: [{ option: 'leafnodes remotes', value: undefined }],
+  });
+  assert.deepEqual([plan('', remote('')).kind, plan(remote(''), '').kind], ['apply', 'apply']);
+  assert.equal(plan(remote(''), 'leafnodes { port: 1 }').kind, 'refuse');
+});
+
 test('leaf nodes can have their own logins, each with an account', () => {
   const accounts = 'accounts { A { users: [{ user: x, password: y }] }, B {} }';
   const block =
@@ -46,8 +73,8 @@ test('leaf nodes can have their own logins, each with an account', () => {
 
 test('invalid leaf node options are named', () => {
   const problems: [string, RegExp][] = [
-    ['remotes: [{ url: "http://h" }]', /"http:\/\/h" is not the URL of a leaf listener/],
-    ['remotes: [{ url: "x://u:secret@h" }]', /"x:\/\/\[REDACTED\]@h"/],
+    ['remotes: [{ url: "h:7422" }]', /"h:7422" is not the URL of a leaf listener/],
+    ['remotes: [{ url: "x://u:secret@h:x" }]', /"x:\/\/\[REDACTED\]@h:x"/],
     ['remotes: [{}]', /a remote needs a url/],
     ['remotes: [{ url: "nats://h", account: A }]', /there is no account "A"/],
     ['remotes: [{ url: "nats://h", nkey: "SUX" }]', /not the seed of a user's nkey/],

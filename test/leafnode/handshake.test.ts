@@ -1,62 +1,11 @@
 import assert from 'node:assert/strict';
-import type { Duplex } from 'node:stream';
 import { test } from 'node:test';
-import { parseFields } from '../../src/server/leafnode/far-server.ts';
 import { load } from '../config/fixture.ts';
 import { until } from '../protocol/harness.ts';
-import { client, linked, reach, startLinked, type LinkedServer } from './harness.ts';
+import { client, linked } from './harness.ts';
+import { Peer, withServer } from './peer.ts';
 
 const HUB = 'leafnodes { port: -1 }';
-
-/** A minimal server that sends and receives operations as text. */
-class Peer {
-  received = '';
-  closed = false;
-  readonly #transport: Duplex;
-
-  constructor(host: string) {
-    this.#transport = reach({ host });
-    this.#transport.on('data', (chunk: Buffer) => (this.received += chunk.toString('latin1')));
-    this.#transport.on('end', () => {
-      this.closed = true;
-      this.#transport.end();
-    });
-  }
-
-  send(text: string): void {
-    this.#transport.write(text);
-  }
-
-  async expect(pattern: RegExp): Promise<RegExpExecArray> {
-    await until(
-      () => `${pattern} in ${this.received}`,
-      () => pattern.test(this.received),
-    );
-    return pattern.exec(this.received)!;
-  }
-
-  async info(nth: number): Promise<Record<string, unknown>> {
-    await until(`INFO ${nth}`, () => this.received.split('INFO ').length - 1 >= nth);
-    const line = this.received.split('INFO ')[nth]!.split('\r\n')[0]!;
-    return parseFields(Buffer.from(line)) as Record<string, unknown>;
-  }
-
-  async refused(error: string): Promise<void> {
-    await until(
-      () => `${error} in ${this.received}`,
-      () => this.received.includes(`-ERR '${error}'\r\n`) && this.closed,
-    );
-  }
-}
-
-async function withServer(config: string, run: (server: LinkedServer) => Promise<void>): Promise<void> {
-  const server = startLinked('hub', config);
-  try {
-    await run(server);
-  } finally {
-    await server.stop();
-  }
-}
 
 test('a server that opens a link gets INFO, then the link settings, then the interest of this server', () =>
   withServer(HUB, async (server) => {
@@ -145,7 +94,7 @@ test('a link is closed when its user is removed or its permissions change', asyn
       return peer;
     });
     await linked(server, 2);
-    server.leafNodes.reload(load(login('c')).options.leafNodes!);
+    server.leafNodes.reload(load(login('c')).options.leafNodes);
     await peers[0]!.refused('Authorization Violation');
     await linked(server, 1);
     assert.equal(peers[1]!.closed, false);

@@ -2,7 +2,7 @@
 import { type Duplex, duplexPair } from 'node:stream';
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
-import type { ClusterNode, NodeInfo } from '../../src/cluster/index.ts';
+import type { ClusterNode, NodeInfo, RequestHandler } from '../../src/cluster/index.ts';
 import { AccountRegistry } from '../../src/server/accounts/index.ts';
 import { createFrontEnd, type FrontEnd, type LoneFrontEndOptions } from '../../src/server/client/front-end.ts';
 import { ConfiguredAuthenticator } from '../../src/server/client/login/configured-authenticator.ts';
@@ -17,6 +17,8 @@ import { ManualRuntime } from '../protocol/manual-runtime.ts';
 export class TestCluster {
   readonly name: string;
   readonly #members = new Map<NodeId, FrontEnd>();
+  /** By node and name of the service. */
+  readonly #services = new Map<string, RequestHandler>();
   /** What nodes say to one another, in order, while the network is held. */
   #held: (() => void)[] | undefined;
 
@@ -74,14 +76,16 @@ export class TestCluster {
       nodes: () => Array.from(this.#members.keys(), (name) => ({ node: name, up: true }) as NodeInfo),
       onNodesChange: () => undefined,
       onCatalogueChange: () => undefined,
-      request: (to) => {
+      serve: (service, handler) => this.#services.set(`${self} ${service}`, handler),
+      request: (to, service, body) => {
         this.#members.get(self)!.router.account('$G').flushChanges();
         return new Promise((resolve) => {
           this.#pass(() => {
             // The answer comes after everything that the other node has announced.
             this.#members.get(to)?.router.account('$G').flushChanges();
+            const answer = this.#services.get(`${to} ${service}`)?.(self, body);
             this.#pass(() => {
-              resolve(Buffer.alloc(0));
+              resolve(answer ?? Buffer.alloc(0));
             });
           });
         });
@@ -96,6 +100,7 @@ export interface LinkedServer {
   readonly runtime: ManualRuntime;
   readonly leafNodes: LeafNodes;
   readonly options: ServerOptions;
+  readonly accounts: AccountRegistry;
   stop(): Promise<void>;
 }
 
@@ -120,6 +125,7 @@ export function startLinked(
     authenticator: new ConfiguredAuthenticator(options.security, silentLogger),
   });
   cluster?.add(node, frontEnd);
+  const accounts = new AccountRegistry(options.security.accounts);
   const leafNodes = new LeafNodes({
     options: options.leafNodes!,
     serverOptions: () =>
@@ -128,7 +134,7 @@ export function startLinked(
     frontEnd,
     runtime,
     logger: silentLogger,
-    accounts: new AccountRegistry(options.security.accounts),
+    accounts,
     cluster: cluster?.node(node),
     ...(watcher !== undefined && { watcher: watcher(frontEnd, options) }),
     dial: async (url) => {
@@ -141,6 +147,7 @@ export function startLinked(
     runtime,
     leafNodes,
     options,
+    accounts,
     stop: async () => {
       servers.delete(name);
       cluster?.remove(node);
@@ -150,7 +157,7 @@ export function startLinked(
   };
   servers.set(name, server);
   // Do not start the whole server, which would open its port.
-  for (const remote of leafNodes.remotes) remote.start();
+  leafNodes.linkRemotes();
   return server;
 }
 

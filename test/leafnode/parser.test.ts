@@ -4,7 +4,10 @@ import fc from '../harness/properties.ts';
 import { LinkParser, type LinkOperations } from '../../src/server/leafnode/link-parser.ts';
 
 /** Parses the chunks, and returns the operations as text. */
-function operationsIn(chunks: readonly string[], bounds = { maxPayload: 100, maxControlLine: 200 }): string[] {
+function operationsIn(
+  chunks: readonly string[],
+  bounds = { maxMessage: 1000, maxPayload: 100, maxControlLine: 200 },
+): string[] {
   const seen: string[] = [];
   const operations: LinkOperations = {
     onMessage: (message, groups) => {
@@ -19,6 +22,7 @@ function operationsIn(chunks: readonly string[], bounds = { maxPayload: 100, max
     onInfo: (json) => seen.push(`info ${json.toString()}`),
     onConnect: (json) => seen.push(`connect ${json.toString()}`),
     onError: (text) => seen.push(`error ${text}`),
+    onOversized: (subject, bytes) => seen.push(`oversized ${subject} ${bytes}`),
     onPing: () => seen.push('ping'),
     onPong: () => seen.push('pong'),
     onFailure: (failure) => seen.push(`failure ${failure}`),
@@ -84,11 +88,12 @@ test('a message after a longer one on another subject is not mistaken for a repe
     onInfo: ignore,
     onConnect: ignore,
     onError: ignore,
+    onOversized: ignore,
     onPing: ignore,
     onPong: ignore,
     onFailure: ignore,
   };
-  const parser = new LinkParser(operations, { maxPayload: 100, maxControlLine: 200 });
+  const parser = new LinkParser(operations, { maxMessage: 1000, maxPayload: 100, maxControlLine: 200 });
   for (const chunk of ['LMSG a 2\r\nhi\r\nLMSG b 2\r\n', 'hi\r\nLMSG b 3\r\nhi!\r\n', 'LMSG ba 2\r\nhi\r\n']) {
     parser.feed(Buffer.from(chunk));
   }
@@ -110,4 +115,17 @@ test('an invalid or too large operation ends the link', () => {
   ];
   for (const [input, failure] of failures) assert.deepEqual(operationsIn([input]), [`failure ${failure}`], input);
   assert.deepEqual(operationsIn(['nonsense\r\nPING\r\n']), ['failure unknownOperation']);
+});
+
+test('an oversized message is skipped wherever its bytes are split, and the link continues', () => {
+  const bounds = { maxMessage: 4, maxPayload: Infinity, maxControlLine: 100 };
+  const input = 'LMSG a 1\r\nx\r\nLMSG big 6\r\nPING\r\n\r\nLMSG big 6\r\n123456\r\nLMSG a 1\r\ny\r\n';
+  for (let at = 0; at < input.length; at++) {
+    assert.deepEqual(operationsIn([input.slice(0, at), input.slice(at)], bounds), [
+      'a <> [] |x',
+      'oversized big 6',
+      'oversized big 6',
+      'a <> [] |y',
+    ]);
+  }
 });

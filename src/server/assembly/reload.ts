@@ -34,6 +34,8 @@ export interface ReloadedParts {
   readonly budget: StorageBudget | undefined;
   readonly webSocket: WebSocketListener | undefined;
   readonly leafNodes: LeafNodes | undefined;
+  /** Called when a server without leaf links has got its first remote. */
+  readonly leafNodesWanted: () => void;
   readonly portsDirectoryChanged: () => void;
 }
 
@@ -63,7 +65,7 @@ function apply(parts: ReloadedParts, options: ServerOptions): void {
   // Steps that can fail come first.
   parts.tls.reload(options);
   if (options.webSocket?.tls !== undefined) parts.webSocket?.reloadTls(options.webSocket.tls);
-  if (options.leafNodes !== undefined) parts.leafNodes?.reload(options.leafNodes);
+  if (options.leafNodes !== undefined) parts.leafNodes?.reloadTls(options.leafNodes);
   if (options.cluster !== undefined) reloadLinks(parts.node?.links, options.cluster);
   if (options.pidFile !== undefined && options.pidFile !== before.pidFile) writePidFile(options.pidFile);
   parts.log.configure(options.log);
@@ -74,6 +76,8 @@ function apply(parts: ReloadedParts, options: ServerOptions): void {
   if (parts.budget !== undefined && options.jetStream !== undefined) raise(parts.budget, options.jetStream);
   if (logins.operator === undefined) reloadAccounts(parts, before.security);
   else if (options.security.operator !== undefined) logins.operator.reload(options.security.operator);
+  parts.leafNodes?.reload(options.leafNodes);
+  if (parts.leafNodes === undefined && options.leafNodes !== undefined) parts.leafNodesWanted();
   frontEnd.protocolLogChanged();
   state.configLoadedMs = parts.runtime.monotonicMs();
 }

@@ -11,6 +11,7 @@ import type { ConnectionType } from '../config/index.ts';
 import { AccountClients } from './account-clients.ts';
 import { ClientListener } from './client-listener.ts';
 import { type Authenticator, openAuthenticator } from './login/connection-auth.ts';
+import type { RightsHolder } from './login/rights-holder.ts';
 import {
   type ConnectionContext,
   type ConnectionLimits,
@@ -108,6 +109,7 @@ export class FrontEnd {
   readonly #entranceLimits: { readonly inForce: ConnectionLimits; readonly own: Partial<ConnectionLimits> }[] = [];
   readonly #departures: QueueDepartures;
   readonly #connections = new Map<number, ClientConnection>();
+  readonly #leafLinks = new Map<number, RightsHolder>();
   /** Traffic of closed connections, by account. */
   readonly #past = new Map<string, AccountTraffic>();
   #watcher: ConnectionWatcher | undefined;
@@ -209,6 +211,17 @@ export class FrontEnd {
 
   connection(id: number): ClientConnection | undefined {
     return this.#connections.get(id);
+  }
+
+  /** Subjects a leaf link to the same reviews and orders as clients, until the returned function is called. */
+  watchRights(link: RightsHolder): () => void {
+    this.#leafLinks.set(link.connectionId, link);
+    return () => this.#leafLinks.delete(link.connectionId);
+  }
+
+  /** Returns the clients and leaf links at this moment. */
+  rightsHolders(): RightsHolder[] {
+    return [...this.#connections.values(), ...this.#leafLinks.values()];
   }
 
   get connectionCount(): number {

@@ -1,14 +1,15 @@
 /**
- * Owns checking connected clients again after users or accounts have changed. Clients that are still allowed notice
+ * Owns checking clients and leaf links again after users or accounts have changed. Those that are still allowed notice
  * nothing.
  */
 import type { AccountOptions } from '../config/index.ts';
 import type { ClientConnection } from './connection.ts';
 import type { FrontEnd } from './front-end.ts';
+import type { RightsHolder } from './login/rights-holder.ts';
 import { ERR } from '../protocol/index.ts';
 
 export function reviewLogins(frontEnd: FrontEnd, accounts: readonly AccountOptions[]): void {
-  for (const connection of [...frontEnd.connections()]) connection.reviewLogin();
+  for (const holder of frontEnd.rightsHolders()) holder.reviewLogin();
   const limits = new Map(accounts.map(({ name, maxConnections }) => [name, maxConnections]));
   const clients = new Map<string, ClientConnection[]>();
   for (const connection of frontEnd.connections()) {
@@ -22,7 +23,7 @@ export function reviewLogins(frontEnd: FrontEnd, accounts: readonly AccountOptio
 }
 
 /** Closes connections above the account's limit, the newest first. */
-export function closeSurplus(connections: readonly ClientConnection[], most: number): void {
+export function closeSurplus(connections: readonly RightsHolder[], most: number): void {
   const byAge = [...connections].sort((a, b) => a.connectionId - b.connectionId);
   for (const surplus of byAge.slice(most)) {
     surplus.close('Maximum Account Connections Exceeded', ERR.maxAccountConnections);

@@ -30,7 +30,6 @@ const DEFAULT_COMPRESSION = 's2_auto';
 const DEFAULT_FIRST_INFO_TIMEOUT_MS = 1000;
 /** The first version of the reference server that can refuse older ones. */
 const LEAST_MIN_VERSION = [2, 8, 0];
-const SCHEMES: ReadonlySet<string> = new Set(['nats-leaf:', 'nats:', 'tls:', 'ws:', 'wss:']);
 
 interface LeafUser {
   user?: string;
@@ -126,14 +125,14 @@ function withoutSecret(written: string): string {
   return `"${written.trim().replace(/^([^/]*\/\/)?.*@/s, '$1[REDACTED]@')}"`;
 }
 
-/** Parses `nats-leaf://[user[:password]@]host[:port]`, also with the other schemes. */
+/** Parses `nats-leaf://[user[:password]@]host[:port]`, with any scheme or none. Only `tls`, `ws` and `wss` have an effect. */
 export function parseLeafUrl(written: string): LeafUrl | undefined {
-  const given = written.trim();
+  const given = written.trim().replace(/^\/\//, 'nats://');
   if (!URL.canParse(given)) return undefined;
   const { protocol, hostname, port: portText, username, password, pathname } = new URL(given);
-  if (!SCHEMES.has(protocol) || hostname === '') return undefined;
+  if (hostname === '') return undefined;
   // The URL class drops a port that is the scheme's default.
-  const ownPort = /:(\d+)(?:\/|$)/.exec(given.slice(given.lastIndexOf('@') + 1).replace(/^[a-z-]+:\/\//i, ''))?.[1];
+  const ownPort = /:(\d+)(?:\/|$)/.exec(given.slice(given.lastIndexOf('@') + 1).replace(/^[^/]+:\/\//, ''))?.[1];
   return {
     host: hostname.replace(/^\[(.*)\]$/, '$1'),
     port: Number(portText || ownPort || DEFAULT_PORT),
@@ -182,6 +181,10 @@ const COMPRESSION: Readonly<Record<string, LeafCompression>> = {
   auto: 's2_auto',
   s2_auto: 's2_auto',
   s2_uncompressed: 's2_uncompressed',
+  uncompressed: 's2_uncompressed',
+  fast: 's2_fast',
+  better: 's2_better',
+  best: 's2_best',
   s2_fast: 's2_fast',
   s2_better: 's2_better',
   s2_best: 's2_best',
@@ -189,7 +192,8 @@ const COMPRESSION: Readonly<Record<string, LeafCompression>> = {
 
 const compressionSection = section<{ compression?: LeafCompression }>([
   ['mode', set('compression', compression)],
-  ['rtt_thresholds thresholds rtts rtt', unsupported()],
+  // Accepted and ignored: there is one level of compression.
+  ['rtt_thresholds thresholds rtts rtt', inert()],
 ]);
 
 /** A mode, a boolean, or a map that contains the mode. */
@@ -206,6 +210,19 @@ function compression(reading: Reading): LeafCompression | undefined {
   const mode = Object.hasOwn(COMPRESSION, written) ? COMPRESSION[written] : undefined;
   if (mode === undefined) problems.error(position, `${name}: unsupported compression mode "${written}"`);
   return mode;
+}
+
+const migration = section<{ delayMs: number }>([
+  ['leader_migrate_delay', set('delayMs', duration({ min: 0, seconds: 'allowed' }))],
+]);
+
+/** A boolean, or a map with the delay. */
+function migrationDelay(reading: Reading): number | undefined {
+  const { name, value, problems } = reading;
+  if (value.kind !== 'map') return flag(reading) === true ? 0 : undefined;
+  const draft = { delayMs: 0 };
+  readSection(value, migration, draft, problems, `${name}.`);
+  return draft.delayMs;
 }
 
 const remote = section<RemoteDraft>([
@@ -225,10 +242,12 @@ const remote = section<RemoteDraft>([
   ['first_info_timeout', set('firstInfoTimeoutMs', duration({ min: 1, seconds: 'allowed' }))],
   ['dial_timeout', set('dialTimeoutMs', duration({ min: 1, seconds: 'allowed' }))],
   ['compression', set('compression', compression)],
-  ['ws_compression ws_compress websocket_compress websocket_compression', unsupported()],
+  // Accepted and ignored: both sides work without what is only offered.
+  ['ws_compression ws_compress websocket_compress websocket_compression', inert()],
   // Accepted and ignored: leaving out the mask only saves work.
   ['ws_no_masking websocket_no_masking', inert()],
-  ['jetstream_cluster_migrate js_cluster_migrate proxy', unsupported()],
+  ['jetstream_cluster_migrate js_cluster_migrate', set('migrateAfterMs', migrationDelay)],
+  ['proxy', unsupported()],
 ]);
 
 const remotes = maps((reading) => {
@@ -367,6 +386,7 @@ function assembleRemote(
     requestIsolation: draft.requestIsolation ?? false,
     keepOrder: draft.keepOrder ?? false,
     ignoreDiscovered: draft.ignoreDiscovered ?? false,
+    migrateAfterMs: draft.migrateAfterMs,
     firstInfoTimeoutMs: draft.firstInfoTimeoutMs ?? DEFAULT_FIRST_INFO_TIMEOUT_MS,
     dialTimeoutMs: draft.dialTimeoutMs ?? dialTimeoutMs ?? DEFAULT_DIAL_TIMEOUT_MS,
   };

@@ -398,6 +398,8 @@ export interface LeafRemoteOptions {
   readonly keepOrder: boolean;
   /** Whether to ignore further addresses that the other side sends. */
   readonly ignoreDiscovered: boolean;
+  /** After this time without a link, other nodes lead the account's streams. Undefined: leaders stay. */
+  readonly migrateAfterMs: number | undefined;
   readonly firstInfoTimeoutMs: number;
   readonly dialTimeoutMs: number;
 }

@@ -99,15 +99,19 @@ const RULES: readonly ReloadRule[] = [
   }),
   live('websocket tls', (options) => describeTls(options.webSocket?.tls)),
   fixed('LeafNode', ({ leafNodes }) => {
-    if (leafNodes === undefined) return undefined;
-    const { listener, remotes, ...others } = leafNodes;
-    const { tls, login, ...terms } = listener ?? {};
-    return {
-      ...others,
-      listener: listener && { ...terms, tls: tls !== undefined, account: login?.account },
-      remotes: remotes.map((remote) => ({ ...remote, tls: describeDialingTls(remote.tls) })),
-    };
+    if (leafNodes?.listener === undefined) return undefined;
+    const { listener, minVersion, isolate } = leafNodes;
+    const { tls, login, ...terms } = listener;
+    return { minVersion, isolate, listener: { ...terms, tls: tls !== undefined, account: login.account } };
   }),
+  secret('leafnodes remotes', ({ leafNodes }) =>
+    (leafNodes?.remotes ?? []).map((remote) => ({ ...remote, tls: describeDialingTls(remote.tls) })),
+  ),
+  live('leafnodes reconnect', ({ leafNodes }) => leafNodes && formatDurationMs(leafNodes.reconnectMs)),
+  live(
+    'leafnodes write_deadline',
+    ({ leafNodes }) => leafNodes?.writeDeadlineMs && formatDurationMs(leafNodes.writeDeadlineMs),
+  ),
   live('leafnodes tls', (options) => describeTls(options.leafNodes?.listener?.tls)),
   secret('leafnodes authorization', ({ leafNodes }) => {
     const { security, timeoutMs } = leafNodes?.listener?.login ?? {};

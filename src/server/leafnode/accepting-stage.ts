@@ -1,15 +1,26 @@
 /** Owns the handshake of a leaf link that another server opens: who the server is, and whether it may connect. */
 import type { AuthenticationAttempt, Authenticator, Identity } from '../client/login/connection-auth.ts';
-import { ERR, parseConnectOptions } from '../protocol/index.ts';
+import { type CloseReason, ERR, parseConnectOptions } from '../protocol/index.ts';
 import { quoted } from '../logging/printable.ts';
 import { isOlder, parseFields, readConnect, type LeafConnect } from './far-server.ts';
-import type { LinkConnection } from './link-connection.ts';
+import type { LinkAddress, LinkConnection } from './link-connection.ts';
+import { LinkRights } from './link-rights.ts';
 import { HandshakeStage } from './link-stage.ts';
 import type { LinkTerms } from './link-terms.ts';
+import { withoutQueues } from './queue-rules.ts';
 import type { GateRules } from './subject-gate.ts';
 
+/** A server whose login was refused. */
+export interface RefusedLogin extends LinkAddress {
+  readonly name: string;
+  readonly version: string;
+  readonly user: string;
+  readonly reason: CloseReason;
+}
+
 export interface AcceptingParts {
-  readonly authenticator: Authenticator;
+  /** Returns the authenticator in force, which a reload may replace. */
+  readonly authenticator: () => Authenticator;
   readonly connectionType: AuthenticationAttempt['connectionType'];
   readonly certificate: AuthenticationAttempt['certificate'];
   readonly nonce: string;
@@ -26,6 +37,7 @@ export interface AcceptingParts {
   readonly termsInfo: (identity: Identity, rules: { imports: GateRules; exports: GateRules }) => Buffer;
   /** Called when the handshake is complete. Returns a text if the link is refused after all, with the reason. */
   readonly opened: (terms: LinkTerms) => string | undefined;
+  readonly refused: (login: RefusedLogin) => void;
 }
 
 export class AcceptingStage extends HandshakeStage {
@@ -68,14 +80,14 @@ export class AcceptingStage extends HandshakeStage {
     const login = { settled: false, withdraw: undefined as (() => void) | undefined };
     this.#login = login;
     const attempt = { options, nonce, host, connectionId, connectionType, certificate };
-    const withdraw = authenticator.authenticate(attempt, (outcome) => {
+    const withdraw = authenticator().authenticate(attempt, (outcome) => {
       const hasWaited = login.withdraw !== undefined;
       login.settled = true;
       login.withdraw = undefined;
       if (this.connection.closed) return;
       if (hasWaited) this.connection.resume();
       if (outcome.kind === 'refused') {
-        this.#logRefusal(options.credentials.user);
+        this.#refusedLogin(connect, options.credentials.user, outcome.reason);
         this.connection.close(outcome.reason, outcome.error);
       } else {
         this.#accept(connect, outcome.identity, attempt);
@@ -98,11 +110,11 @@ export class AcceptingStage extends HandshakeStage {
     return undefined;
   }
 
-  #accept(connect: LeafConnect, identity: Identity, login: AuthenticationAttempt): void {
+  #accept(connect: LeafConnect, identity: Identity, attempt: AuthenticationAttempt): void {
     const { authenticator, defaultAccount, minVersion, cluster, isolates, termsInfo, opened } = this.#parts;
-    const account = authenticator.anonymous === undefined ? identity.account : (defaultAccount ?? identity.account);
+    const account = authenticator().anonymous === undefined ? identity.account : (defaultAccount ?? identity.account);
     const { publish, subscribe } = identity.permissions?.options ?? {};
-    const rules = { imports: withoutQueues(subscribe), exports: withoutQueues(publish) };
+    const rules = { imports: subscribe ? withoutQueues(subscribe) : {}, exports: publish ?? {} };
     this.connection.bytes(termsInfo({ ...identity, account }, rules));
     if (minVersion !== undefined && isOlder(connect.version, minVersion)) {
       this.#refuse(`connection rejected since minimum version required is "${minVersion}"`);
@@ -112,7 +124,6 @@ export class AcceptingStage extends HandshakeStage {
       this.#refuse('remote leafnode has same cluster name');
       return;
     }
-    this.connection.expiry = identity.expiry;
     const refused = opened({
       account,
       far: connect,
@@ -122,7 +133,7 @@ export class AcceptingStage extends HandshakeStage {
       incoming: [],
       told: [],
       identity,
-      login,
+      rights: new LinkRights(this.connection, { authenticator, attempt, identity }),
     });
     if (refused !== undefined) this.#refuse(refused);
   }
@@ -132,18 +143,11 @@ export class AcceptingStage extends HandshakeStage {
     this.connection.close('Authentication Failure', error);
   }
 
-  #logRefusal(user: string): void {
+  #refusedLogin({ name, version }: LeafConnect, given: string, reason: CloseReason): void {
+    // A name without a password may be a token.
+    const user = this.#parts.authenticator().expectsToken === true ? '' : given;
     const who = user === '' ? '' : ` - User ${quoted(user)}`;
     this.connection.context.logger.error({}, `${this.connection.label} - authentication error${who}`);
+    this.#parts.refused({ ...this.connection.address, name, version, user, reason });
   }
-}
-
-/**
- * Removes queue groups from the rules. They limit which subscriptions are allowed, but not which messages are received.
- */
-function withoutQueues(rules: GateRules | undefined): GateRules {
-  const plain = (list: readonly string[] | undefined): string[] | undefined =>
-    list?.map((rule) => rule.split(/\s/)[0]!);
-  const deny = (rules?.deny ?? []).filter((rule) => !/\s/.test(rule));
-  return { allow: plain(rules?.allow), deny };
 }

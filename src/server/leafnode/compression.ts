@@ -33,8 +33,16 @@ const FAST_LINK_MS = 10;
 
 export type Compress = (data: Buffer) => Buffer;
 
+/** The library has native code, and is loaded only for links that may be compressed. */
+export async function loadCompress(): Promise<Compress> {
+  const snappy = (await import('snappy')).default;
+  return (data) => snappy.compressSync(data);
+}
+
 export class CompressedStream extends Duplex {
   readonly mode: string;
+  /** Bytes from the socket, including those of a block that is not complete yet. */
+  receivedBytes = 0;
   readonly #socket: Duplex;
   readonly #compress: Compress;
   readonly #encoder = new S2Encoder();
@@ -48,6 +56,7 @@ export class CompressedStream extends Duplex {
     this.#compress = compress;
     this.#compresses = mode !== 's2_auto' && mode !== 's2_uncompressed';
     translateSocket(socket, this, (chunk) => {
+      this.receivedBytes += chunk.length;
       this.#decode(chunk);
     });
   }

@@ -1,10 +1,10 @@
 /** Owns connecting to another server's leaf node listener and reading its first INFO, with TLS before or after that. */
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { connect as connectTls, type TLSSocket } from 'node:tls';
+import { checkServerIdentity, connect as connectTls, type PeerCertificate, type TLSSocket } from 'node:tls';
 import type { Runtime } from '../../base/runtime.ts';
 import type { DialingTlsOptions, LeafRemoteOptions, LeafUrl } from '../config/index.ts';
-import { agree, type Compress, CompressedStream } from './compression.ts';
+import { agree, CompressedStream, loadCompress } from './compression.ts';
 import { readInfo, type LeafInfo } from './far-server.ts';
 import { readFirstInfo } from './first-line.ts';
 
@@ -18,12 +18,8 @@ export interface Dialled {
 export interface DialOptions {
   readonly runtime: Runtime;
   readonly remote: LeafRemoteOptions;
-  /** The name expected in the other side's certificate if `url` contains only an address. */
-  readonly serverName: string | undefined;
   /** Aborted when the connection is no longer wanted. */
   readonly signal: AbortSignal;
-  /** Undefined if connections are not compressed. */
-  readonly compress: Compress | undefined;
   /** Returns an INFO that asks for compression in this mode. */
   readonly offer: (mode: string) => Buffer;
 }
@@ -73,11 +69,19 @@ function openSocket({ host, port }: LeafUrl, { runtime, remote, signal }: DialOp
   });
 }
 
-function secure(socket: Socket, url: LeafUrl, { remote, runtime, serverName }: DialOptions): Promise<TLSSocket> {
+function secure(socket: Socket, url: LeafUrl, { remote, runtime }: DialOptions): Promise<TLSSocket> {
   const { tls } = remote;
   return new Promise((resolve, reject) => {
-    const host = isIP(url.host) === 0 ? url.host : (serverName ?? url.host);
-    const stream = connectTls({ socket, host, ...(isIP(host) === 0 && { servername: host }), ...contextOptions(tls) });
+    // Servers advertise IP addresses, which their certificates often lack. The configured names count for them.
+    const names = isIP(url.host) === 0 ? [url.host] : [url.host, ...remote.urls.map(({ host }) => host)];
+    const servername = names.find((name) => isIP(name) === 0);
+    const stream = connectTls({
+      socket,
+      host: url.host,
+      ...(servername !== undefined && { servername }),
+      ...contextOptions(tls),
+      checkServerIdentity: (_host, certificate) => mismatchOf(names, certificate),
+    });
     const timer = runtime.after(tls?.timeoutMs ?? DEFAULT_TLS_TIMEOUT_MS, () => {
       stream.destroy(new Error('no TLS handshake in time'));
     });
@@ -95,6 +99,12 @@ function secure(socket: Socket, url: LeafUrl, { remote, runtime, serverName }: D
       resolve(stream);
     });
   });
+}
+
+/** Returns undefined if the certificate is for one of the names. */
+function mismatchOf(names: readonly string[], certificate: PeerCertificate): Error | undefined {
+  const errors = names.map((name) => checkServerIdentity(name, certificate));
+  return errors.includes(undefined) ? undefined : errors[0];
 }
 
 function contextOptions(tls: DialingTlsOptions | undefined) {
@@ -124,15 +134,16 @@ async function expectInfo(stream: Duplex, runtime: Runtime, timeoutMs: number): 
   const fields = await readFirstInfo(stream, runtime, timeoutMs);
   if (fields === undefined) throw new Error('no INFO came first');
   const info = readInfo(fields);
-  if (info.urls !== undefined) return info;
+  if (info.isForLeafs) return info;
   throw new Error('attempted to connect to wrong port: it is not one for leaf links');
 }
 
 /** Adds compression to the connection if both sides want it. */
 async function compressed(dialled: Dialled, options: DialOptions): Promise<Dialled> {
-  const { remote, runtime, compress, offer } = options;
+  const { remote, runtime, offer } = options;
   const agreement = agree(remote.compression, dialled.info.compression);
-  if (agreement.kind !== 'compressed' || compress === undefined) return dialled;
+  if (agreement.kind !== 'compressed') return dialled;
+  const compress = await loadCompress();
   dialled.transport.write(offer(agreement.mode));
   const transport = new CompressedStream(dialled.transport, agreement.mode, compress);
   return { transport, info: await expectInfo(transport, runtime, remote.firstInfoTimeoutMs) };

@@ -15,6 +15,13 @@ export interface FarServer {
   readonly headers: boolean;
   /** The account at its end of the connection, if it names one. */
   readonly account: string;
+  /** Largest message, with its headers, that does not make it close the link. Undefined: it does not say. */
+  readonly maxMessageBytes: number | undefined;
+  /** True if it sends `+OK` while it receives. */
+  readonly sendsReceipts: boolean;
+  /** Numbers of its remote, and of that remote's attempt, that opened the connection. 0 if it does not name them. */
+  readonly remote: number;
+  readonly attempt: number;
 }
 
 /** The INFO of a server that accepts leaf connections. */
@@ -27,8 +34,10 @@ export interface LeafInfo extends FarServer {
   readonly isTerms: boolean;
   /** True if such an INFO will follow. */
   readonly termsFollow: boolean;
-  /** `host:port` of its leaf node listeners. Undefined if this is not one of them. */
-  readonly urls: readonly string[] | undefined;
+  /** False for the first INFO of another kind of listener. */
+  readonly isForLeafs: boolean;
+  /** `host:port` of the leaf node listeners in its cluster, and of those for WebSockets. */
+  readonly urls: readonly string[];
   readonly webSocketUrls: readonly string[];
   /** Subjects that this side may receive and send. */
   readonly imports: GateRules;
@@ -69,16 +78,12 @@ export function readInfo(fields: JsonObject): LeafInfo {
     tlsRequired: flagIn(fields, 'tls_required'),
     isTerms: flagIn(fields, 'connect_info'),
     termsFollow: flagIn(fields, 'info_on_connect'),
-    urls: Array.isArray(urls) && numberIn(fields, 'client_id') !== 0 ? textsIn(fields, 'leafnode_urls') : undefined,
+    isForLeafs: Array.isArray(urls) && numberIn(fields, 'client_id') !== 0,
+    urls: textsIn(fields, 'leafnode_urls'),
     webSocketUrls: textsIn(fields, 'ws_connect_urls'),
     imports: rulesIn(fields, 'import'),
     exports: rulesIn(fields, 'export'),
   };
-}
-
-/** The addresses in a later INFO; empty if it contains none. */
-export function readUrls(fields: JsonObject): readonly string[] {
-  return textsIn(fields, 'leafnode_urls');
 }
 
 export function readConnect(fields: JsonObject): LeafConnect {
@@ -103,6 +108,10 @@ function farServer(fields: JsonObject, name: string, serverId: string): FarServe
     jetStream: flagIn(fields, 'jetstream'),
     headers: flagIn(fields, 'headers'),
     account: textIn(fields, 'remote_account'),
+    maxMessageBytes: flagIn(fields, 'skips_oversized') ? Infinity : numberIn(fields, 'max_payload') || undefined,
+    sendsReceipts: flagIn(fields, 'sends_receipts'),
+    remote: numberIn(fields, 'remote_number'),
+    attempt: numberIn(fields, 'remote_attempt'),
   };
 }
 

@@ -1,6 +1,8 @@
 /** Public interface of leafnode/: connections to servers outside this cluster. Only loaded if they are configured. */
+import { loadCompress } from './compression.ts';
 import { LeafNodes, type LeafNodesParts } from './leaf-nodes.ts';
 
+export type { RefusedLogin } from './accepting-stage.ts';
 export type { LeafNodes, LinkWatcher } from './leaf-nodes.ts';
 export type { OpenLink } from './open-link.ts';
 
@@ -9,12 +11,8 @@ export type { OpenLink } from './open-link.ts';
  * errors of `listen`
  */
 export async function startLeafNodes(parts: Omit<LeafNodesParts, 'compress'>): Promise<LeafNodes> {
-  const { listener, remotes } = parts.options;
-  const isWanted = [...remotes, ...(listener === undefined ? [] : [listener])].some(
-    ({ compression }) => compression !== 'off',
-  );
-  const snappy = isWanted ? (await import('snappy')).default : undefined;
-  const leafNodes = new LeafNodes({ ...parts, compress: snappy && ((data) => snappy.compressSync(data)) });
+  const { compression = 'off' } = parts.options.listener ?? {};
+  const leafNodes = new LeafNodes({ ...parts, compress: compression === 'off' ? undefined : await loadCompress() });
   await leafNodes.start();
   return leafNodes;
 }

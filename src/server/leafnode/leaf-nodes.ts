@@ -9,24 +9,29 @@ import type { FrontEnd } from '../client/front-end.ts';
 import { clientUrls } from '../client/client-urls.ts';
 import { ConfiguredAuthenticator } from '../client/login/configured-authenticator.ts';
 import type { AdmitLeaf } from '../client/websocket/index.ts';
-import type { Identity } from '../client/login/connection-auth.ts';
+import { closeSurplus } from '../client/login-review.ts';
+import type { Authenticator, Identity } from '../client/login/connection-auth.ts';
 import { createNonce } from '../client/login/nonce.ts';
 import { ChunkPool, ERR } from '../protocol/index.ts';
 import { agree, CompressedStream, type Compress } from './compression.ts';
-import type { LeafCompression, LeafNodeOptions, LeafRemoteOptions, LeafUrl, ServerOptions } from '../config/index.ts';
+import type { LeafCompression, LeafNodeOptions, LeafUrl, ServerOptions } from '../config/index.ts';
 import { quoted } from '../logging/printable.ts';
-import { AcceptingStage } from './accepting-stage.ts';
+import { AcceptingStage, type RefusedLogin } from './accepting-stage.ts';
 import { credentialsFor } from './credentials.ts';
 import { dial, type Dialled } from './dial.ts';
 import { readFirstInfo } from './first-line.ts';
+import { LeaderMigration } from './leader-migration.ts';
 import { LeafListener, type Arrival } from './leaf-listener.ts';
 import { LinkConnection, type LinkAddress, type LinkContext, type LinkLimits } from './link-connection.ts';
+import { LinkReplacement } from './link-replacement.ts';
+import type { LinkRights } from './link-rights.ts';
 import type { LinkTerms } from './link-terms.ts';
 import { LoopGuard } from './loop-guard.ts';
 import { OpenLink } from './open-link.ts';
 import { connectFields, infoLine, type OwnFacts } from './own-info.ts';
 import { OwnServices } from './own-services.ts';
-import { Remote } from './remote.ts';
+import type { Remote } from './remote.ts';
+import { Remotes } from './remotes.ts';
 import { SolicitingStage } from './soliciting-stage.ts';
 import { Speakers } from './speakers.ts';
 
@@ -37,6 +42,7 @@ export interface LinkWatcher {
   linked(link: OpenLink): void;
   /** The link has closed for `reason`. */
   unlinked(link: OpenLink, reason: string): void;
+  linkRefused(login: RefusedLogin): void;
 }
 
 export interface LeafNodesParts {
@@ -50,7 +56,9 @@ export interface LeafNodesParts {
   readonly accounts: AccountRegistry;
   /** This server's cluster node; undefined for a standalone server without JetStream. */
   readonly cluster: ClusterNode | undefined;
-  /** Undefined: links are not compressed. */
+  /** Returns the addresses of this cluster's listeners for WebSockets. Default: there are none. */
+  readonly webSocketUrls?: () => readonly string[];
+  /** Undefined: accepted links are not compressed. */
   readonly compress?: Compress | undefined;
   readonly watcher?: LinkWatcher;
   /** Opens a connection to another server; by default over the network. */
@@ -72,23 +80,28 @@ export class LeafNodes {
   readonly #context: LinkContext;
   readonly #listener: LeafListener | undefined;
   /** Authenticator for leaf links. Undefined: servers log in as clients do. */
-  readonly #authenticator: ConfiguredAuthenticator | undefined;
-  readonly remotes: readonly Remote[];
+  #authenticator: ConfiguredAuthenticator | undefined;
+  readonly #remotes: Remotes;
+  readonly #replacement: LinkReplacement;
+  /** Undefined if this server is in no cluster. */
+  readonly #migration: LeaderMigration | undefined;
   readonly #accounts = new Map<string, AccountLinks>();
   readonly #connections = new Set<LinkConnection>();
   readonly #links = new Set<OpenLink>();
   #tickTimer: Timer | undefined;
   #closed = false;
   #toldUrls = '';
-  #reviewDue = false;
+  /** The options in force. A reload does not change those of the listener. */
+  #options: LeafNodeOptions;
 
   /** @throws OpenSSL's error if a certificate is invalid */
   constructor(parts: LeafNodesParts) {
     this.#parts = parts;
-    const { runtime, logger, frontEnd, options } = parts;
+    const { runtime, logger, frontEnd, options, cluster } = parts;
+    this.#options = options;
     const pool = new ChunkPool();
     this.#context = { runtime, logger, turnEnd: frontEnd.turnEnd, pool, limits: () => this.#limits() };
-    const { listener, remotes, reconnectMs } = options;
+    const { listener } = options;
     const security = listener?.login.security;
     this.#authenticator = security && new ConfiguredAuthenticator(security, logger);
     this.#listener =
@@ -103,27 +116,34 @@ export class LeafNodes {
           void this.#compressIfWanted(arrival);
         },
       });
-    this.remotes = remotes.map((remote) => {
-      const link = (dialled: Dialled, url: LeafUrl): LinkConnection => this.#solicit(remote, dialled, url);
-      const offer = (mode: string): Buffer => infoLine(this.#own(), { kind: 'offer', compression: mode });
-      const compression = { compress: parts.compress, offer };
-      return new Remote({ options: remote, reconnectMs, runtime, logger, link, dial: parts.dial ?? dial, compression });
+    this.#remotes = new Remotes({
+      runtime,
+      logger,
+      reconnectMs: () => this.#options.reconnectMs,
+      dial: parts.dial ?? dial,
+      offer: (compression) => infoLine(this.#own(), { kind: 'offer', compression }),
+      link: (remote, dialled, url) => this.#solicit(remote, dialled, url),
+    });
+    this.#replacement = new LinkReplacement(() => this.#links, cluster);
+    const remotes = (): Iterable<Remote> => this.#remotes.all();
+    this.#migration = cluster?.clustered === true ? new LeaderMigration({ cluster, runtime, remotes }) : undefined;
+    parts.accounts.follow({
+      accountChanged: ({ name, maxLeafNodes }) => {
+        if (maxLeafNodes >= 0) closeSurplus(this.#acceptedIn(name), maxLeafNodes);
+      },
     });
   }
 
   /** Takes over a transport on which another server awaits INFO. */
-  admit(transport: Duplex, origin: LinkOrigin, connectionType: ConnectionType = 'LEAFNODE'): void {
-    const greeted = { connectionId: this.#parts.frontEnd.nextConnectionId(), nonce: createNonce() };
-    transport.write(this.#firstInfo(greeted, connectionType));
-    void this.#compressIfWanted({ transport, connectionType, security: undefined, ...origin, ...greeted });
+  admit(transport: Duplex, origin: LinkOrigin): void {
+    void this.#compressIfWanted(this.#greet(transport, origin, 'LEAFNODE'));
   }
 
   /** The function that admits leaf links over WebSocket; undefined if this server accepts no leaf links. */
   get admitWebSocket(): AdmitLeaf | undefined {
     if (this.#listener === undefined) return undefined;
-    return (transport, origin) => {
-      this.admit(transport, origin, 'LEAFNODE_WS');
-    };
+    return (transport, origin, authenticator) =>
+      this.#accept(this.#greet(transport, origin, 'LEAFNODE_WS'), authenticator);
   }
 
   /** Port of the leaf listener; 0 if there is none. */
@@ -137,52 +157,43 @@ export class LeafNodes {
 
   /** @throws the listener's error, e.g. EADDRINUSE */
   async start(): Promise<void> {
-    const { listener } = this.#parts.options;
+    const { listener } = this.#options;
     await this.#listener?.listen();
     if (listener !== undefined) {
       this.#parts.logger.info({}, `Listening for leafnode connections on ${listener.host}:${this.port}`);
     }
-    const { cluster, accounts } = this.#parts;
+    const { cluster } = this.#parts;
     if (cluster !== undefined && listener !== undefined) {
       cluster.setLeafUrls(this.#ownUrls());
       cluster.onNodesChange(() => {
         this.#tellUrls();
       });
     }
-    for (const remote of this.remotes) remote.start();
-    const review = (): void => {
-      this.#reviewLogins();
-    };
-    accounts.follow({ accountChanged: review, accountGone: review });
+    this.linkRemotes();
   }
 
-  /** Applies reloaded TLS and login settings. @throws OpenSSL's error if a certificate is invalid */
-  reload({ listener }: LeafNodeOptions): void {
+  /** Keeps a link to each remote of the options in force, and to no other. */
+  linkRemotes(): void {
+    if (this.#closed) return;
+    this.#remotes.configure(this.#options.remotes);
+    this.#migration?.watch();
+  }
+
+  /** Applies to further links. @throws OpenSSL's error if a certificate is invalid; then nothing changes */
+  reloadTls({ listener }: LeafNodeOptions): void {
     if (listener?.tls !== undefined) this.#listener?.reloadTls(listener.tls);
-    if (listener?.login.security === undefined) return;
-    this.#authenticator?.configure(listener.login.security);
-    this.#reviewLogins();
   }
 
-  /** Checks the credentials of linked servers again, after users or accounts have changed. */
-  #reviewLogins(): void {
-    if (this.#reviewDue) return;
-    this.#reviewDue = true;
-    // The check is deferred, because the authenticator may be notified of the change after this call.
-    this.#parts.runtime.defer(() => {
-      this.#reviewDue = false;
-      for (const link of [...this.#links]) this.#review(link);
-    });
-  }
-
-  /** Closes the link if its login is now refused or has other rights. New rights apply when the server reconnects. */
-  #review({ connection, terms: { login, identity } }: OpenLink): void {
-    if (login === undefined) return;
-    const authenticator = this.#authenticator ?? this.#parts.frontEnd.authenticator;
-    authenticator.authenticate(login, (outcome) => {
-      if (outcome.kind === 'accepted' && hasSameRights(outcome.identity, identity!)) return;
-      connection.close('Credentials Revoked', ERR.authorization);
-    });
+  /** Applies reloaded remotes and logins. Undefined: the configuration has no leaf links any more. */
+  reload(options: LeafNodeOptions | undefined): void {
+    this.#options = options ?? { ...this.#options, remotes: [] };
+    this.linkRemotes();
+    const security = options?.listener?.login.security;
+    const hadOwnUsers = this.#authenticator !== undefined;
+    if (security === undefined) this.#authenticator = undefined;
+    else if (this.#authenticator !== undefined) this.#authenticator.configure(security);
+    else this.#authenticator = new ConfiguredAuthenticator(security, this.#parts.logger);
+    if (hadOwnUsers || security !== undefined) for (const { terms } of [...this.#links]) terms.rights.reviewLogin();
   }
 
   /** Closes all links after their pending output. */
@@ -190,8 +201,15 @@ export class LeafNodes {
     this.#closed = true;
     this.#tickTimer?.cancel();
     this.#listener?.close();
-    for (const remote of this.remotes) remote.stop();
+    this.#migration?.stop();
+    this.#remotes.stop();
     for (const connection of [...this.#connections]) connection.close('Server Shutdown');
+  }
+
+  #greet(transport: Duplex, origin: LinkOrigin, connectionType: ConnectionType): Arrival {
+    const greeted = { connectionId: this.#parts.frontEnd.nextConnectionId(), nonce: createNonce() };
+    transport.write(this.#firstInfo(greeted, connectionType));
+    return { transport, connectionType, security: undefined, ...origin, ...greeted };
   }
 
   #firstInfo({ connectionId, nonce }: Pick<Arrival, 'connectionId' | 'nonce'>, type: ConnectionType): Buffer {
@@ -201,14 +219,13 @@ export class LeafNodes {
 
   /** Compression to offer. WebSocket links get none, because the reference server compresses their framing too. */
   #compressionFor(type: ConnectionType): LeafCompression {
-    const { options, compress } = this.#parts;
-    return compress === undefined || type === 'LEAFNODE_WS' ? 'off' : options.listener!.compression;
+    return this.#parts.compress === undefined || type === 'LEAFNODE_WS' ? 'off' : this.#options.listener!.compression;
   }
 
   /** Negotiates compression: the other server may answer INFO with its own INFO before it sends CONNECT. */
   async #compressIfWanted(arrival: Arrival): Promise<void> {
-    const { options, compress, runtime } = this.#parts;
-    const { login } = options.listener!;
+    const { compress, runtime } = this.#parts;
+    const { login } = this.#options.listener!;
     const own = this.#compressionFor(arrival.connectionType);
     if (compress === undefined || own === 'off') {
       this.#accept(arrival);
@@ -236,12 +253,17 @@ export class LeafNodes {
     }
   }
 
-  #accept({ transport, nonce, security, connectionType, ...address }: Arrival): void {
-    const { options, serverOptions, frontEnd } = this.#parts;
+  /** `ofEntrance`: decides instead of the clients' authenticator, unless leaf links have users of their own. */
+  #accept(
+    { transport, nonce, security, connectionType, ...address }: Arrival,
+    ofEntrance?: Authenticator,
+  ): LinkConnection {
+    const { serverOptions, frontEnd, watcher } = this.#parts;
+    const options = this.#options;
     const connection = this.#connect(transport, address);
     const { login } = options.listener!;
     const stage = new AcceptingStage(connection, {
-      authenticator: this.#authenticator ?? frontEnd.authenticator,
+      authenticator: () => this.#authenticator ?? ofEntrance ?? frontEnd.authenticator,
       connectionType,
       certificate: security?.mapsUser === true ? (security.certificate ?? 'missing') : undefined,
       nonce,
@@ -256,23 +278,29 @@ export class LeafNodes {
         return infoLine(this.#own(), { kind: 'terms', connectionId, account, isSystem, ...rules });
       },
       opened: (terms) => this.#openAccepted(connection, terms),
+      refused: (refusal) => {
+        frontEnd.refusals.connectionClosed(refusal.reason);
+        watcher?.linkRefused(refusal);
+      },
     });
     connection.begin(stage);
+    return connection;
   }
 
-  #solicit(remote: LeafRemoteOptions, { transport, info }: Dialled, url: LeafUrl): LinkConnection {
+  #solicit(remote: Remote, { transport, info }: Dialled, url: LeafUrl): LinkConnection {
     const { frontEnd } = this.#parts;
-    const credentials = credentialsFor(url, remote, info.nonce);
-    const { account, hub, requestIsolation: isolate, denyImports: denied } = remote;
+    const credentials = credentialsFor(url, remote.options, info.nonce);
+    const { account, hub, requestIsolation: isolate, denyImports: denied } = remote.options;
     const address = { connectionId: frontEnd.nextConnectionId(), host: url.host, port: url.port };
     const connection = this.#connect(transport, address);
     const { compression } = connection;
-    const connect = connectFields(this.#own(), { account, hub, isolate, denied, credentials, compression });
+    const connect = connectFields(this.#own(), { account, hub, isolate, denied, credentials, compression, remote });
     const stage = new SolicitingStage(connection, {
-      remote,
+      remote: remote.options,
       info,
       connect,
-      opened: (terms) => {
+      opened: (terms, latest) => {
+        remote.discovered(latest);
         this.#open(connection, terms, remote);
       },
     });
@@ -291,17 +319,19 @@ export class LeafNodes {
 
   /** Opens an accepted link. Returns the error text if the account has too many links, otherwise undefined. */
   #openAccepted(connection: LinkConnection, terms: LinkTerms): string | undefined {
-    const ofAccount = [...this.#links].filter((link) => link.account === terms.account);
-    // The other server may have reconnected before this one noticed that its old link broke.
-    const before = ofAccount.find((link) => link.terms.identity !== undefined && isSameLink(link.terms, terms));
-    before?.connection.close('Duplicate Remote LeafNode Connection', 'Duplicate Remote LeafNode Connection');
+    this.#replacement.replaceBy(terms);
     const limit = this.#parts.accounts.all().find(({ name }) => name === terms.account)?.maxLeafNodes ?? -1;
-    if (limit >= 0 && ofAccount.length - (before === undefined ? 0 : 1) >= limit) return ERR.maxAccountConnections;
+    if (limit >= 0 && this.#acceptedIn(terms.account).length >= limit) return ERR.maxAccountConnections;
     this.#open(connection, terms, undefined);
     return undefined;
   }
 
-  #open(connection: LinkConnection, terms: LinkTerms, remote: LeafRemoteOptions | undefined): void {
+  #acceptedIn(account: string): LinkRights[] {
+    const accepted = [...this.#links].filter(({ terms }) => terms.account === account && terms.identity !== undefined);
+    return accepted.map(({ terms }) => terms.rights);
+  }
+
+  #open(connection: LinkConnection, terms: LinkTerms, remote: Remote | undefined): void {
     const { frontEnd, logger, serverOptions, watcher } = this.#parts;
     const { security, defaultDomains } = serverOptions();
     const { account, far, isHub } = terms;
@@ -313,12 +343,14 @@ export class LeafNodes {
       shared: { isSystem, sharesApi: defaultDomains[account] === '', domain },
       services: shared.services,
       loops: shared.loops,
-      onUrls: (urls) => this.remotes.find(({ options }) => options === remote)?.discovered(urls),
+      onInfo: (info) => remote?.discovered(info),
     });
     this.#links.add(link);
+    const unwatch = frontEnd.watchRights(terms.rights);
     const unlink = isHub ? shared.speakers.linked(link.leaf.cluster) : undefined;
     connection.onClosed((reason) => {
       this.#links.delete(link);
+      unwatch();
       unlink?.();
       logger.info({ account, server: far.name, reason }, `${connection.label} - Leafnode connection closed`);
       watcher?.unlinked(link, reason);
@@ -349,9 +381,9 @@ export class LeafNodes {
   }
 
   #own(): OwnFacts {
-    const { identity, options, serverOptions } = this.#parts;
+    const { identity, serverOptions } = this.#parts;
     const { jetStream, cluster, maxPayloadBytes } = serverOptions();
-    const { host = '', tls } = options.listener ?? {};
+    const { host = '', tls } = this.#options.listener ?? {};
     return {
       ...identity,
       cluster: cluster?.name || identity.serverName,
@@ -363,26 +395,31 @@ export class LeafNodes {
       tlsRequired: tls !== undefined,
       tlsVerify: tls?.verify === true,
       leafUrls: this.#urls(),
+      webSocketUrls: this.#webSocketUrls(),
     };
   }
 
   #ownUrls(): readonly string[] {
-    const { listener } = this.#parts.options;
+    const { listener } = this.#options;
     if (listener === undefined || listener.noAdvertise) return [];
     return clientUrls({ host: listener.host, port: this.port, advertise: listener.advertise });
   }
 
   /** Leaf URLs to advertise: this node's first, then the URLs of the other nodes that are up. */
   #urls(): readonly string[] {
-    const { cluster, options } = this.#parts;
-    if (options.listener?.noAdvertise !== false) return [];
+    const { cluster } = this.#parts;
+    if (this.#options.listener?.noAdvertise !== false) return [];
     const others = cluster?.nodes().filter(({ node, up }) => up && node !== cluster.node) ?? [];
     return [...this.#ownUrls(), ...others.flatMap(({ leafUrls = [] }) => leafUrls)];
   }
 
+  #webSocketUrls(): readonly string[] {
+    return this.#options.listener?.noAdvertise === false ? (this.#parts.webSocketUrls?.() ?? []) : [];
+  }
+
   /** Sends changed leaf URLs to the servers that connected to this one, so that they can fail over. */
   #tellUrls(): void {
-    const urls = this.#urls().join(' ');
+    const urls = [...this.#urls(), ...this.#webSocketUrls()].join(' ');
     if (urls === this.#toldUrls || this.#closed) return;
     this.#toldUrls = urls;
     const line = infoLine(this.#own(), { kind: 'addresses' });
@@ -390,15 +427,15 @@ export class LeafNodes {
   }
 
   #limits(): LinkLimits {
-    const { options, serverOptions } = this.#parts;
-    const server = serverOptions();
+    const server = this.#parts.serverOptions();
     return {
       maxPayload: server.maxPayloadBytes,
       maxControlLine: server.maxControlLineBytes,
       maxPending: server.maxPendingBytes,
+      maxSubscriptions: server.maxSubscriptions,
       pingIntervalMs: server.pingIntervalMs,
       pingMax: server.pingMax,
-      writeDeadlineMs: options.writeDeadlineMs ?? server.writeDeadlineMs,
+      writeDeadlineMs: this.#options.writeDeadlineMs ?? server.writeDeadlineMs,
     };
   }
 
@@ -412,15 +449,4 @@ export class LeafNodes {
       if (this.#connections.size > 0) this.#tickLater();
     });
   }
-}
-
-function hasSameRights(one: Identity, other: Identity): boolean {
-  const rights = ({ account, permissions, responses }: Identity): string =>
-    JSON.stringify([account, permissions?.options, responses]);
-  return one === other || rights(one) === rights(other);
-}
-
-/** True if both links lead to the same account of the same server. */
-function isSameLink({ far: one }: LinkTerms, { far: other }: LinkTerms): boolean {
-  return one.name !== '' && one.name === other.name && one.cluster === other.cluster && one.account === other.account;
 }

@@ -8,11 +8,14 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { ConnectionLimits } from '../client/connection-context.ts';
 import { ConnectionLiveness } from '../client/connection-liveness.ts';
 import { ConnectionReadGate } from '../client/connection-read-gate.ts';
-import type { IdentityExpiry } from '../client/login/connection-auth.ts';
-import { type ChunkPool, ProtocolWriter } from '../protocol/index.ts';
+import type { Identity } from '../client/login/connection-auth.ts';
+import { printable } from '../logging/printable.ts';
+import { type ChunkPool, type Message, ProtocolWriter } from '../protocol/index.ts';
 import type { Flushable, TurnEnd } from '../router/index.ts';
 import { CompressedStream } from './compression.ts';
-import { LinkParser, type LinkOperations } from './link-parser.ts';
+import type { FarServer } from './far-server.ts';
+import { ADDED_HEADER_BYTES, type LinkBounds, LinkParser, type LinkOperations } from './link-parser.ts';
+import { LinkPulse } from './link-pulse.ts';
 
 /** If more output than this is pending, it is written immediately, not at the end of the turn. */
 const FLUSH_BYTES = 256 * 1024;
@@ -22,10 +25,19 @@ const LINGER_MS = 500;
  * Factor for the limit of control lines: permissions and lists of queue groups make them longer than those of clients.
  */
 const LONGER_LINES = 16;
+/** The API answers with a stored message in base64, which is larger by this factor. */
+const BASE64_GROWTH = 4 / 3;
+/** Messages are dropped at `max_pending`, but lines such as PONG are not. With this much more, the link is closed. */
+const MAX_PENDING_LINE_BYTES = 16 * 1024 * 1024;
+/** A tested link must answer within this time, plus some round trips. */
+const TEST_MS = 500;
+const TEST_ROUND_TRIPS = 4;
+/** Oversized messages are logged at most once per interval. */
+const LOG_INTERVAL_MS = 60_000;
 
 export type LinkLimits = Pick<
   ConnectionLimits,
-  'maxPayload' | 'maxControlLine' | 'maxPending' | 'pingIntervalMs' | 'pingMax' | 'writeDeadlineMs'
+  'maxPayload' | 'maxControlLine' | 'maxPending' | 'maxSubscriptions' | 'pingIntervalMs' | 'pingMax' | 'writeDeadlineMs'
 >;
 
 export interface LinkContext {
@@ -49,14 +61,18 @@ export class LinkConnection implements Flushable {
   readonly liveness: ConnectionLiveness;
   /** The current limits. They are read from the configuration again at every tick. */
   limits: LinkLimits;
-  /** When the other side's rights end. Undefined: never. */
-  expiry: IdentityExpiry | undefined;
   /** The last error that the other side sent. */
   complaint: string | undefined;
   readonly #transport: Duplex;
   readonly #parser: LinkParser;
   readonly #gate: ConnectionReadGate;
   readonly #onClosed: ((reason: string) => void)[] = [];
+  readonly #pulse: LinkPulse;
+  /** The limits of the other side's user. */
+  #user: Pick<Identity, 'expiry' | 'maxPayload'> = {};
+  #farMaxMessageBytes: number | undefined;
+  #parsedBytes = 0;
+  #oversizedLoggedMs = -Infinity;
   #flushPending = false;
   #closed = false;
   #open = false;
@@ -70,10 +86,8 @@ export class LinkConnection implements Flushable {
     this.context = context;
     this.liveness = new ConnectionLiveness(runtime, limits);
     this.writer = new ProtocolWriter(transport, { pool, nowMs: () => runtime.monotonicMs() });
-    this.#parser = new LinkParser(NO_OPERATIONS, {
-      maxPayload: limits.maxPayload,
-      maxControlLine: limits.maxControlLine * LONGER_LINES,
-    });
+    this.#pulse = new LinkPulse(runtime.monotonicMs());
+    this.#parser = new LinkParser(NO_OPERATIONS, this.#bounds());
     this.#gate = new ConnectionReadGate({
       runtime,
       transport,
@@ -100,10 +114,16 @@ export class LinkConnection implements Flushable {
     return this.#closed;
   }
 
+  /** True from the end of the handshake on, also after the link has closed. */
+  get isOpen(): boolean {
+    return this.#open;
+  }
+
   /** Starts reading. `stage` handles the operations. */
   begin(stage: LinkOperations): void {
     this.enter(stage);
     this.#transport.on('data', (chunk: Buffer) => {
+      this.#parsedBytes += chunk.length;
       this.#gate.chunkArrived(chunk.length);
       this.liveness.active(this.context.runtime.monotonicMs());
       this.#parser.feed(chunk);
@@ -127,9 +147,34 @@ export class LinkConnection implements Flushable {
   }
 
   /** Call this when the handshake is complete. From now on the other side must answer pings. */
-  opened(): void {
+  opened(far: FarServer): void {
     this.#open = true;
+    this.#farMaxMessageBytes = far.maxMessageBytes;
+    this.#pulse.getsReceipts = far.sendsReceipts;
     this.liveness.connected();
+  }
+
+  limitBy(user: Identity): void {
+    this.#user = user;
+    this.#parser.setBounds(this.#bounds());
+  }
+
+  /** False if the message would make the other side close the link. One that names no limit counts as having ours. */
+  fits(message: Message): boolean {
+    const bytes = message.bodyBytes;
+    if (bytes <= (this.#farMaxMessageBytes ?? this.limits.maxPayload)) return true;
+    const subject = message.subjectBuffer.toString('latin1', message.subjectStart, message.subjectEnd);
+    this.oversized({ subject, bytes }, 'the other server');
+    return false;
+  }
+
+  /** Reports a message that was dropped because of its size. */
+  oversized({ subject, bytes }: { readonly subject: string; readonly bytes: number }, limitOf: string): void {
+    const { runtime, logger } = this.context;
+    if (runtime.monotonicMs() - this.#oversizedLoggedMs < LOG_INTERVAL_MS) return;
+    this.#oversizedLoggedMs = runtime.monotonicMs();
+    const text = `${this.label} - messages above the max_payload of ${limitOf} are dropped`;
+    logger.warn({ subject: printable(subject), bytes }, text);
   }
 
   /** Calls `listener` once with the reason when the connection closes, or immediately if it is closed already. */
@@ -176,24 +221,54 @@ export class LinkConnection implements Flushable {
 
   tick(nowMs: number): void {
     if (this.#closed) return;
-    this.limits = this.context.limits();
-    if (this.expiry !== undefined && this.context.runtime.wallUs() >= this.expiry.atMs * 1000) {
-      this.close('Authentication Expired', this.expiry.error);
+    this.#readLimits();
+    const { expiry } = this.#user;
+    if (expiry !== undefined && this.context.runtime.wallUs() >= expiry.atMs * 1000) {
+      this.close('Authentication Expired', expiry.error);
       return;
     }
-    if (this.writer.stalledMs(nowMs) >= this.limits.writeDeadlineMs) {
-      this.#end('Slow Consumer (Write Deadline)');
-      this.writer.discard();
-      this.#transport.destroy();
+    const { writer, limits } = this;
+    const pulse = this.#pulse;
+    pulse.observe(nowMs, { receivedBytes: this.#receivedBytes, stalledMs: writer.stalledMs(nowMs) });
+    if (pulse.isStuck({ deadlineMs: limits.writeDeadlineMs, writeBytes: writer.pendingBytes - writer.gatheredBytes })) {
+      this.destroy('Slow Consumer (Write Deadline)');
       return;
     }
+    if (writer.pendingBytes > 2 * limits.maxPending + MAX_PENDING_LINE_BYTES) {
+      this.destroy('Slow Consumer (Pending Bytes)');
+      return;
+    }
+    if (this.#open && pulse.takeReceipt()) this.line('+OK\r\n');
     const { roundTripMs } = this.liveness;
     if (roundTripMs !== undefined && this.#transport instanceof CompressedStream) {
       this.#transport.roundTripMeasured(roundTripMs);
     }
     const due = this.liveness.check(nowMs, this.#open);
     if (due === 'ping') this.line('PING\r\n');
-    else if (due === 'stale') this.close('Stale Connection', 'Stale Connection');
+    if (due === 'stale' && pulse.silentMs >= limits.pingIntervalMs * limits.pingMax) {
+      this.close('Stale Connection', 'Stale Connection');
+    }
+  }
+
+  /** Tests a link that may be broken: sends a PING, and closes the link if nothing arrives soon. */
+  closeUnlessAlive(reason: string): void {
+    const { runtime } = this.context;
+    const before = this.#receivedBytes;
+    this.line('PING\r\n');
+    runtime.after(TEST_MS + TEST_ROUND_TRIPS * (this.liveness.roundTripMs ?? 0), () => {
+      // After a stall of this process, the answer is read before deferred work runs.
+      runtime.defer(() => {
+        if (this.#receivedBytes === before && !this.#transport.isPaused()) this.close(reason, reason);
+      });
+    });
+  }
+
+  /** Closes the connection at once, and discards the pending output. */
+  destroy(reason: string): void {
+    if (this.#closed) return;
+    this.#end(reason);
+    this.writer.discard();
+    this.#transport.destroy();
   }
 
   /**
@@ -215,6 +290,27 @@ export class LinkConnection implements Flushable {
     });
   }
 
+  get #receivedBytes(): number {
+    return this.#transport instanceof CompressedStream ? this.#transport.receivedBytes : this.#parsedBytes;
+  }
+
+  #readLimits(): void {
+    const { maxPayload, maxControlLine } = this.limits;
+    this.limits = this.context.limits();
+    if (this.limits.maxPayload === maxPayload && this.limits.maxControlLine === maxControlLine) return;
+    this.#parser.setBounds(this.#bounds());
+  }
+
+  /** What a client may publish must also pass when a server has added to it. */
+  #bounds(): LinkBounds {
+    const { maxPayload, maxControlLine } = this.limits;
+    return {
+      maxMessage: Math.ceil(maxPayload * BASE64_GROWTH) + ADDED_HEADER_BYTES,
+      maxPayload: this.#user.maxPayload ?? Infinity,
+      maxControlLine: maxControlLine * LONGER_LINES,
+    };
+  }
+
   #end(reason: string): void {
     this.#closed = true;
     this.#parser.stop();
@@ -230,6 +326,7 @@ const NO_OPERATIONS: LinkOperations = {
   onInfo: () => undefined,
   onConnect: () => undefined,
   onError: () => undefined,
+  onOversized: () => undefined,
   onPing: () => undefined,
   onPong: () => undefined,
   onFailure: () => undefined,

@@ -21,6 +21,8 @@ export interface LinkOperations {
   onConnect(json: Buffer): void;
   /** Handles an error that the other side sent. */
   onError(text: string): void;
+  /** Called for a message above `maxMessage`, whose bytes are skipped. `subject` is a byte string. */
+  onOversized(subject: string, bytes: number): void;
   onPing(): void;
   onPong(): void;
   /** Called at most once, as the last call: parsing ends after a failure. */
@@ -28,9 +30,15 @@ export interface LinkOperations {
 }
 
 export interface LinkBounds {
+  /** Larger messages, with their headers, are skipped. */
+  readonly maxMessage: number;
+  /** A larger payload is a failure. The headers may exceed it by `ADDED_HEADER_BYTES`. */
   readonly maxPayload: number;
   readonly maxControlLine: number;
 }
+
+/** Room for the headers that servers add to a message, for example when they read it from a stream or copy it. */
+export const ADDED_HEADER_BYTES = 32 * 1024;
 
 const LF = 0x0a;
 const CR = 0x0d;
@@ -61,6 +69,8 @@ export class LinkParser {
   #pending: Buffer[] = [];
   #pendingBytes = 0;
   #needed = 0;
+  /** Bytes of an oversized message that are still to come. */
+  #skipped = 0;
 
   /** Offsets of the arguments in the current line. */
   readonly #starts: number[] = [];
@@ -89,6 +99,7 @@ export class LinkParser {
 
   setBounds(bounds: LinkBounds): void {
     this.#bounds = bounds;
+    this.#lineBytes = 0;
   }
 
   /** Parses `chunk`, whose bytes must not change afterwards. */
@@ -138,11 +149,17 @@ export class LinkParser {
   #consume(input: Buffer): number {
     let at = 0;
     while (at < input.length && !this.#halted()) {
-      const next = this.#operation(input, at, input.length);
+      const next = this.#skipped > 0 ? this.#skip(at, input.length) : this.#operation(input, at, input.length);
       if (next < 0) break;
       at = next;
     }
     return at;
+  }
+
+  #skip(at: number, end: number): number {
+    const bytes = Math.min(this.#skipped, end - at);
+    this.#skipped -= bytes;
+    return at + bytes;
   }
 
   /** Handles the operation at `at` in `buffer[0, end)`. Returns the offset of its end, or INCOMPLETE or FAILED. */
@@ -165,6 +182,12 @@ export class LinkParser {
     if (!isMessageVerb(buffer, at)) return this.#control(buffer, at, lineFeed) ? lineFeed + 1 : FAILED;
     const sameSubject = lineBytes > 0 && common > this.#subjectEnd;
     if (!this.#readMessageLine(buffer, at, lineFeed, first === UPPER_H)) return FAILED;
+    if (this.#totalBytes > this.#bounds.maxMessage) {
+      this.#skipped = this.#totalBytes + 2;
+      const subject = buffer.toString('latin1', at + this.#subjectStart, at + this.#subjectEnd);
+      this.#operations.onOversized(subject, this.#totalBytes);
+      return lineFeed + 1;
+    }
     const newLineBytes = lineFeed + 1 - at;
     if (newLineBytes <= REMEMBERED_LINE_BYTES) {
       copyBytes(this.#line, 0, buffer, at, lineFeed + 1);
@@ -211,7 +234,7 @@ export class LinkParser {
     const total = this.#size(buffer, this.#count - 1);
     const headers = withHeaders ? this.#size(buffer, this.#count - 2) : 0;
     if (total < 0 || headers < 0 || headers > total) return this.#malformed();
-    if (total > this.#bounds.maxPayload) {
+    if (total - Math.min(headers, ADDED_HEADER_BYTES) > this.#bounds.maxPayload) {
       this.#fail('payloadTooLarge');
       return false;
     }

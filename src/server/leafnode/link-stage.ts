@@ -28,6 +28,10 @@ export abstract class LinkStage implements LinkOperations {
   abstract onConnect(json: Buffer): void;
   abstract onError(text: string): void;
 
+  onOversized(subject: string, bytes: number): void {
+    this.connection.oversized({ subject, bytes }, 'this server');
+  }
+
   onPing(): void {
     this.connection.line('PONG\r\n');
   }
@@ -46,6 +50,10 @@ export abstract class LinkStage implements LinkOperations {
 /** A stage before both sides have identified themselves. Messages and interest are not allowed yet. */
 export abstract class HandshakeStage extends LinkStage {
   override onMessage(): void {
+    this.unexpected();
+  }
+
+  override onOversized(): void {
     this.unexpected();
   }
 

@@ -1,6 +1,7 @@
 /** Owns what both sides of a leaf connection agreed on in the handshake, and which subjects never pass one. */
-import type { AuthenticationAttempt, Identity } from '../client/login/connection-auth.ts';
+import type { Identity } from '../client/login/connection-auth.ts';
 import type { FarServer } from './far-server.ts';
+import type { LinkRights } from './link-rights.ts';
 import type { GateRules } from './subject-gate.ts';
 import { INTERNAL_SUBJECTS } from './speakers.ts';
 
@@ -16,9 +17,9 @@ export interface LinkTerms {
   readonly outgoing: readonly GateRules[];
   readonly incoming: readonly GateRules[];
   readonly told: readonly GateRules[];
-  /** The other server's rights here, and the login that it used. Undefined: this server opened the connection. */
+  /** The user as which the other server logged in. Undefined: this server opened the connection. */
   readonly identity: Identity | undefined;
-  readonly login: AuthenticationAttempt | undefined;
+  readonly rights: LinkRights;
 }
 
 const API_SUBJECTS = ['$JS.API.>', '$KV.>', '$OBJ.>'];

@@ -4,7 +4,7 @@
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { AllowedAnswers } from '../client/login/allowed-answers.ts';
-import { classifySubject, type Message, NO_BYTES, publishViolation, subscriptionViolation } from '../protocol/index.ts';
+import { classifySubject, type Message, NO_BYTES, publishViolation } from '../protocol/index.ts';
 import {
   type AccountSubjects,
   LeafPeer,
@@ -13,7 +13,7 @@ import {
   type SubjectRouter,
 } from '../router/index.ts';
 import type { Publisher } from '../router/types.ts';
-import { parseFields, readUrls } from './far-server.ts';
+import { type LeafInfo, parseFields, readInfo } from './far-server.ts';
 import type { LinkConnection } from './link-connection.ts';
 import { LinkStage } from './link-stage.ts';
 import { commonRules, ownDomainRules, type LinkTerms, type SharedAccount } from './link-terms.ts';
@@ -34,8 +34,6 @@ const AT = 0x40;
 /** Number of dots in an ack reply. A stored message's own subject may follow it. */
 const DOTS_IN_ACK = 8;
 const NO_GROUPS: readonly string[] = [];
-/** Prefix of the subjects that each server subscribes to in order to detect loops of links. */
-const LOOP_SUBJECTS = '$LDS.';
 
 export interface LinkTraffic {
   inMessages: number;
@@ -62,8 +60,8 @@ export interface LinkParts {
   readonly shared: SharedAccount;
   readonly services: OwnServices;
   readonly loops: LoopGuard;
-  /** Called with further addresses of the other side. */
-  readonly onUrls: (urls: readonly string[]) => void;
+  /** Called with each further INFO of the other side. */
+  readonly onInfo: (info: LeafInfo) => void;
 }
 
 export class OpenLink extends LinkStage implements Publisher, LeafPort {
@@ -112,7 +110,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
 
   begin(): void {
     this.connection.enter(this);
-    this.connection.opened();
+    this.connection.opened(this.terms.far);
     this.connection.onClosed(() => {
       this.#told.end();
       this.#account.dropLeaf(this.leaf);
@@ -169,7 +167,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
 
   send(message: Message, groups: readonly Buffer[], publisher: Publisher | undefined): boolean {
     const { connection, traffic } = this;
-    if (connection.closed) return false;
+    if (connection.closed || !connection.fits(message)) return false;
     const { writer, context } = connection;
     const { maxPending } = connection.limits;
     const pending = writer.pendingBytes;
@@ -222,15 +220,6 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
       connection.close('Loop Detected', `Loop detected for leafnode account="${terms.account}". ${wait}`);
       return;
     }
-    const { permissions } = terms.identity ?? {};
-    if (
-      permissions?.maySubscribe(subject, queue) === false &&
-      classifySubject(subject) === 'literal' &&
-      !subject.startsWith(LOOP_SUBJECTS)
-    ) {
-      connection.close('Permissions Violation', subscriptionViolation(subject, queue));
-      return;
-    }
     this.#want(subject, queue, weight);
   }
 
@@ -240,7 +229,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
 
   override onInfo(json: Buffer): void {
     const fields = parseFields(json);
-    if (fields !== undefined) this.#parts.onUrls(readUrls(fields));
+    if (fields !== undefined) this.#parts.onInfo(readInfo(fields));
   }
 
   /** A repeated CONNECT changes nothing. */
@@ -257,9 +246,12 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
     const key = queue === undefined ? subject : `${subject} ${queue}`;
     const before = this.#wanted.get(key) ?? 0;
     if (before === members) return;
+    if (before === 0 && !this.terms.rights.admitsInterest(subject, queue)) return;
+    if (members === 0) this.terms.rights.interestEnded();
     if (members === 0) this.#wanted.delete(key);
     else this.#wanted.set(key, members);
-    if (this.#outgoing.passesInterest(subject)) this.#account.setLeafInterest(this.leaf, subject, queue, members);
+    if (this.#outgoing.passesInterest(subject, queue))
+      this.#account.setLeafInterest(this.leaf, subject, queue, members);
   }
 
   /**

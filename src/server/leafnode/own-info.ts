@@ -9,6 +9,9 @@ import type { GateRules } from './subject-gate.ts';
  */
 const PROTOCOL = 1;
 
+/** What this server does beyond the protocol. Other servers ignore members that they don't know. */
+const ABILITIES = { skips_oversized: true, sends_receipts: true };
+
 export interface OwnFacts {
   readonly serverId: string;
   readonly serverName: string;
@@ -25,6 +28,8 @@ export interface OwnFacts {
   readonly tlsVerify: boolean;
   /** `host:port` of the leaf node listeners in this cluster. */
   readonly leafUrls: readonly string[];
+  /** The same for the listeners for WebSockets that take leaf links. */
+  readonly webSocketUrls: readonly string[];
 }
 
 export type InfoOccasion =
@@ -62,6 +67,8 @@ export function infoLine(own: OwnFacts, occasion: InfoOccasion): Buffer {
     domain: own.domain || undefined,
     api_lvl: API_LEVEL,
     leafnode_urls: own.leafUrls,
+    ws_connect_urls: own.webSocketUrls.length > 0 ? own.webSocketUrls : undefined,
+    ...ABILITIES,
     ...fieldsFor(occasion),
   };
   return Buffer.from(`INFO ${JSON.stringify(fields)} \r\n`);
@@ -108,6 +115,7 @@ export function connectFields(
     readonly denied: readonly string[];
     readonly credentials: Readonly<Record<string, string>>;
     readonly compression: string;
+    readonly remote: { readonly number: number; readonly attempt: number };
   },
 ): JsonObject {
   return {
@@ -125,5 +133,8 @@ export function connectFields(
     is_hub: link.hub || undefined,
     isolate: link.isolate || undefined,
     deny_pub: link.denied.length > 0 ? link.denied : undefined,
+    remote_number: link.remote.number,
+    remote_attempt: link.remote.attempt,
+    ...ABILITIES,
   };
 }

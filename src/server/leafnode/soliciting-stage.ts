@@ -3,6 +3,7 @@ import type { JsonObject } from '../../base/json-fields.ts';
 import type { LeafRemoteOptions } from '../config/index.ts';
 import { parseFields, readInfo, type LeafInfo } from './far-server.ts';
 import type { LinkConnection } from './link-connection.ts';
+import { LinkRights } from './link-rights.ts';
 import { HandshakeStage } from './link-stage.ts';
 import type { LinkTerms } from './link-terms.ts';
 
@@ -15,7 +16,8 @@ export interface SolicitingParts {
   readonly info: LeafInfo;
   /** The fields of CONNECT. */
   readonly connect: JsonObject;
-  readonly opened: (terms: LinkTerms) => void;
+  /** `info`: the other side's latest INFO. */
+  readonly opened: (terms: LinkTerms, info: LeafInfo) => void;
 }
 
 export class SolicitingStage extends HandshakeStage {
@@ -68,16 +70,19 @@ export class SolicitingStage extends HandshakeStage {
   #open(info: LeafInfo): void {
     const { remote, opened } = this.#parts;
     const { denyImports, denyExports } = remote;
-    opened({
-      account: remote.account,
-      far: info,
-      isHub: !remote.hub,
-      isolated: remote.isolate,
-      outgoing: [info.exports, { deny: denyExports }],
-      incoming: [{ deny: denyImports }],
-      told: [info.imports, { deny: denyImports }],
-      identity: undefined,
-      login: undefined,
-    });
+    opened(
+      {
+        account: remote.account,
+        far: info,
+        isHub: !remote.hub,
+        isolated: remote.isolate,
+        outgoing: [info.exports, { deny: denyExports }],
+        incoming: [{ deny: denyImports }],
+        told: [info.imports, { deny: denyImports }],
+        identity: undefined,
+        rights: new LinkRights(this.connection, undefined),
+      },
+      info,
+    );
   }
 }

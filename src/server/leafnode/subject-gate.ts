@@ -2,8 +2,9 @@
 import { byteString } from '../../base/byte-string.ts';
 import { SubjectCover } from '../../base/subject-cover.ts';
 import { subjectsCollide, SubjectMatcher } from '../../base/subjects.ts';
+import { QueueRules, withoutQueues } from './queue-rules.ts';
 
-/** Subjects as text, with wildcards. */
+/** Subjects as text, with wildcards. A rule for interest may name a queue group after a blank. */
 export interface GateRules {
   /** Undefined allows everything. */
   readonly allow?: readonly string[] | undefined;
@@ -19,11 +20,16 @@ export class SubjectGate {
   readonly #deny: SubjectMatcher;
   readonly #allowed: readonly string[] | undefined;
   readonly #denied: SubjectCover;
+  readonly #queues: QueueRules | undefined;
 
   /** Combines several rules: only what all of them allow may pass. At most one may have `allow`. */
   constructor(...rules: readonly GateRules[]) {
-    const allow = rules.find((each) => each.allow !== undefined)?.allow;
-    const deny = [...new Set(rules.flatMap((each) => each.deny ?? []))];
+    const combined = {
+      allow: rules.find((each) => each.allow !== undefined)?.allow,
+      deny: [...new Set(rules.flatMap((each) => each.deny ?? []))],
+    };
+    const { allow, deny } = withoutQueues(combined);
+    this.#queues = QueueRules.of(combined);
     this.#allow = allow && new SubjectMatcher(allow);
     this.#deny = new SubjectMatcher(deny);
     this.#allowed = allow?.map(byteString);
@@ -37,8 +43,8 @@ export class SubjectGate {
   }
 
   /** True if any subject that matches `filter`, a byte string, may pass. */
-  passesInterest(filter: string): boolean {
-    if (this.#denied.covers(filter)) return false;
+  passesInterest(filter: string, queue: string | undefined): boolean {
+    if (this.#denied.covers(filter) || this.#queues?.forbid(filter, queue) === true) return false;
     return this.#allowed === undefined || this.#allowed.some((allowed) => subjectsCollide(allowed, filter));
   }
 }

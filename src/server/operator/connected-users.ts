@@ -1,23 +1,18 @@
 /**
- * Owns applying new claims of an account to its connected clients: disconnects those that are no longer allowed, and
- * changes the limits of the others.
+ * Owns applying new claims of an account to its clients and leaf links: disconnects those that are no longer allowed,
+ * and changes the limits of the others.
  */
-import type { ClientConnection } from '../client/connection.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import { closeSurplus } from '../client/login-review.ts';
 import type { ClaimsAuthenticator } from './claims-authenticator.ts';
 
 export function reviewConnectedUsers(account: string, frontEnd: FrontEnd, authenticator: ClaimsAuthenticator): void {
-  const staying: ClientConnection[] = [];
-  for (const connection of [...frontEnd.connections()]) {
-    const { identity } = connection;
+  for (const holder of frontEnd.rightsHolders()) {
+    const { identity } = holder;
     const review = identity?.account === account ? authenticator.review(identity) : undefined;
-    if (review?.kind === 'goes') {
-      connection.close(review.reason, review.error);
-    } else if (review?.kind === 'stays') {
-      connection.changeIdentity(review.identity);
-      staying.push(connection);
-    }
+    if (review?.kind === 'goes') holder.close(review.reason, review.error);
+    else if (review?.kind === 'stays') holder.changeIdentity(review.identity);
   }
+  const staying = [...frontEnd.connections()].filter(({ identity }) => identity?.account === account);
   closeSurplus(staying, staying[0]?.identity?.maxConnections ?? Infinity);
 }

@@ -9,7 +9,7 @@ import { randomToken } from '../../base/random-token.ts';
 import type { ConnectionReport } from '../client/connection-report.ts';
 import type { ConnectionWatcher, FrontEnd } from '../client/front-end.ts';
 import { GLOBAL_ACCOUNT } from '../config/index.ts';
-import type { LinkWatcher, OpenLink } from '../leafnode/index.ts';
+import type { LinkWatcher, OpenLink, RefusedLogin } from '../leafnode/index.ts';
 import { accountStatistics, accountTitle, CpuMeter, formatTime, type MonitoringSources } from '../monitoring/index.ts';
 import type { ServerHeader } from './server-header.ts';
 import { statsz } from './statsz.ts';
@@ -96,6 +96,19 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
     const { account } = link;
     this.#publish(`$SYS.ACCOUNT.${account}.CONNECT`, 'client_connect', () => ({ client: this.#leafNode(link) }));
     this.#connectionsChanged(account);
+  }
+
+  linkRefused({ host, reason, ...facts }: RefusedLogin): void {
+    if (reason !== 'Authentication Failure') return;
+    const { runtime, sources } = this.#options;
+    const nowUs = runtime.wallUs();
+    const link = { ...facts, ip: host, account: '', lang: '', startUs: nowUs, stopUs: nowUs, roundTripMs: undefined };
+    this.#publish(`$SYS.SERVER.${sources.identity.serverId}.CLIENT.AUTH.ERR`, 'client_disconnect', () => ({
+      client: this.#client(link, 'Leafnode'),
+      sent: { msgs: 0, bytes: 0 },
+      received: { msgs: 0, bytes: 0 },
+      reason,
+    }));
   }
 
   unlinked(link: OpenLink, reason: string): void {

@@ -97,7 +97,8 @@ export class SystemServices {
       return refused === undefined ? this.#enveloped() : this.#failed(500, refused);
     });
     this.#answer(`${own}.KICK`, (body) => {
-      const connection = this.#options.frontEnd.connection(connectionId(body));
+      const id = connectionId(body);
+      const connection = this.#options.frontEnd.rightsHolders().find((holder) => holder.connectionId === id);
       connection?.kick();
       return connection === undefined ? this.#failed(500, 'no such client or leafnode id') : this.#enveloped();
     });

@@ -13,6 +13,7 @@ import { ClientListener } from '../client-listener.ts';
 import type { ConnectionOrigin } from '../connection.ts';
 import type { AcceptConnection } from '../front-end.ts';
 import type { ConfiguredAuthenticator } from '../login/configured-authenticator.ts';
+import type { Authenticator } from '../login/connection-auth.ts';
 import { answerHandshake, isLeafPath, type HandshakeAnswer } from './handshake.ts';
 import { WebSocketStream } from './websocket-stream.ts';
 
@@ -23,8 +24,15 @@ const MAX_STRANGERS_BYTES = 64 * 1024;
 /** Allowance above `max_payload`: after a reconnect, clients send all their buffered operations as one message. */
 const GATHERED_BYTES = 8 * 1024 * 1024;
 
-/** Takes over the connection of a leaf server. */
-export type AdmitLeaf = (transport: Duplex, origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security'>) => void;
+/**
+ * Takes over the connection of a leaf server, which is open once it has logged in. `authenticator` undefined: it logs in
+ * as on the leaf listener.
+ */
+export type AdmitLeaf = (
+  transport: Duplex,
+  origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security'>,
+  authenticator: Authenticator | undefined,
+) => { readonly isOpen: boolean };
 
 interface WebSocketListenerOptions {
   readonly options: WebSocketOptions;
@@ -131,17 +139,20 @@ export class WebSocketListener {
     }
     this.#endHandshake(socket);
     socket.write(`HTTP/1.1 101 Switching Protocols\r\n${answer.headers.join('\r\n')}\r\n\r\n`, 'latin1');
+    let link: ReturnType<AdmitLeaf> | undefined;
+    const isLoggedIn = (): boolean => link?.isOpen ?? stream.user?.identity !== undefined;
     const stream: WebSocketStream = new WebSocketStream(socket, head, {
       runtime: this.#parts.runtime,
       compression: answer.compression,
       unmasked: answer.unmasked,
-      maxCompressedBytes: () =>
-        stream.user?.identity === undefined ? MAX_STRANGERS_BYTES : this.#parts.maxPayload() + GATHERED_BYTES,
+      maxCompressedBytes: () => (isLoggedIn() ? this.#parts.maxPayload() + GATHERED_BYTES : MAX_STRANGERS_BYTES),
     });
     const { origin, hasRoom } = handshake;
     const admitLeaf = isLeafPath(request.url ?? '') ? this.#parts.admitLeaf() : undefined;
     if (admitLeaf !== undefined) {
-      admitLeaf(stream, origin);
+      // As in the reference server, `no_auth_user` of this listener counts for servers, but not its own user or token.
+      const hasDefaultUser = this.#parts.options.security?.anonymous.kind === 'user';
+      link = admitLeaf(stream, origin, hasDefaultUser ? this.#parts.authenticator : undefined);
       return;
     }
     stream.user = this.#parts.accept(stream, { ...origin, credentials: answer.credentials }, hasRoom);

@@ -1,0 +1,49 @@
+/** Owns the set of remotes that this server keeps links to, and changing it when the configuration is reloaded. */
+import type { LeafRemoteOptions } from '../config/index.ts';
+import { Remote, type RemoteParts } from './remote.ts';
+
+export class Remotes {
+  readonly #parts: RemoteParts;
+  /** By the settings that an open link depends on. */
+  readonly #remotes = new Map<string, Remote>();
+  #lastNumber = 0;
+
+  constructor(parts: RemoteParts) {
+    this.#parts = parts;
+  }
+
+  all(): Iterable<Remote> {
+    return this.#remotes.values();
+  }
+
+  /** Links to new remotes, and ends the links of removed ones. A remote with other terms links again. */
+  configure(configured: readonly LeafRemoteOptions[]): void {
+    const wanted = new Map(configured.map((options) => [termsOf(options), options]));
+    for (const [terms, remote] of this.#remotes) {
+      if (wanted.has(terms)) continue;
+      remote.stop('Remote Removed');
+      this.#remotes.delete(terms);
+    }
+    for (const [terms, options] of wanted) {
+      const running = this.#remotes.get(terms);
+      if (running !== undefined) {
+        running.options = options;
+        continue;
+      }
+      const remote = new Remote(options, ++this.#lastNumber, this.#parts);
+      this.#remotes.set(terms, remote);
+      remote.start();
+    }
+  }
+
+  stop(): void {
+    for (const remote of this.#remotes.values()) remote.stop('Server Shutdown');
+    this.#remotes.clear();
+  }
+}
+
+/** Leaves out what only matters while a link is being opened, such as certificates, or while there is none. */
+function termsOf(options: LeafRemoteOptions): string {
+  const withoutEffect = { firstInfoTimeoutMs: 0, dialTimeoutMs: 0, migrateAfterMs: 0 };
+  return JSON.stringify({ ...options, ...withoutEffect, tls: options.tls !== undefined });
+}
