@@ -1,7 +1,11 @@
 /** Logins with passwords whose check takes longer than a client's time limit. */
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { getPriority, setPriority } from 'node:os';
 import { test } from 'node:test';
 import { hashSync } from 'bcryptjs';
+import { silentLogger } from '../../src/base/logger.ts';
+import { BcryptThreads } from '../../src/server/client/login/bcrypt-threads.ts';
 import { RawClient } from '../conformance/raw-client.ts';
 import { startServers } from '../harness/server-process.ts';
 
@@ -30,5 +34,26 @@ test(
     } finally {
       await servers.stop();
     }
+  },
+);
+
+test(
+  'the threads of a server with a low priority get a lower one, since only root may raise it',
+  { skip: process.platform !== 'linux' },
+  async () => {
+    const before = new Set(readdirSync('/proc/self/task'));
+    const own = Math.max(getPriority(), 5);
+    setPriority(own);
+    const matches = await new Promise((settle) => {
+      new BcryptThreads(silentLogger, 1).add({
+        password: 'secret',
+        hash: hashSync('secret', 4),
+        claimant: 'test',
+        settle,
+      });
+    });
+    assert.equal(matches, true);
+    const started = readdirSync('/proc/self/task').filter((thread) => !before.has(thread));
+    assert.ok(started.map((thread) => getPriority(Number(thread))).includes(Math.min(19, own + 3)));
   },
 );

@@ -11,16 +11,26 @@ import { LoginTurns, type PasswordCheck } from './login-turns.ts';
 const MAX_THREADS = 8;
 /** An idle thread is kept this long for further logins, then ended to save memory. */
 const IDLE_MS = 10_000;
-/** The threads' `nice` value: if processor time is short, the server's event loop comes first. */
+/**
+ * Added to the server's `nice` value for the threads: if processor time is short, the event loop comes first. Only root
+ * may set a lower value than the server has.
+ */
 const NICENESS = 3;
+const MAX_NICENESS = 19;
 const MAX_HEAP_MB = 16;
 
 /** The program of a thread. It is a text so that it works the same from sources, from a build and from a bundle. */
 const PROGRAM = `
   const { parentPort, workerData } = require('node:worker_threads');
-  const { setPriority } = require('node:os');
+  const { getPriority, setPriority } = require('node:os');
   // Linux gives each thread a priority of its own. Elsewhere this would slow down the whole server.
-  if (process.platform === 'linux') setPriority(workerData.niceness);
+  if (process.platform === 'linux') {
+    try {
+      setPriority(Math.min(workerData.maxNiceness, getPriority() + workerData.niceness));
+    } catch {
+      // A sandbox may forbid the call. The thread then keeps the priority of the server.
+    }
+  }
   const { compareSync } = require(workerData.library);
   const matches = ({ password, hash }) => {
     try {
@@ -99,7 +109,11 @@ class BcryptThread {
     this.#worker = new Worker(PROGRAM, {
       eval: true,
       execArgv: [],
-      workerData: { library: createRequire(import.meta.url).resolve('bcryptjs'), niceness: NICENESS },
+      workerData: {
+        library: createRequire(import.meta.url).resolve('bcryptjs'),
+        niceness: NICENESS,
+        maxNiceness: MAX_NICENESS,
+      },
       resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB, maxYoungGenerationSizeMb: 1 },
     });
     this.#worker.on('message', (matches: boolean) => {
