@@ -29,7 +29,9 @@ export class Authority {
   readonly #caKey = join(this.directory, 'ca.key');
   #issued = 0;
 
-  constructor(name = 'test authority') {
+  /** `parent`: the authority that signs this one, which is then an intermediate one. */
+  constructor(name = 'test authority', parent?: Authority) {
+    const by = parent === undefined ? [] : ['-CA', parent.caFile, '-CAkey', parent.#caKey];
     openssl(
       'req',
       '-x509',
@@ -42,6 +44,7 @@ export class Authority {
       '2',
       '-subj',
       `/CN=${name}`,
+      ...by,
     );
   }
 

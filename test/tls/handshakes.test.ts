@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { connect as connectTcp, createServer, type AddressInfo, type Socket } from 'node:net';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { after, test } from 'node:test';
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import type { TlsOptions } from '../../src/server/config/index.ts';
-import { TlsHandshakes } from '../../src/server/tls/index.ts';
+import { connectionSecurity, TlsHandshakes } from '../../src/server/tls/index.ts';
 import { Authority, needsOpenssl, type CertificateFiles } from '../harness/certificates.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
@@ -124,14 +125,101 @@ test('with verify, only clients with a certificate from a known authority can co
       const { certificate: cert, key } = authority!.issue({ subject: '/CN=client' });
       (await greeting(port, { cert, key })).destroy();
       const wrong = stranger.issue();
-      await assert.rejects(greeting(port, { cert: wrong.certificate, key: wrong.key }));
-      await assert.rejects(greeting(port));
+      const untrusted = { cert: wrong.certificate, key: wrong.key };
+      const versions: ConnectionOptions[] = [
+        { maxVersion: 'TLSv1.2' },
+        { ciphers: 'TLS_AES_128_GCM_SHA256' },
+        { ciphers: 'TLS_AES_256_GCM_SHA384' },
+        { ciphers: 'TLS_CHACHA20_POLY1305_SHA256' },
+      ];
+      for (const version of versions)
+        await assert.rejects(greeting(port, { ...untrusted, ...version }), /alert unknown ca/);
+      await assert.rejects(greeting(port), /alert certificate required/);
+      await assert.rejects(greeting(port, { maxVersion: 'TLSv1.2' }), /alert handshake failure/);
       assert.equal(streams.length, 1);
       await waitFor('no handshake is left', () => handshakes.openCount === 0);
     });
   } finally {
     stranger.remove();
   }
+});
+
+test('a trusted client can resume its session, and is still known by its certificate', { skip }, async () => {
+  const options = optionsOf([authority!.issue()], { verify: true });
+  await listening(options, async ({ port, streams }) => {
+    const { certificate: cert, key } = authority!.issue({ subject: '/CN=client' });
+    const first = connect({ port, host: '127.0.0.1', ca: authority!.ca, cert, key }).resume();
+    const [session] = (await once(first, 'session')) as [Buffer];
+    const second = await greeting(port, { session });
+    assert.equal(second.isSessionReused(), true);
+    assert.equal(connectionSecurity(streams.at(-1)!, options, true).certificate?.subject, 'CN=client');
+    for (const socket of [first, second]) socket.destroy();
+  });
+});
+
+test('an issuing authority in ca_file is trusted without its root, and vouches for no others', { skip }, async () => {
+  const [issuing, sibling] = [new Authority('issuing', authority), new Authority('sibling', authority)];
+  try {
+    const options = optionsOf([issuing.issue()], { verify: true, ca: issuing.ca });
+    await listening(options, async ({ port, streams }) => {
+      const [own, other] = [issuing.issue({ subject: '/CN=client' }), sibling.issue()];
+      for (const cert of [own.certificate, own.certificate + issuing.ca])
+        (await greeting(port, { cert, key: own.key })).destroy();
+      const { chain = [] } = connectionSecurity(streams.at(-1)!, options, true);
+      assert.deepEqual(
+        chain.map((raw) => new X509Certificate(raw).subject),
+        ['CN=client', 'CN=issuing'],
+      );
+      await assert.rejects(
+        greeting(port, { cert: other.certificate + sibling.ca, key: other.key }),
+        /alert unknown ca/,
+      );
+    });
+  } finally {
+    for (const each of [issuing, sibling]) each.remove();
+  }
+});
+
+test('the chain of the server has its intermediate authorities, but not the root', { skip }, async () => {
+  const issuing = new Authority('issuing', authority);
+  const client = issuing.issue();
+  const chainShown = async (options: TlsOptions): Promise<string[]> => {
+    const names: string[] = [];
+    await listening(options, async ({ port }) => {
+      const socket = await greeting(port, {
+        ca: [],
+        rejectUnauthorized: false,
+        cert: client.certificate,
+        key: client.key,
+      });
+      for (let link = socket.getPeerX509Certificate(); link !== undefined; link = link.issuerCertificate)
+        names.push(link.subject);
+      socket.destroy();
+    });
+    return names;
+  };
+  try {
+    assert.deepEqual(await chainShown(optionsOf([authority!.issue()])), ['CN=localhost']);
+    const both = { verify: true, ca: authority!.ca + issuing.ca };
+    assert.deepEqual(await chainShown(optionsOf([issuing.issue()], both)), ['CN=localhost', 'CN=issuing']);
+  } finally {
+    issuing.remove();
+  }
+});
+
+test('without ca_file, the authorities of the machine count', { skip }, async () => {
+  const { certificate: cert, key } = authority!.issue();
+  const options = optionsOf([authority!.issue()], { verify: true, ca: undefined });
+  await listening(options, async ({ port, handshakes }) => {
+    await assert.rejects(greeting(port, { cert, key }), /alert unknown ca/);
+    process.env['SSL_CERT_FILE'] = authority!.caFile;
+    try {
+      handshakes.reload(options);
+    } finally {
+      delete process.env['SSL_CERT_FILE'];
+    }
+    (await greeting(port, { cert, key })).destroy();
+  });
 });
 
 test('a handshake that takes too long is ended, even if bytes still arrive', { skip }, async () => {

@@ -2,6 +2,7 @@
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { checkServerIdentity, connect as connectTls, type PeerCertificate, type TLSSocket } from 'node:tls';
+import { trustedAuthorities } from '../tls/index.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { DialingTlsOptions, LeafRemoteOptions, LeafUrl } from '../config/index.ts';
 import { agree, CompressedStream, loadCompress } from './compression.ts';
@@ -108,13 +109,13 @@ function mismatchOf(names: readonly string[], certificate: PeerCertificate): Err
 }
 
 function contextOptions(tls: DialingTlsOptions | undefined) {
-  if (tls === undefined) return {};
+  if (tls === undefined) return { ca: trustedAuthorities(undefined) };
   const { pair, ca, ciphers, curves, minVersion, insecure } = tls;
   return {
     minVersion,
     rejectUnauthorized: !insecure,
     ...(pair !== undefined && { cert: pair.certificate, key: pair.key }),
-    ...(ca !== undefined && { ca }),
+    ...(!insecure && { ca: trustedAuthorities(ca) }),
     ...(ciphers !== undefined && { ciphers }),
     ...(curves !== undefined && { ecdhCurve: curves }),
   };

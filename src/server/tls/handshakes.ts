@@ -2,12 +2,14 @@
  * Owns performing the TLS handshakes of one listener, with limits on their duration and number. Certificates can be
  * replaced at any time; existing connections keep the old ones.
  */
+import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { TlsOptions } from '../config/index.ts';
 import { keyDigest } from './client-certificate.ts';
+import { refusalAlert, trafficSecretIn } from './refusal-alert.ts';
 import { serverContextOptions } from './server-context.ts';
 
 /**
@@ -21,6 +23,8 @@ const LOG_INTERVAL_MS = 1000;
 interface Handshake {
   readonly socket: Socket;
   readonly succeeded: (stream: TLSSocket) => void;
+  /** The server's traffic secret in TLS 1.3, for an alert. Known only if the client needs a certificate. */
+  secret?: Buffer | undefined;
   /** Ends the handshake, and logs the reason. */
   fail(reason: string): void;
 }
@@ -82,7 +86,7 @@ export class TlsHandshakes {
       oldest!.fail('too many handshakes at once');
     }
     const { remoteAddress: host } = socket;
-    const { verify, timeoutMs } = this.#options;
+    const { timeoutMs } = this.#options;
     const finish = (): boolean => {
       timer.cancel();
       return this.#open.delete(key);
@@ -97,8 +101,7 @@ export class TlsHandshakes {
       fail('timeout');
     });
     socket.once('close', () => {
-      // Node.js closes the socket without an error if the client's certificate is not signed by a trusted authority.
-      fail(verify ? 'the client left, or its certificate is not trusted' : 'the client left');
+      fail('the client left');
     });
     this.#open.set(key, {
       socket,
@@ -111,10 +114,18 @@ export class TlsHandshakes {
   }
 
   #createServer(options: TlsOptions): Server {
-    const server = createServer(serverContextOptions(options));
+    // `isTrusted` refuses clients in the place of Node.js, which would close their sockets without an alert.
+    const server = createServer({ ...serverContextOptions(options), rejectUnauthorized: false });
+    if (options.verify) {
+      server.on('keylog', (line, stream) => {
+        const handshake = this.#open.get(endsOf(stream) ?? '');
+        if (handshake !== undefined) handshake.secret ??= trafficSecretIn(line);
+      });
+    }
     server.on('secureConnection', (stream) => {
       const handshake = this.#open.get(endsOf(stream) ?? '');
       if (handshake === undefined) stream.destroy();
+      else if (options.verify && !isTrusted(stream)) refuse(stream, handshake);
       else if (isPinned(stream, options)) handshake.succeeded(stream);
       else handshake.fail('certificate not pinned');
     });
@@ -159,10 +170,27 @@ function reasonOf(error: NodeJS.ErrnoException & { readonly reason?: string }): 
   return error.reason ?? error.message;
 }
 
+/** Node.js calls every resumed session of TLS 1.3 without a certificate authorized, so both must be checked. */
+function isTrusted(stream: TLSSocket): boolean {
+  return stream.authorized && hasCertificate(stream);
+}
+
+function hasCertificate(stream: TLSSocket): boolean {
+  return Object.keys(stream.getPeerCertificate()).length > 0;
+}
+
+function refuse(stream: TLSSocket, handshake: Handshake): void {
+  const problem = hasCertificate(stream) ? String(stream.authorizationError) : undefined;
+  handshake.socket.write(refusalAlert(stream, problem, handshake.secret));
+  stream.destroy();
+  handshake.fail(
+    problem === undefined ? 'the client has no certificate' : `its certificate is not trusted: ${problem}`,
+  );
+}
+
 function isPinned(stream: TLSSocket, { pinnedKeys }: TlsOptions): boolean {
   if (pinnedKeys === undefined) return true;
-  const certificate = stream.getPeerX509Certificate();
-  return certificate !== undefined && pinnedKeys.includes(keyDigest(certificate));
+  return hasCertificate(stream) && pinnedKeys.includes(keyDigest(new X509Certificate(stream.getPeerCertificate().raw)));
 }
 
 /** Returns a key that identifies a connection while it is open, or undefined if it is closed. */

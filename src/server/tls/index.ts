@@ -1,4 +1,5 @@
 /** Public interface of tls/: certificates and handshakes of listeners, and what a client's certificate contains. */
+export { trustedAuthorities } from './authorities.ts';
 export { canonicalName, type ClientCertificate } from './client-certificate.ts';
 export { connectionSecurity, type ConnectionSecurity } from './connection-security.ts';
 export { TlsHandshakes } from './handshakes.ts';

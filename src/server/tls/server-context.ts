@@ -11,6 +11,7 @@ import {
   type TlsOptions as NodeTlsOptions,
 } from 'node:tls';
 import type { TlsKeyPair, TlsOptions } from '../config/index.ts';
+import { chainToSend, trustedAuthorities } from './authorities.ts';
 
 /** Without this name, OpenSSL can't resume the sessions of clients with a certificate. */
 const SESSION_CONTEXT = 'millrace';
@@ -57,7 +58,7 @@ export function serverContextOptions(options: TlsOptions): NodeTlsOptions {
 
 /** Options for connections between nodes. */
 export function peerContextOptions(options: TlsOptions): SecureContextOptions {
-  return contextOptions(options, options.pairs.map(candidateOf));
+  return contextOptions({ ...options, verify: true }, options.pairs.map(candidateOf));
 }
 
 function candidateOf(pair: TlsKeyPair): Candidate {
@@ -66,16 +67,17 @@ function candidateOf(pair: TlsKeyPair): Candidate {
 }
 
 function contextOptions(options: TlsOptions, candidates: readonly Candidate[]) {
-  const { ca, ciphers = DEFAULT_ORDER, curves, minVersion } = options;
+  const { ca, verify, ciphers = DEFAULT_ORDER, curves, minVersion } = options;
   const shown = candidates.filter(({ keyType }, i) => candidates.findIndex((each) => each.keyType === keyType) === i);
   return {
-    cert: shown.map(({ certificate }) => certificate),
+    cert: shown.map(({ certificate }) => chainToSend(certificate, ca)),
     key: shown.map(({ key }) => key),
     minVersion,
     ciphers,
     honorCipherOrder: true,
     sessionIdContext: SESSION_CONTEXT,
-    ...(ca !== undefined && { ca }),
+    // A context that verifies nobody gets no authorities, because OpenSSL would send their root in its own chain.
+    ca: verify ? trustedAuthorities(ca) : [],
     ...(curves !== undefined && { ecdhCurve: curves }),
   };
 }
