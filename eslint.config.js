@@ -35,10 +35,10 @@ const SERVER_MAY_IMPORT = {
   leafnode: ['config', 'protocol', 'logging', 'tls', 'router', 'accounts', 'client'],
   jetstream: ['protocol', 'api', 'router', 'client'],
   claims: ['config', 'protocol', 'client'],
-  callout: ['config', 'protocol', 'router', 'client', 'claims'],
+  callout: ['config', 'protocol', 'tls', 'router', 'client', 'claims'],
   operator: ['config', 'protocol', 'router', 'accounts', 'client', 'claims', 'callout'],
   monitoring: ['config', 'protocol', 'tls', 'api', 'router', 'client', 'leafnode', 'jetstream'],
-  system: ['config', 'protocol', 'router', 'accounts', 'client', 'leafnode', 'jetstream', 'monitoring'],
+  system: ['config', 'protocol', 'router', 'accounts', 'client', 'callout', 'leafnode', 'jetstream', 'monitoring'],
 };
 
 /** The folders of src/raft/, lowest first. None imports a later one. */

@@ -126,6 +126,7 @@ export const MAX_DELIVER_BELOW_BACKOFF = apiError(
   'max deliver is required to be > length of backoff values',
 );
 export const STREAM_OFFLINE = apiError(500, 10118, 'stream is offline');
+export const NO_LIMITS_FOR_TIER = apiError(400, 10120, 'no JetStream default or applicable tiered limit present');
 export const ackPendingTooHigh = (limit: number): ApiError =>
   apiError(400, 10121, `consumer max ack pending exceeds system limit of ${limit}`);
 export const STREAM_MAX_BYTES_EXCEEDED = apiError(

@@ -7,7 +7,8 @@
 import { decodeSignature, isSignedBy, type NkeyKind } from './nkey.ts';
 
 const MAX_BYTES = 1024 * 1024;
-const ALGORITHMS = ['ed25519-nkey', 'ed25519'];
+const OLD_ALGORITHM = 'ed25519';
+const ALGORITHMS = ['ed25519-nkey', OLD_ALGORITHM];
 
 export type ClaimsKind =
   'operator' | 'account' | 'user' | 'activation' | 'authorization_request' | 'authorization_response' | 'generic';
@@ -55,7 +56,7 @@ export function decodeClaims(jwt: string): DecodedClaims {
   if (!ALGORITHMS.includes(String(alg))) return refused('unexpected algorithm');
   const members = parse(body);
   if (members === undefined) return refused('the claims are not a JSON object');
-  const claims = read(members);
+  const claims = read(members, alg === OLD_ALGORITHM);
   if (claims === undefined) return refused('claims of an unknown kind or version');
   const text = claims.version === 1 ? body : `${header}.${body}`;
   const signature = decodeSignature(signed);
@@ -94,11 +95,13 @@ function parse(chunk: string): Record<string, unknown> | undefined {
   }
 }
 
-function read(members: Readonly<Record<string, unknown>>): Claims | undefined {
+function read(members: Readonly<Record<string, unknown>>, hasOldAlgorithm: boolean): Claims | undefined {
   const nats = (typeof members['nats'] === 'object' ? members['nats'] : undefined) ?? {};
-  const { type, version = 1 } = nats as Record<string, unknown>;
-  const isOld = version === 1;
-  const kind = isOld ? (members['type'] ?? type) : type;
+  const { type, version: written } = nats as Record<string, unknown>;
+  // Generic claims, such as an order to delete accounts, need neither type nor version. The algorithm then tells.
+  const isUntyped = type === undefined && members['type'] === undefined;
+  const version = written ?? (isUntyped && !hasOldAlgorithm ? 2 : 1);
+  const kind = (version === 1 ? members['type'] : undefined) ?? type ?? 'generic';
   if (typeof kind !== 'string' || (version !== 1 && version !== 2)) return undefined;
   const text = (name: string): string => (typeof members[name] === 'string' ? members[name] : '');
   const time = (name: string): number => (typeof members[name] === 'number' ? members[name] : 0);

@@ -38,11 +38,20 @@ export function yieldToEventLoop(runtime: Runtime): Promise<void> {
   });
 }
 
+/** A change of the system clock by less than this is not applied to moments in the past. */
+const CLOCK_STEP_US = 1e6;
+/** The time of day at which each runtime's monotonic clock showed zero. */
+const originsUs = new WeakMap<Runtime, number>();
+
 /**
  * The time of day at which the monotonic clock showed `monotonicMs`, according to the system clock's current setting.
+ * The same moment gives the same time in every call, until the system clock is set.
  */
 export function wallUsAt(runtime: Runtime, monotonicMs: number): TimestampUs {
-  return (runtime.wallUs() - Math.round((runtime.monotonicMs() - monotonicMs) * 1000)) as TimestampUs;
+  const measuredUs = runtime.wallUs() - Math.round(runtime.monotonicMs() * 1000);
+  let originUs = originsUs.get(runtime) ?? Infinity;
+  if (Math.abs(measuredUs - originUs) >= CLOCK_STEP_US) originsUs.set(runtime, (originUs = measuredUs));
+  return (originUs + Math.round(monotonicMs * 1000)) as TimestampUs;
 }
 
 /**

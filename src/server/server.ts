@@ -103,7 +103,16 @@ export class Server {
     const { announce } = this.#link;
     this.#routing = createRouting({ runtime, protocolLog: clientLog, traffic: this.#link, announce, serverInfo });
     const { router } = this.#routing;
-    this.#logins = createLogins(options.security, { ...common, identity, router, serverInfo });
+    this.#logins = createLogins(options.security, {
+      ...common,
+      identity,
+      router,
+      serverInfo,
+      serverTags: () => state.options.serverTags,
+      calloutRefused: (refusal) => {
+        this.#events.calloutRefused(refusal);
+      },
+    });
     this.#frontEnd = new FrontEnd(
       {
         ...common,
@@ -280,6 +289,7 @@ export class Server {
     const { cluster } = open;
     this.#link.connect(cluster, this.#routing);
     serveConsole(cluster, this.#console);
+    this.#logins.operator?.countClientsWith(cluster, this.#frontEnd);
     cluster.onNodesChange(() => {
       if (this.#state.listening) this.#frontEnd.broadcastInfo();
     });

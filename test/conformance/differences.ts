@@ -522,4 +522,24 @@ export const DIFFERENCES: readonly Difference[] = [
     what: 'An export or import whose subject can never match is a configuration error.',
     why: 'The reference server accepts most of them without effect.',
   },
+  {
+    topic: 'Accounts and logins',
+    what: '`max_connections` of an account in the configuration, and the limit of its leaf links, count for each server. The limit of clients in a JWT counts for the cluster.',
+    why: 'The reference server counts the whole cluster for all three. A configuration belongs to one server.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'The JWT of a user that is a bearer token is left out of `Nats-Request-Info` and of events.',
+    why: 'The reference server hands it to services of other accounts, which could log in with it.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'With `allowed_accounts`, an auth callout service can place clients only in these accounts.',
+    why: 'The reference server lets it choose any account.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'A consumer counts in the tier of its stream.',
+    why: 'A consumer is part of its stream and has no replicas of its own.',
+  },
 ];

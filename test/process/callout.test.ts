@@ -5,6 +5,7 @@ import { decode, encodeAuthorizationResponse, encodeUser, type AuthorizationRequ
 import { createAccount, createCurve, fromPublic } from '@nats-io/nkeys';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { startServers, type Servers } from '../harness/server-process.ts';
+import { waitFor } from '../harness/wait-for.ts';
 
 const issuer = createAccount();
 const curve = createCurve();
@@ -15,7 +16,9 @@ async function withCallout(options: string, play: (servers: Servers, service: Na
     config: `accounts {
       AUTH { users: [{ user: auth, password: auth }] }
       APP { users: [{ user: known, password: known }] }
+      GUESTS { users: [{ user: guest, password: guest }] }
     }
+    ${options.includes('allowed_accounts') ? 'no_auth_user: guest' : ''}
     authorization { timeout: 5, auth_callout {
       issuer: ${issuer.getPublicKey()}, auth_users: [auth], account: AUTH ${options} } }`,
   });
@@ -74,4 +77,26 @@ test('requests and answers may be encrypted', () =>
     await service.flush();
     const joe = await connect({ servers: servers.first.url, user: 'joe', pass: 'joe' });
     await joe.close();
+  }));
+
+test('no_auth_user of an account that is not delegated logs in without the service, which hears of refusals', () =>
+  withCallout(', allowed_accounts: [APP]', async (servers, service) => {
+    const guest = await connect({ servers: servers.first.url });
+    assert.match((await guest.request('$SYS.REQ.USER.INFO')).string(), /"user":"guest","account":"GUESTS"/);
+    await guest.close();
+
+    const events: { readonly client: Record<string, unknown>; readonly reason: string }[] = [];
+    service.subscribe('$SYS.ACCOUNT.CLIENT.AUTH.ERR', {
+      callback: (_error, message) => void events.push(message.json()),
+    });
+    serve(service, false);
+    await service.flush();
+    await assert.rejects(
+      connect({ servers: servers.first.url, user: 'joe', pass: 'secret' }),
+      /Authorization Violation/i,
+    );
+    const { client, reason } = await waitFor('the event', () => events[0]);
+    assert.deepEqual([client['user'], client['acc'], client['kind']], ['joe', 'AUTH', 'Client']);
+    assert.equal(reason, 'Auth callout service returned an error: no way');
+    assert.doesNotMatch(JSON.stringify(events), /secret/);
   }));

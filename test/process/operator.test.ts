@@ -16,7 +16,9 @@ import {
 } from '@nats-io/jwt';
 import { createAccount, createOperator, createUser, fromPublic, type KeyPair } from '@nats-io/nkeys';
 import { connect, jwtAuthenticator, type NatsConnection, usernamePasswordAuthenticator } from '@nats-io/transport-node';
+import { encodeClaims } from '../../src/base/nats-jwt.ts';
 import { createTestUser, TestOperator, type TestUser } from '../harness/operator.ts';
+import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
@@ -76,6 +78,64 @@ test('an account can be pushed, listed, looked up and deleted', async () => {
   assert.match(await end(client), /Account Authentication Expired/i);
   assert.equal((await readdir(directory)).includes(`${name}.jwt.deleted`), true);
   assert.equal(await ask(`$SYS.REQ.ACCOUNT.${name}.CLAIMS.LOOKUP`), '');
+});
+
+test('an order to delete accounts needs no type, as nsc signs it', async () => {
+  for (const version of [undefined, 2]) {
+    const account = createAccount();
+    await push(await operator.account('PRUNED', account));
+    const order = (signer: KeyPair): string =>
+      encodeClaims(
+        {
+          iss: publicKey(operator.key),
+          sub: publicKey(operator.key),
+          nats: { accounts: [publicKey(account)], version },
+        },
+        (text) => Buffer.from(signer.sign(Buffer.from(text))),
+      );
+    assert.match(await ask('$SYS.REQ.CLAIMS.DELETE', order(createOperator())), /failed signature verification/);
+    assert.match(await ask('$SYS.REQ.CLAIMS.DELETE', order(operator.key)), /"message":"deleted 1 accounts"/);
+  }
+});
+
+test('a client with more subscriptions than a lowered limit allows is disconnected', async () => {
+  const account = createAccount();
+  await push(await operator.account('SUBS', account));
+  const [modest, greedy] = [await login(await createTestUser(account)), await login(await createTestUser(account))];
+  for (const subject of ['a', 'b']) for (const client of [modest, greedy]) client.subscribe(subject);
+  greedy.subscribe('c');
+  await Promise.all([modest.flush(), greedy.flush()]);
+  await push(await operator.account('SUBS', account, { limits: { subs: 2 } }));
+  await greedy.closed();
+  await modest.flush();
+  await modest.close();
+});
+
+test('a service that may know its clients is told their claims, but no bearer token', async () => {
+  const [exporter, importer] = [createAccount(), createAccount()];
+  const shared = { name: 'who', subject: 'who', type: 'service' } as const;
+  await push(await operator.account('SERVICE', exporter, { exports: [shared] }));
+  await push(
+    await operator.account('CALLER', importer, { imports: [{ ...shared, account: publicKey(exporter), share: true }] }),
+  );
+  const service = await login(await createTestUser(exporter));
+  service.subscribe('who', {
+    callback: (_error, message) => void message.respond(message.headers?.get('Nats-Request-Info')),
+  });
+  await service.flush();
+  for (const isBearer of [false, true]) {
+    const user = await createTestUser(importer, { tags: ['team:red'], bearer_token: isBearer }, { name: 'Ursula' });
+    const client = await login(user);
+    const { jwt, issuer_key, name_tag, tags, kind } = (await client.request('who', '', PATIENT)).json<
+      Record<string, unknown>
+    >();
+    assert.deepEqual(
+      [jwt, issuer_key, name_tag, tags, kind],
+      [isBearer ? undefined : user.jwt, publicKey(importer), 'Ursula', ['team:red'], 'Client'],
+    );
+    await client.close();
+  }
+  await service.close();
 });
 
 test('claims that are damaged, for another account, or signed by an unknown key are refused', async () => {
@@ -150,11 +210,15 @@ test('a client is disconnected when its claims expire', async () => {
 
 test('an account may delegate logins to a service, which can place clients in other accounts', async () => {
   const [front, target, closed] = [createAccount(), createAccount(), createAccount()];
-  const [service, sentinel] = [await createTestUser(front), await createTestUser(front, { bearer_token: true })];
+  const [service, sentinel] = [
+    await createTestUser(front),
+    await createTestUser(front, { bearer_token: true, tags: ['gate'] }),
+  ];
   const authorization = { auth_users: [publicKey(service.key)], allowed_accounts: [publicKey(target)] };
   await push(await operator.account('FRONT', front, { authorization }));
   for (const account of [target, closed]) await push(await operator.account('TARGET', account));
   const server = await login(service);
+  const told: object[] = [];
   server.subscribe('$SYS.REQ.USER.AUTH', {
     callback: (_error, message) => {
       void (async () => {
@@ -162,7 +226,9 @@ test('an account may delegate logins to a service, which can place clients in ot
           user_nkey: key,
           server_id: id,
           connect_opts: said,
+          client_info: client,
         } = decode<AuthorizationRequest>(message.string()).nats as AuthorizationRequest;
+        told.push(client);
         const jwt = await encodeUser('joe', fromPublic(key), said.user === 'joe' ? target : closed);
         message.respond(await encodeAuthorizationResponse(fromPublic(key), fromPublic(id.id), front, { jwt }, {}));
       })();
@@ -176,15 +242,26 @@ test('an account may delegate logins to a service, which can place clients in ot
   const joe = await come('joe');
   assert.match((await joe.request('$SYS.REQ.USER.INFO')).string(), new RegExp(`"account":"${publicKey(target)}"`));
   await assert.rejects(come('other'), /Authorization Violation/i);
+  assert.deepEqual(
+    { ...told[0], id: 0 },
+    { host: '127.0.0.1', id: 0, user: 'joe', tags: ['gate'], name_tag: 'user', kind: 'Client', type: 'nats' },
+  );
   await Promise.all([joe.close(), server.close()]);
 });
 
 test('the claims of accounts may come from a URL', async () => {
   const account = createAccount();
-  const jwt = await operator.account('URL', account);
+  const [renewed, exporter] = [createAccount(), createAccount()];
+  const imports = [{ name: 'news', subject: 'news', account: publicKey(exporter), type: 'stream' } as const];
+  const published = new Map([
+    [publicKey(account), await operator.account('URL', account, { imports })],
+    [publicKey(renewed), await operator.account('RENEWED', renewed, {}, { exp: seconds() - 10 })],
+  ]);
+  const asked: string[] = [];
   const http = createServer((request, response) => {
-    const isKnown = request.url === `/accounts/${publicKey(account)}`;
-    response.writeHead(isKnown ? 200 : 404).end(isKnown ? jwt : '');
+    asked.push(request.url?.replace('/accounts/', '') ?? '');
+    const jwt = published.get(asked.at(-1)!);
+    response.writeHead(jwt === undefined ? 404 : 200).end(jwt);
   });
   await once(http.listen(0, '127.0.0.1'), 'listening');
   const { port } = http.address() as AddressInfo;
@@ -193,6 +270,12 @@ test('the claims of accounts may come from a URL', async () => {
   try {
     await (await login(await createTestUser(account), others)).close();
     await assert.rejects(login(await createTestUser(createAccount()), others), /Authorization Violation/i);
+    assert.ok(asked.includes(publicKey(exporter)), 'the account that it imports from is fetched too');
+
+    const user = await createTestUser(renewed);
+    await assert.rejects(login(user, others), /Authorization Violation/i);
+    published.set(publicKey(renewed), await operator.account('RENEWED', renewed));
+    await (await waitFor('expired claims are fetched again', () => login(user, others).catch(() => undefined))).close();
   } finally {
     await others.stop();
     http.close();

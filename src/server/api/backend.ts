@@ -89,7 +89,12 @@ export interface ServerLimits {
 }
 
 /** The sum over all replicas in the cluster. It may be seconds old. */
-export interface AccountUsage {
+export interface AccountUsage extends TierUsage {
+  /** The same by the number of replicas, as `R1` or `R3`. Nodes of the first version don't report it. */
+  readonly tiers?: Readonly<Record<string, TierUsage>>;
+}
+
+export interface TierUsage {
   readonly memoryBytes: number;
   readonly storageBytes: number;
   readonly consumers: number;

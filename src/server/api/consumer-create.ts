@@ -30,6 +30,7 @@ import type {
   ConsumerInfo,
   ConsumerSurroundings,
 } from '../../consumer/index.ts';
+import { limitsFor } from './account-tiers.ts';
 import { decodeBody, failure, flawOf, success } from './call.ts';
 import type { Answer, Call, Endpoint, StreamCall } from './call.ts';
 import { describeConsumer } from './consumer-answers.ts';
@@ -186,7 +187,8 @@ export function surroundingsOf(
   existing: ConsumerConfig | undefined,
 ): ConsumerSurroundings {
   const { backend, consumers, stream } = call;
-  const account = backend.accountLimits(call.account);
+  const limits = backend.accountLimits(call.account);
+  const account = limits && limitsFor(limits, stream.config.numReplicas);
   return {
     stream: stream.config,
     others: () => consumers.othersThan(name),

@@ -9,3 +9,5 @@ export { dynamicMetadata, streamStateJson } from './stream-wire.ts';
 export { peerId } from './wire.ts';
 export type * from './backend.ts';
 export { findEndpoint } from './routes.ts';
+export { assignedConfig } from './stream-info-json.ts';
+export { NO_USAGE, sumOfUsage, tierName } from './account-tiers.ts';

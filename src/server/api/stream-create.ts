@@ -26,7 +26,8 @@ export const STREAM_CREATE: Endpoint = {
     const error = checkSubjectName(call, read.request) ?? checkStreamCreate(read.request);
     if (error !== undefined) return failure(error);
     const limits = call.backend.accountLimits(call.account)!;
-    const normalised = normaliseStreamConfig(read.request, configLimits(call.backend, call.account), read.pedantic);
+    const ownLimits = configLimits(call.backend, call.account, read.request.numReplicas);
+    const normalised = normaliseStreamConfig(read.request, ownLimits, read.pedantic);
     if (!normalised.ok) return failure(normalised.error);
 
     const task = (): Promise<Created> => create(call, normalised.config);

@@ -3,24 +3,27 @@ import {
   INSUFFICIENT_MEMORY,
   INSUFFICIENT_STORAGE,
   MAX_STREAMS_REACHED,
+  NO_LIMITS_FOR_TIER,
   noSuitablePeers,
 } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import type { StreamConfig, StreamConfigLimits } from '../../stream/index.ts';
+import { limitsFor } from './account-tiers.ts';
 import type { AccountLimits, ApiBackend } from './backend.ts';
 import { assignedConfig } from './stream-info-json.ts';
 
-export function configLimits(backend: ApiBackend, account: string): StreamConfigLimits {
-  const limits = backend.accountLimits(account)!;
+/** Returns the limits for a stream with this many replicas. If the account has no tier for it, `checkRoom` refuses it. */
+export function configLimits(backend: ApiBackend, account: string, replicas: number): StreamConfigLimits {
+  const limits = limitsFor(backend.accountLimits(account)!, replicas);
   return {
     clustered: backend.clustered,
     maxDuplicateWindowMs: backend.serverLimits.maxDuplicateWindowMs,
-    maxConsumers: limits.maxConsumers,
-    maxBytesRequired: limits.maxBytesRequired,
-    maxFileStreamBytes: limits.storageMaxStreamBytes,
-    maxMemoryStreamBytes: limits.memoryMaxStreamBytes,
+    maxConsumers: limits?.maxConsumers ?? -1,
+    maxBytesRequired: limits?.maxBytesRequired ?? false,
+    maxFileStreamBytes: limits?.storageMaxStreamBytes ?? -1,
+    maxMemoryStreamBytes: limits?.memoryMaxStreamBytes ?? -1,
     visible: (name) => {
       const stream = backend.catalogue.stream(account, name);
       return stream && assignedConfig(stream);
@@ -31,7 +34,7 @@ export function configLimits(backend: ApiBackend, account: string): StreamConfig
 /** Whether other streams of the account affect if there is room for `config`. */
 export function needsRoom(limits: AccountLimits, config: StreamConfig): boolean {
   const isBounded = limits.maxStreams >= 0 || limits.maxStorageBytes >= 0 || limits.maxMemoryBytes >= 0;
-  return isBounded || config.maxBytes > 0;
+  return isBounded || limits.tiers !== undefined || config.maxBytes > 0;
 }
 
 /**
@@ -45,26 +48,43 @@ export function checkRoom(
   config: StreamConfig,
   previous?: StreamAssignment,
 ): ApiError | undefined {
-  const limits = backend.accountLimits(account)!;
-  const { catalogue } = backend;
-  const mostStreams = previous === undefined && limits.maxStreams >= 0 ? limits.maxStreams : Infinity;
-  if (mostStreams !== Infinity && catalogue.streams(account).length >= mostStreams) return MAX_STREAMS_REACHED;
   const before = previous && assignedConfig(previous);
-  const wanted = claim(config) * config.numReplicas;
-  if (before !== undefined && wanted <= claim(before) * before.numReplicas) return undefined;
-  const refusal = config.storage === 'file' ? INSUFFICIENT_STORAGE : INSUFFICIENT_MEMORY;
-  const most = config.storage === 'file' ? limits.maxStorageBytes : limits.maxMemoryBytes;
-  if (most >= 0) {
-    let reserved = 0;
-    for (const other of catalogue.streams(account)) {
-      if (other.name !== config.name) reserved += reservation(assignedConfig(other), config.storage);
-    }
-    if (reserved + wanted > most) return refusal;
-  }
+  const refusal = checkAccount(backend, account, config, before);
+  if (refusal !== undefined) return refusal;
+  if (before !== undefined && claim(config) * config.numReplicas <= claim(before) * before.numReplicas)
+    return undefined;
   if (haveRoom(backend, config, previous)) return undefined;
   // A cluster reports this with the same error as when no nodes are suitable.
   const isPlaced = backend.clustered && previous === undefined && config.maxBytes > 0;
-  return isPlaced ? noSuitablePeers('no suitable peers for placement, insufficient storage') : refusal;
+  return isPlaced ? noSuitablePeers('no suitable peers for placement, insufficient storage') : insufficient(config);
+}
+
+/** Checks the account's limits: those of the tier of `config` if it has tiers. */
+function checkAccount(
+  backend: ApiBackend,
+  account: string,
+  config: StreamConfig,
+  before: StreamConfig | undefined,
+): ApiError | undefined {
+  const general = backend.accountLimits(account)!;
+  const limits = limitsFor(general, config.numReplicas);
+  if (limits === undefined) return NO_LIMITS_FOR_TIER;
+  const most = config.storage === 'file' ? limits.maxStorageBytes : limits.maxMemoryBytes;
+  if (most < 0 && limits.maxStreams < 0) return undefined;
+  const sharesLimits = (other: StreamConfig): boolean => limitsFor(general, other.numReplicas) === limits;
+  const copies = ({ numReplicas }: StreamConfig): number => (general.tiers === undefined ? numReplicas : 1);
+  const all = backend.catalogue.streams(account).map(assignedConfig);
+  const others = all.filter((other) => other.name !== config.name && sharesLimits(other));
+  const isCounted = before !== undefined && sharesLimits(before);
+  if (!isCounted && limits.maxStreams >= 0 && others.length >= limits.maxStreams) return MAX_STREAMS_REACHED;
+  const wanted = claim(config) * copies(config);
+  if (most < 0 || (isCounted && wanted <= claim(before) * copies(before))) return undefined;
+  const reserved = others.reduce((sum, other) => sum + reservedPerReplica(other, config.storage) * copies(other), 0);
+  return reserved + wanted > most ? insufficient(config) : undefined;
+}
+
+function insufficient({ storage }: StreamConfig): ApiError {
+  return storage === 'file' ? INSUFFICIENT_STORAGE : INSUFFICIENT_MEMORY;
 }
 
 /**
@@ -87,11 +107,6 @@ function haveRoom(backend: ApiBackend, config: StreamConfig, previous: StreamAss
   // If the cluster has too few nodes at all, placing the stream reports that.
   if (previous === undefined) return fitting.length >= Math.min(numReplicas, storing.length);
   return previous.members.every((member) => fitting.some(({ node }) => node === member));
-}
-
-/** Returns the space that a stream reserves on all its replicas together. */
-function reservation(config: StreamConfig, wanted: StreamConfig['storage']): number {
-  return reservedPerReplica(config, wanted) * config.numReplicas;
 }
 
 /** A stream without a limit reserves nothing. */

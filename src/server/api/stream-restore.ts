@@ -89,8 +89,8 @@ function prepare(call: Call): Prepared {
   const json = body.value.config ?? {};
   if ((json.name ?? '') !== '' && json.name !== name) return { ok: false, error: STREAM_NAME_MISMATCH };
   if (/[\\/]/.test(name)) return { ok: false, error: STREAM_NAME_HAS_SEPARATORS };
-  const limits = configLimits(call.backend, call.account);
-  return normaliseStreamConfig(toStreamConfigRequest({ ...json, name }), limits, false);
+  const request = toStreamConfigRequest({ ...json, name });
+  return normaliseStreamConfig(request, configLimits(call.backend, call.account, request.numReplicas), false);
 }
 
 async function findMirror({ backend, account, args }: Call): Promise<Begun> {

@@ -41,7 +41,8 @@ export const STREAM_UPDATE: Endpoint = {
   async handle(call) {
     const read = readStreamRequest(call);
     if (!read.ok) return failure(read.error);
-    const normalised = normaliseStreamConfig(read.request, configLimits(call.backend, call.account), read.pedantic);
+    const ownLimits = configLimits(call.backend, call.account, read.request.numReplicas);
+    const normalised = normaliseStreamConfig(read.request, ownLimits, read.pedantic);
     if (!normalised.ok) return failure(normalised.error);
     // In an update, the whole configuration is checked before its name is compared with the call's subject. In a
     // creation the order is the reverse.

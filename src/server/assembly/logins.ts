@@ -3,7 +3,7 @@
  */
 import type { Runtime } from '../../base/runtime.ts';
 import { AccountRegistry } from '../accounts/index.ts';
-import { CalloutAuthenticator, CalloutInquiry } from '../callout/index.ts';
+import { CalloutAuthenticator, CalloutInquiry, type CalloutRefusal } from '../callout/index.ts';
 import type { Authenticator } from '../client/login/connection-auth.ts';
 import { ConfiguredAuthenticator } from '../client/login/configured-authenticator.ts';
 import type { ServerIdentity } from '../client/server-identity.ts';
@@ -33,6 +33,8 @@ export function createLogins(
     readonly router: SubjectRouter;
     /** Returns the current facts about this server. */
     readonly serverInfo: () => ServerInfo;
+    readonly serverTags: () => readonly string[];
+    readonly calloutRefused: (refusal: CalloutRefusal) => void;
   },
 ): Logins {
   const accounts = new AccountRegistry(security.accounts);

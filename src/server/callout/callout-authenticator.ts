@@ -1,5 +1,4 @@
 /** Owns logins that an auth callout service decides, if the configuration has `auth_callout`. */
-import type { Logger } from '../../base/logger.ts';
 import { textIn } from '../../base/json-fields.ts';
 import type { Claims } from '../../base/nats-jwt.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -10,7 +9,7 @@ import type {
   Identity,
 } from '../client/login/connection-auth.ts';
 import { ERR } from '../protocol/index.ts';
-import type { AccountOptions, CalloutOptions, SecurityOptions } from '../config/index.ts';
+import { type AccountOptions, type CalloutOptions, GLOBAL_ACCOUNT, type SecurityOptions } from '../config/index.ts';
 import { admit } from '../claims/index.ts';
 import type { CalloutAnswer, CalloutInquiry } from './callout-inquiry.ts';
 
@@ -34,7 +33,6 @@ export class CalloutAuthenticator implements Authenticator {
   #security: SecurityOptions;
   readonly #configured: Authenticator;
   readonly #runtime: Runtime;
-  readonly #logger: Logger;
   /** Users that log in with their own credentials, without the service. */
   #ownUsers: ReadonlySet<string>;
 
@@ -45,7 +43,6 @@ export class CalloutAuthenticator implements Authenticator {
       readonly security: SecurityOptions;
       readonly configured: Authenticator;
       readonly runtime: Runtime;
-      readonly logger: Logger;
       readonly inquiry: CalloutInquiry;
     },
   ) {
@@ -54,7 +51,6 @@ export class CalloutAuthenticator implements Authenticator {
     this.#security = parts.security;
     this.#configured = parts.configured;
     this.#runtime = parts.runtime;
-    this.#logger = parts.logger;
     this.#ownUsers = ownUsers(callout, parts.security);
   }
 
@@ -77,13 +73,23 @@ export class CalloutAuthenticator implements Authenticator {
     attempt: AuthenticationAttempt,
     settle: (outcome: AuthenticationOutcome) => void,
   ): (() => void) | undefined {
-    const { user, nkey } = attempt.options.credentials;
-    if (this.#ownUsers.has(nkey || user)) return this.#configured.authenticate(attempt, settle);
+    if (this.#ownUsers.has(this.#userOf(attempt))) return this.#configured.authenticate(attempt, settle);
     const { account, issuer, xkey } = this.#callout;
     const terms = { account, issuer, xkey, timeoutMs: this.#security.timeoutMs };
     return this.#inquiry.ask(attempt, terms, (answer) => {
       settle(this.#outcome(answer, attempt));
     });
+  }
+
+  /** Returns the user that the client claims to be. Without credentials that is `no_auth_user`. */
+  #userOf({ options }: AuthenticationAttempt): string {
+    const { user, pass, authToken, nkey, jwt } = options.credentials;
+    const { anonymous, accounts } = this.#security;
+    if (anonymous.kind !== 'user' || [user, pass, authToken, nkey, jwt].some((given) => given !== ''))
+      return nkey || user;
+    // As in the reference server, the service decides about the global account whatever `allowed_accounts` says.
+    const globalUsers = accounts.find(({ name }) => name === GLOBAL_ACCOUNT)?.users ?? [];
+    return globalUsers.some((known) => known.user === anonymous.user) ? '' : anonymous.user;
   }
 
   #outcome(answer: CalloutAnswer, attempt: AuthenticationAttempt): AuthenticationOutcome {
@@ -92,20 +98,21 @@ export class CalloutAuthenticator implements Authenticator {
     return identity === undefined ? REFUSED : { kind: 'accepted', identity };
   }
 
-  #identity(claims: Claims, { host, connectionType }: AuthenticationAttempt): Identity | undefined {
+  #identity(claims: Claims, attempt: AuthenticationAttempt): Identity | undefined {
+    const { host, connectionType } = attempt;
     const account = this.#security.accounts.find(({ name }) => name === claims.audience);
     const problem = this.#problem(claims, account);
     if (problem !== undefined || account === undefined) {
-      this.#logRefusal(problem ?? 'account missing');
+      this.#inquiry.refused(attempt, this.#callout.account, problem ?? 'account missing');
       return undefined;
     }
-    const admission = admit({ claims, host, connectionType }, asClaimed(account, claims), {
+    const admission = admit({ claims, jwt: undefined, host, connectionType }, asClaimed(account, claims), {
       strictSigningKeys: false,
       systemAccount: this.#security.systemAccount,
       nowMs: this.#runtime.wallUs() / 1000,
     });
     if (admission.kind === 'refused') {
-      this.#logRefusal(`the user may not connect: ${admission.why}`);
+      this.#inquiry.refused(attempt, this.#callout.account, `the user may not connect: ${admission.why}`);
       return undefined;
     }
     const limit = (most: number): number | undefined => (most < 0 ? undefined : most);
@@ -126,10 +133,6 @@ export class CalloutAuthenticator implements Authenticator {
     if (account === undefined) return 'No valid account for auth callout response: account missing';
     const isAllowed = allowedAccounts.length === 0 || allowedAccounts.includes(account.name);
     return isAllowed ? undefined : 'the user is for an account that is not allowed';
-  }
-
-  #logRefusal(reason: string): void {
-    this.#logger.warn({ account: this.#callout.account, reason }, 'login.calloutRefused');
   }
 }
 

@@ -14,6 +14,7 @@ import type { ServerInfo } from '../protocol/index.ts';
 import type { ServerIdentity } from '../client/server-identity.ts';
 import type { Router } from '../router/types.ts';
 import { CalloutBox } from './callout-box.ts';
+import { type CalloutAttempt, clientFacts } from './client-facts.ts';
 
 const SUBJECT = '$SYS.REQ.USER.AUTH';
 const TOKEN_LENGTH = 22;
@@ -36,12 +37,22 @@ export interface CalloutTerms {
 export type CalloutAnswer =
   { readonly kind: 'user'; readonly claims: Claims } | { readonly kind: 'refused' } | { readonly kind: 'silence' };
 
+/** A login that failed after the service was asked. */
+export interface CalloutRefusal {
+  /** Account of the service. */
+  readonly account: string;
+  readonly attempt: AuthenticationAttempt;
+  readonly reason: string;
+}
+
 export class CalloutInquiry {
   readonly #identity: ServerIdentity;
   readonly #router: Router;
   readonly #runtime: Runtime;
   readonly #logger: Logger;
   readonly #serverInfo: () => ServerInfo;
+  readonly #serverTags: () => readonly string[];
+  readonly #onRefusal: (refusal: CalloutRefusal) => void;
   readonly #box: CalloutBox;
 
   constructor(parts: {
@@ -50,17 +61,21 @@ export class CalloutInquiry {
     readonly runtime: Runtime;
     readonly logger: Logger;
     readonly serverInfo: () => ServerInfo;
+    readonly serverTags: () => readonly string[];
+    readonly calloutRefused: (refusal: CalloutRefusal) => void;
   }) {
     this.#identity = parts.identity;
     this.#router = parts.router;
     this.#runtime = parts.runtime;
     this.#logger = parts.logger;
     this.#serverInfo = parts.serverInfo;
+    this.#serverTags = parts.serverTags;
+    this.#onRefusal = parts.calloutRefused;
     this.#box = new CalloutBox(parts.identity);
   }
 
   /** Asks the service and calls `settle` once with its answer. The returned function cancels the request. */
-  ask(attempt: AuthenticationAttempt, terms: CalloutTerms, settle: (answer: CalloutAnswer) => void): () => void {
+  ask(attempt: CalloutAttempt, terms: CalloutTerms, settle: (answer: CalloutAnswer) => void): () => void {
     const userKey = encodeNkey('user', rawKey(generateKeyPairSync('ed25519').publicKey));
     const reply = `_INBOX.${randomToken(this.#runtime, TOKEN_LENGTH)}`;
     let isOpen = true;
@@ -69,19 +84,28 @@ export class CalloutInquiry {
       timer.cancel();
       unsubscribe();
     };
-    const finish = (answer: CalloutAnswer): void => {
+    const finish = (read: Claims | string): void => {
       if (!isOpen) return;
       end();
-      settle(answer);
+      if (typeof read === 'string') this.refused(attempt, terms.account, read);
+      settle(typeof read === 'string' ? { kind: 'refused' } : { kind: 'user', claims: read });
     };
     const timer = this.#runtime.after(terms.timeoutMs, () => {
-      finish({ kind: 'silence' });
+      end();
+      this.#onRefusal({ account: terms.account, attempt, reason: 'the service did not answer in time' });
+      settle({ kind: 'silence' });
     });
     const unsubscribe = this.#router.subscribe(terms.account, reply, ({ payload }) => {
       void this.#read(payload, userKey, terms).then(finish);
     });
     void this.#send(this.#request(attempt, userKey, terms), reply, terms);
     return end;
+  }
+
+  /** Reports that the answer of the service in `account` does not let the client in. */
+  refused(attempt: AuthenticationAttempt, account: string, reason: string): void {
+    this.#logger.warn({ account, reason }, 'login.calloutRefused');
+    this.#onRefusal({ account, attempt, reason });
   }
 
   async #send(request: string, reply: string, { account, xkey }: CalloutTerms): Promise<void> {
@@ -91,15 +115,10 @@ export class CalloutInquiry {
     this.#router.flushSoon();
   }
 
-  #request(
-    { options, nonce, host, connectionId }: AuthenticationAttempt,
-    userKey: string,
-    terms: CalloutTerms,
-  ): string {
-    const { user, pass, authToken, jwt, nkey, sig } = options.credentials;
-    const given = (value: string): string | undefined => value || undefined;
-    const { serverName, host: serverHost, version, cluster } = this.#serverInfo();
+  #request(attempt: CalloutAttempt, userKey: string, terms: CalloutTerms): string {
+    const { serverName, host, version, cluster } = this.#serverInfo();
     const { serverId, curveKey } = this.#identity;
+    const tags = this.#serverTags();
     const issuedAt = Math.floor(this.#runtime.wallUs() / 1e6);
     const claims = {
       aud: 'nats-authorization-request',
@@ -109,29 +128,17 @@ export class CalloutInquiry {
       exp: issuedAt + Math.ceil(terms.timeoutMs / 1000),
       jti: randomToken(this.#runtime, TOKEN_LENGTH),
       nats: {
-        server_id: { name: serverName, host: serverHost, id: serverId, version, cluster, xkey: curveKey },
-        user_nkey: userKey,
-        client_info: {
+        server_id: {
+          name: serverName,
           host,
-          id: connectionId,
-          user: authToken === '' ? given(user) : '[REDACTED]',
-          name: given(options.name),
-          kind: 'Client',
-          type: 'nats',
-          nonce: sig === '' ? undefined : nonce,
+          id: serverId,
+          version,
+          cluster,
+          ...(tags.length > 0 && { tags }),
+          xkey: curveKey,
         },
-        connect_opts: {
-          user: given(user),
-          pass: given(pass),
-          auth_token: given(authToken),
-          jwt: given(jwt),
-          nkey: given(nkey),
-          sig: given(sig),
-          name: given(options.name),
-          lang: given(options.lang),
-          version: given(options.version),
-          protocol: options.protocol,
-        },
+        user_nkey: userKey,
+        ...clientFacts(attempt),
         type: 'authorization_request',
         version: 2,
       },
@@ -139,13 +146,10 @@ export class CalloutInquiry {
     return encodeClaims(claims, (text) => this.#identity.sign(text));
   }
 
-  async #read(payload: Buffer, userKey: string, terms: CalloutTerms): Promise<CalloutAnswer> {
+  async #read(payload: Buffer, userKey: string, terms: CalloutTerms): Promise<Claims | string> {
     const isPlain = terms.xkey === undefined || payload.subarray(0, 3).toString('latin1') === 'eyJ';
     const text = isPlain ? payload.toString('utf8') : await this.#box.open(payload, terms.xkey);
-    const read = text === undefined ? 'the response can not be decrypted' : this.#check(text, userKey, terms);
-    if (typeof read !== 'string') return { kind: 'user', claims: read };
-    this.#logger.warn({ account: terms.account, reason: read }, 'login.calloutRefused');
-    return { kind: 'refused' };
+    return text === undefined ? 'the response can not be decrypted' : this.#check(text, userKey, terms);
   }
 
   /** Returns the user's claims, or the reason why the answer has no valid ones. */

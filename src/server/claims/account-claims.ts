@@ -21,6 +21,18 @@ import {
 } from '../config/index.ts';
 import { permissionClaims } from './permission-claims.ts';
 
+/** What an account with tiers shows as its general limits. They apply to no stream. */
+const BESIDE_TIERS: AccountJetStreamOptions = {
+  maxMemoryBytes: 0,
+  maxStorageBytes: 0,
+  maxStreams: 0,
+  maxConsumers: 0,
+  maxAckPending: 0,
+  memoryMaxStreamBytes: 0,
+  storageMaxStreamBytes: 0,
+  maxBytesRequired: false,
+};
+
 export interface AccountClaims {
   /** The account's public key, which is also its name. */
   readonly key: string;
@@ -121,24 +133,20 @@ function traceOf(trace: JsonObject): Pick<AccountOptions, 'trace'> {
 
 /** Returns the limits of the account's JetStream. Undefined: the account has none. */
 function jetStreamOf(limits: JsonObject): AccountJetStreamOptions | undefined {
-  const tiers = objectIn(limits, 'tiered_limits');
-  // This server counts storage with all replicas, so the limit of a tier is multiplied by its number of replicas. The
-  // other limits of a tier apply to each of its streams.
-  const tier = (name: 'R1' | 'R3', replicas: number): AccountJetStreamOptions =>
-    jetStreamTier(objectIn(tiers, name), replicas);
-  if (Object.keys(tiers).length > 0) return usable(sumOf(tier('R1', 1), tier('R3', 3)));
-  return usable(jetStreamTier(limits, 1));
+  const written = objectIn(limits, 'tiered_limits');
+  const tiers = Object.keys(written).map((name) => [name, storageLimits(objectIn(written, name))] as const);
+  if (tiers.length === 0) return [storageLimits(limits)].find(allowsStorage);
+  return tiers.some(([, tier]) => allowsStorage(tier))
+    ? { ...BESIDE_TIERS, tiers: Object.fromEntries(tiers) }
+    : undefined;
 }
 
-function usable(options: AccountJetStreamOptions): AccountJetStreamOptions | undefined {
-  return options.maxMemoryBytes === 0 && options.maxStorageBytes === 0 ? undefined : options;
+function allowsStorage({ maxMemoryBytes, maxStorageBytes }: AccountJetStreamOptions): boolean {
+  return maxMemoryBytes !== 0 || maxStorageBytes !== 0;
 }
 
-function jetStreamTier(limits: JsonObject, replicas: number): AccountJetStreamOptions {
-  const bytes = (name: string): number => {
-    const limit = numberIn(limits, name);
-    return limit < 0 ? -1 : limit * replicas;
-  };
+function storageLimits(limits: JsonObject): AccountJetStreamOptions {
+  const bytes = (name: string): number => Math.max(-1, numberIn(limits, name));
   /** Reads a limit where 0 means none. */
   const optional = (name: string): number => numberIn(limits, name) || -1;
   return {
@@ -150,20 +158,6 @@ function jetStreamTier(limits: JsonObject, replicas: number): AccountJetStreamOp
     memoryMaxStreamBytes: optional('mem_max_stream_bytes'),
     storageMaxStreamBytes: optional('disk_max_stream_bytes'),
     maxBytesRequired: flagIn(limits, 'max_bytes_required'),
-  };
-}
-
-function sumOf(a: AccountJetStreamOptions, b: AccountJetStreamOptions): AccountJetStreamOptions {
-  const sum = (one: number, other: number): number => (one < 0 || other < 0 ? -1 : one + other);
-  return {
-    maxMemoryBytes: sum(a.maxMemoryBytes, b.maxMemoryBytes),
-    maxStorageBytes: sum(a.maxStorageBytes, b.maxStorageBytes),
-    maxStreams: sum(a.maxStreams, b.maxStreams),
-    maxConsumers: Math.max(a.maxConsumers, b.maxConsumers),
-    maxAckPending: Math.max(a.maxAckPending, b.maxAckPending),
-    memoryMaxStreamBytes: Math.max(a.memoryMaxStreamBytes, b.memoryMaxStreamBytes),
-    storageMaxStreamBytes: Math.max(a.storageMaxStreamBytes, b.storageMaxStreamBytes),
-    maxBytesRequired: a.maxBytesRequired || b.maxBytesRequired,
   };
 }
 

@@ -20,6 +20,8 @@ const SCOPED_MEMBERS = [
 /** A client's verified login. It is checked again when the claims of its account change. */
 export interface UserLogin {
   readonly claims: Claims;
+  /** The claims as the client sent them. Undefined: an auth callout service made them. */
+  readonly jwt: string | undefined;
   readonly host: string;
   readonly connectionType: ConnectionType;
 }
@@ -66,6 +68,12 @@ export function admit(login: UserLogin, account: AccountClaims, rules: LoginRule
     account: account.key,
     isSystemAccount: account.key === rules.systemAccount,
     user: claims.subject,
+    signed: {
+      jwt: isBearer ? undefined : login.jwt,
+      issuer: claims.issuer,
+      name: claims.name,
+      tags: textsIn(claims.nats, 'tags'),
+    },
     permissions: permissions && new UserPermissions(permissions),
     responses: permissions?.responses,
     maxPayload: lower(limit('payload'), account.terms.maxPayloadBytes),

@@ -1,5 +1,6 @@
 /** Owns the snapshot of a connection for monitoring, the same for open and closed connections. */
 import type { TimestampUs } from '../../base/brand.ts';
+import type { SignedUser } from '../../base/signed-user.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
 import type { CloseReason } from '../protocol/index.ts';
 
@@ -40,6 +41,7 @@ export interface ConnectionReport extends Readonly<TrafficCounters> {
   readonly version: string;
   readonly account: string;
   readonly user: string;
+  readonly signed?: SignedUser | undefined;
   /** Undefined: the connection is not encrypted. */
   readonly security: ConnectionSecurity | undefined;
 }

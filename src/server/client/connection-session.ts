@@ -78,6 +78,7 @@ export interface SessionConnection extends Subscriber, Publisher {
   readonly host: string;
   readonly nonce: string | undefined;
   readonly certificate: AuthenticationAttempt['certificate'];
+  readonly security: AuthenticationAttempt['security'];
   readonly givenCredentials: Partial<Credentials> | undefined;
   readonly liveness: ConnectionLiveness;
   readonly closed: boolean;
@@ -290,7 +291,10 @@ export class ClientSession implements OperationHandler {
     this.#connection.close(reason, error);
   }
 
-  /** Applies new permissions of the same user. Subscriptions that are no longer allowed end, and the client is told. */
+  /**
+   * Applies new permissions and limits of the same user. Subscriptions that are no longer allowed end, and the client is
+   * told. A client with more subscriptions than its limit is disconnected.
+   */
   changeIdentity(identity: Identity): void {
     this.#identity = identity;
     this.#answers = identity.responses && new AllowedAnswers(this.#context.runtime, identity.responses);
@@ -301,6 +305,9 @@ export class ClientSession implements OperationHandler {
       if (identity.permissions?.maySubscribe(subject, queue) !== false) continue;
       this.subscriptions.remove(subscription);
       this.#connection.sendError(`${subscriptionViolation(subject, queue)} (sid "${subscription.sid}")`);
+    }
+    if (this.subscriptions.count > (identity.maxSubscriptions ?? Infinity)) {
+      this.#connection.close('Maximum Subscriptions Exceeded', ERR.maxSubscriptions);
     }
   }
 
@@ -368,8 +375,8 @@ export class ClientSession implements OperationHandler {
   }
 
   #attempt(options: ConnectOptions): AuthenticationAttempt {
-    const { nonce, host, certificate, connectionId } = this.#connection;
-    return { options, nonce, host, connectionId, connectionType: this.#context.connectionType, certificate };
+    const { nonce, host, certificate, security, connectionId } = this.#connection;
+    return { options, nonce, host, connectionId, connectionType: this.#context.connectionType, certificate, security };
   }
 
   #settle(options: ConnectOptions, outcome: AuthenticationOutcome): void {
@@ -425,14 +432,15 @@ export class ClientSession implements OperationHandler {
    */
   #enterAccount({ account, maxConnections = Number.POSITIVE_INFINITY }: Identity): boolean {
     this.#leaveAccount();
-    if (!this.#context.accountClients.enter(account, maxConnections)) return false;
+    if (!this.#context.accountClients.enter(account, this.#connection.connectionId, maxConnections)) return false;
     this.#countedIn = account;
     return true;
   }
 
   /** Removes the client from the count of its account, when it closes or changes the account. */
   #leaveAccount(): void {
-    if (this.#countedIn !== undefined) this.#context.accountClients.leave(this.#countedIn);
+    if (this.#countedIn !== undefined)
+      this.#context.accountClients.leave(this.#countedIn, this.#connection.connectionId);
     this.#countedIn = undefined;
   }
 

@@ -205,10 +205,10 @@ export class ClientConnection implements SessionConnection, Flushable {
 
   get description(): Publisher['description'] {
     const { name, lang, version } = this.#session.options;
-    const { user } = this.#session.identity;
+    const { user, signed } = this.#session.identity;
     const { roundTripMs } = this.liveness;
     const startUs = this.#timeOf(this.#acceptedMs);
-    return { name, user, host: this.host, lang, version, clientType: this.#clientType, startUs, roundTripMs };
+    return { name, user, signed, host: this.host, lang, version, clientType: this.#clientType, startUs, roundTripMs };
   }
 
   get #clientType(): ClientType {
@@ -436,6 +436,7 @@ export class ClientConnection implements SessionConnection, Flushable {
       version: options.version,
       account: identity.account,
       user: this.#session.user,
+      signed: identity.signed,
       security: this.security,
     };
   }

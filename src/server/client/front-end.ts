@@ -100,10 +100,10 @@ export class FrontEnd {
   readonly statistics: ConnectionStatistics = { total: 0, slowConsumers: 0, staleConnections: 0, stalledClients: 0 };
   /** Counts refused logins and publishes. */
   readonly refusals = new RefusalCounts();
+  readonly accountClients = new AccountClients();
   readonly #options: FrontEndOptions;
   readonly #limits: ConnectionLimits;
   readonly #context: ConnectionContext;
-  readonly #accountClients = new AccountClients();
   readonly #listener: ClientListener;
   /** For each additional listener: the limits in force, and those that it sets itself. */
   readonly #entranceLimits: { readonly inForce: ConnectionLimits; readonly own: Partial<ConnectionLimits> }[] = [];
@@ -137,7 +137,7 @@ export class FrontEnd {
       pool: new ChunkPool(),
       limits: this.#limits,
       authenticator: options.authenticator ?? openAuthenticator,
-      accountClients: this.#accountClients,
+      accountClients: this.accountClients,
       statistics: this.statistics,
       refusals: this.refusals,
       protocolLog,

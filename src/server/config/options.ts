@@ -146,7 +146,7 @@ export interface AccountOptions {
   /** -1: the server's limit applies. */
   readonly maxPayloadBytes: number;
   readonly maxSubscriptions: number;
-  /** Most clients of the account on this server. -1: any number. */
+  /** Most clients of the account: on this server, or with an operator in the whole cluster. -1: any number. */
   readonly maxConnections: number;
   /** Most leaf links of other servers to the account on this server. -1: any number. */
   readonly maxLeafNodes: number;
@@ -282,6 +282,11 @@ export interface AccountJetStreamOptions {
   readonly memoryMaxStreamBytes: number;
   readonly storageMaxStreamBytes: number;
   readonly maxBytesRequired: boolean;
+  /**
+   * Limits for streams by their number of replicas, as `R1` or `R3`. They count one replica of each stream, and replace
+   * all limits above. Undefined: those apply to all streams together, and count every replica.
+   */
+  readonly tiers?: Readonly<Record<string, AccountJetStreamOptions>>;
 }
 
 export interface MonitoringOptions {

@@ -242,7 +242,7 @@ export function assembleSecurity(
     systemAccount,
     token: draft.token,
     tokenPermissions: draft.permissions,
-    anonymous: draft.callout === undefined ? anonymous : { kind: 'nobody' },
+    anonymous: draft.callout === undefined || anonymous.kind === 'user' ? anonymous : { kind: 'nobody' },
     timeoutMs: draft.timeoutMs ?? DEFAULT_AUTH_TIMEOUT_MS,
     ...(draft.callout !== undefined && { callout: draft.callout }),
   };

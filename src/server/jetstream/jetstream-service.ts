@@ -9,6 +9,7 @@ import { META_GROUP } from '../../raft/index.ts';
 import type { BatchLimits } from '../../stream/index.ts';
 import {
   Api,
+  assignedConfig,
   peersJson,
   replaceMember,
   replicasJson,
@@ -119,7 +120,10 @@ export class JetStreamService {
       replyLayout,
       upstream: new UpstreamNetwork({ router, runtime, cluster }),
       gate: ({ account, group, storage }) => {
-        const replicas = (): number => cluster.catalogue.streamOfGroup(group)?.members.length ?? 1;
+        const replicas = (): number => {
+          const assignment = cluster.catalogue.streamOfGroup(group);
+          return assignment === undefined ? 1 : assignedConfig(assignment).numReplicas;
+        };
         return this.#limits.gate({ account, group, storage, replicas });
       },
       batchLimits: options.batchLimits,

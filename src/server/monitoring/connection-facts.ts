@@ -1,4 +1,5 @@
 /** Owns the facts about a client connection that monitoring shows. */
+import type { SignedUser } from '../../base/signed-user.ts';
 import type { ConnectionReport } from '../client/connection-report.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
@@ -26,6 +27,7 @@ export interface ConnectionFacts {
   readonly version: string;
   readonly account: string;
   readonly user: string;
+  readonly signed?: SignedUser | undefined;
   /** Undefined: the connection is not encrypted. */
   readonly security: ConnectionSecurity | undefined;
   /** Undefined: the connection is open. */
@@ -87,6 +89,7 @@ export function connectionFacts(
     version: report.version,
     account: report.account,
     user: report.user,
+    signed: report.signed,
     security: report.security,
     closed: report.stopUs === undefined ? undefined : { atUs: report.stopUs, reason: report.reason ?? 'Client Closed' },
   };

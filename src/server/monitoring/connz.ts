@@ -1,4 +1,5 @@
 /** Owns the document `/connz`: client connections, sorted and in pages. */
+import { signedUserJson } from '../../base/signed-user.ts';
 import { accountTitle } from './account-titles.ts';
 import { formatRtt, formatTime, formatUptime, unlessEmpty } from './format.ts';
 import { BadParameter, cut, type Query } from './query.ts';
@@ -161,6 +162,7 @@ function authFields(connection: ConnectionFacts, title: string) {
   return {
     ...unlessEmpty('authorized_user', connection.user),
     ...(connection.account === DEFAULT_ACCOUNT ? {} : { account: connection.account }),
+    ...signedUserJson(connection.signed),
     name_tag: title,
     ...certificateFields(connection.security?.certificate),
   };

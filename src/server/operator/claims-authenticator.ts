@@ -91,11 +91,12 @@ export class ClaimsAuthenticator implements Authenticator {
     }
     const login: UserLogin = {
       claims: decoded.claims,
+      jwt,
       host: attempt.host,
       connectionType: attempt.connectionType,
     };
     const name = accountOfUser(login.claims);
-    const known = this.#accounts.get(name);
+    const known = this.#accounts.current(name);
     if (known !== undefined) return this.#conclude(login, attempt, known, settle);
     let isAwaited = true;
     let withdraw: (() => void) | undefined;
@@ -123,9 +124,14 @@ export class ClaimsAuthenticator implements Authenticator {
       settle(outcome);
       return undefined;
     }
-    return this.#callout.ask(attempt, delegation.terms, (answer) => {
+    return this.#callout.ask({ ...attempt, claims: login.claims }, delegation.terms, (answer) => {
       if (answer.kind !== 'user') settle(answer.kind === 'silence' ? UNDECIDED : REFUSED);
-      else void this.#decideDelegated({ ...login, claims: answer.claims }, delegation).then(settle);
+      else {
+        void this.#decideDelegated({ ...login, claims: answer.claims, jwt: undefined }, delegation).then((decided) => {
+          if (decided.kind === 'refused') this.#callout.refused(attempt, account.key, 'the user may not connect');
+          settle(decided);
+        });
+      }
     });
   }
 

@@ -2,6 +2,7 @@
  * Owns requests about the claims of accounts in the system account: `nsc push` and `nsc pull`, and catching up with
  * other servers after an absence.
  */
+import { errorText } from '../../base/error-text.ts';
 import { textsIn } from '../../base/json-fields.ts';
 import { decodeClaims } from '../../base/nats-jwt.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
@@ -139,11 +140,15 @@ export class ClaimsServices {
     const { operator, systemAccount, accounts } = this.#options;
     if (issuer !== subject || !operator.trustedKeys.includes(issuer)) return failed('not trusted');
     const named = textsIn(nats, 'accounts');
-    if (named.length === 0) return failed('malformed request');
+    if (!Array.isArray(nats['accounts'])) return failed('malformed request');
     if (named.includes(systemAccount)) return failed('the system account can not be deleted');
     const known = named.filter((account) => directory.get(account) !== undefined);
     for (const account of known) {
-      await directory.delete(account, { forever: hardDelete });
+      try {
+        await directory.delete(account, { forever: hardDelete });
+      } catch (error) {
+        return failed(errorText(error));
+      }
       accounts.remove(account);
     }
     return { account: 'n/a', done: `deleted ${known.length} accounts` };

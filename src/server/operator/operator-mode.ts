@@ -4,6 +4,7 @@
  */
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import type { ClusterNode } from '../../cluster/index.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import type { CalloutInquiry } from '../callout/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
@@ -13,6 +14,7 @@ import { ClaimsAuthenticator } from './claims-authenticator.ts';
 import { ClaimsInquiry } from './claims-inquiry.ts';
 import { ClaimsServices } from './claims-services.ts';
 import { ClaimsStore } from './claims-store.ts';
+import { ClusterClients } from './cluster-clients.ts';
 import { reviewConnectedUsers } from './connected-users.ts';
 import { TrustedAccounts } from './trusted-accounts.ts';
 
@@ -35,6 +37,8 @@ export class OperatorMode {
   readonly #accounts: TrustedAccounts;
   readonly #store: ClaimsStore;
   #services: ClaimsServices | undefined;
+  /** Undefined: this server is in no cluster. */
+  #clusterClients: ClusterClients | undefined;
 
   /** @throws the error of the file system if the directory of claims can't be used */
   constructor(given: OperatorModeOptions) {
@@ -59,6 +63,13 @@ export class OperatorMode {
     }
   }
 
+  /** Makes connection limits count the clients of all nodes. `cluster` must not have been started yet. */
+  countClientsWith(cluster: ClusterNode, frontEnd: FrontEnd): void {
+    if (!cluster.clustered) return;
+    const limitOf = (account: string): number => this.#accounts.get(account)?.terms.maxConnections ?? -1;
+    this.#clusterClients = new ClusterClients({ cluster, frontEnd, runtime: this.#options.runtime, limitOf });
+  }
+
   /** Starts what needs clients and other servers. */
   start(frontEnd: FrontEnd, header: () => object): void {
     const { runtime, systemAccount } = this.#options;
@@ -67,6 +78,7 @@ export class OperatorMode {
     this.#store.inquiry = inquiry;
     this.#accounts.onChange((account) => {
       reviewConnectedUsers(account, frontEnd, this.authenticator);
+      this.#clusterClients?.limitChanged(account);
     });
     const parts = { accounts: this.#accounts, store: this.#store, inquiry, router, header };
     this.#services = new ClaimsServices({ ...this.#options, ...parts });

@@ -3,6 +3,9 @@
  * updates the registry of accounts, and informs the code that checks connected clients.
  */
 import type { Logger } from '../../base/logger.ts';
+import { objectsIn, textIn } from '../../base/json-fields.ts';
+import { untimely } from '../../base/nats-jwt.ts';
+import { isNkey } from '../../base/nkey.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import type { OperatorOptions } from '../config/index.ts';
@@ -10,13 +13,15 @@ import { type AccountClaims, type ReadAccount, readAccount, shareAccounts } from
 
 /** Longest delay for the next check: timers do not support much more. */
 const MAX_REVIEW_MS = 24 * 60 * 60 * 1000;
+/** Shortest time between two requests for an account whose claims have expired. */
+const RENEWAL_GAP_MS = 1000;
 
 export interface TrustedAccountsOptions {
   readonly operator: OperatorOptions;
   readonly registry: AccountRegistry;
   readonly runtime: Runtime;
   readonly logger: Logger;
-  /** Finds the claims of an account that is not known yet. */
+  /** Finds the claims of an account that is not known yet, or whose claims have expired. */
   readonly find: (account: string) => Promise<string | undefined>;
 }
 
@@ -24,6 +29,8 @@ export class TrustedAccounts {
   readonly #options: TrustedAccountsOptions;
   readonly #accounts = new Map<string, AccountClaims>();
   readonly #lookups = new Map<string, Promise<AccountClaims | undefined>>();
+  /** When new claims were last requested for expired ones. */
+  readonly #renewedMs = new WeakMap<AccountClaims, number>();
   readonly #listeners: ((account: string) => void)[] = [];
   #problems: readonly string[] = [];
   #review: Timer | undefined;
@@ -41,12 +48,22 @@ export class TrustedAccounts {
     return this.#accounts.get(account);
   }
 
+  /** Like `get`, but undefined if the resolver may have claims that replace expired ones. */
+  current(account: string): AccountClaims | undefined {
+    const known = this.#accounts.get(account);
+    const { operator, runtime } = this.#options;
+    // Resolvers of other kinds are given all claims, and never ask.
+    const asks = operator.resolver.kind === 'url' || operator.resolver.kind === 'cache';
+    if (known === undefined || !asks || untimely(known.claims, runtime.wallUs() / 1e6) === undefined) return known;
+    return runtime.monotonicMs() - (this.#renewedMs.get(known) ?? -Infinity) < RENEWAL_GAP_MS ? known : undefined;
+  }
+
   /**
-   * Like `get`, but requests unknown accounts from other servers. Callers that wait for the same account share one
-   * request.
+   * Like `get`, but requests unknown and expired accounts from the resolver. Callers that wait for the same account
+   * share one request.
    */
   async lookup(account: string): Promise<AccountClaims | undefined> {
-    const known = this.#accounts.get(account);
+    const known = this.current(account);
     if (known !== undefined) return known;
     let lookup = this.#lookups.get(account);
     if (lookup === undefined) {
@@ -108,7 +125,14 @@ export class TrustedAccounts {
       const refused = this.put(jwt);
       if (refused !== undefined) this.#options.logger.warn({ account, reason: refused }, 'account.claimsRefused');
     }
-    return this.#accounts.get(account);
+    const found = this.#accounts.get(account);
+    if (found === undefined) return undefined;
+    this.#renewedMs.set(found, this.#options.runtime.monotonicMs());
+    // Imports work only with the claims of the exporting account, whose clients may all be on other servers.
+    const exporters = objectsIn(found.claims.nats, 'imports').map((imported) => textIn(imported, 'account'));
+    const unknown = exporters.filter((exporter) => isNkey('account', exporter) && !this.#accounts.has(exporter));
+    await Promise.all(unknown.map((exporter) => this.lookup(exporter)));
+    return found;
   }
 
   #changed(accounts: readonly string[]): void {

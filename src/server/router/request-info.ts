@@ -1,5 +1,6 @@
 /** Owns the header `Nats-Request-Info`, which tells a service about a client from another account. */
 import { formatRfc3339 } from '../../base/rfc3339.ts';
+import { signedUserJson } from '../../base/signed-user.ts';
 import type { Publication, Publisher } from './types.ts';
 import { HeaderLine } from './header-line.ts';
 import { ImportedPublisher } from './imported-publisher.ts';
@@ -57,7 +58,7 @@ function infoOf(publisher: Publisher, share: ServerNames | undefined): object {
     rtt,
     server: share.server || undefined,
     cluster: share.cluster || undefined,
-    kind: 'Client',
-    client_type: clientType,
+    ...signedUserJson(client.description.signed),
+    ...(client.leaf === undefined ? { kind: 'Client', client_type: clientType } : { kind: 'Leafnode' }),
   };
 }

@@ -1,4 +1,5 @@
 /** Owns the interface between the subject router and its users: connections, services and streams. */
+import type { SignedUser } from '../../base/signed-user.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
 import type { LeafPeer, Stallable } from './leaf-peer.ts';
 import type { Publication } from '../protocol/index.ts';
@@ -24,6 +25,7 @@ export interface Publisher extends Stallable {
     readonly version: string;
     /** Undefined: a plain client, shown as `nats`. */
     readonly clientType?: string;
+    readonly signed?: SignedUser | undefined;
     /** The account of the request, if that is another one. */
     readonly importer?: string;
     /** When the connection began. Undefined: the publisher is not a connection. */

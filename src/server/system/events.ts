@@ -6,6 +6,8 @@ import { byteString } from '../../base/byte-string.ts';
 import type { TimestampUs } from '../../base/brand.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { randomToken } from '../../base/random-token.ts';
+import { signedUserJson } from '../../base/signed-user.ts';
+import type { CalloutRefusal } from '../callout/index.ts';
 import type { ConnectionReport } from '../client/connection-report.ts';
 import type { ConnectionWatcher, FrontEnd } from '../client/front-end.ts';
 import { GLOBAL_ACCOUNT } from '../config/index.ts';
@@ -20,6 +22,7 @@ const TYPE_PREFIX = 'io.nats.server.advisory.v1.';
 const FIRST_STATSZ_MS = 250;
 const STATSZ_MS = 10_000;
 const CONNECTIONS_MS = 30_000;
+const NO_TRAFFIC = { msgs: 0, bytes: 0 };
 
 export interface SystemEventsOptions {
   readonly sources: MonitoringSources;
@@ -32,7 +35,8 @@ export interface SystemEventsOptions {
 type ClientFacts = Pick<
   ConnectionReport,
   'connectionId' | 'ip' | 'startUs' | 'stopUs' | 'roundTripMs' | 'name' | 'lang' | 'version' | 'account' | 'user'
-> & { readonly clientType?: ConnectionReport['clientType'] };
+> &
+  Partial<Pick<ConnectionReport, 'clientType' | 'signed'>>;
 
 export class SystemEvents implements ConnectionWatcher, LinkWatcher {
   readonly #options: SystemEventsOptions;
@@ -88,6 +92,22 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
     const account = loggedIn ? report.account : GLOBAL_ACCOUNT;
     this.#publish(`$SYS.ACCOUNT.${account}.DISCONNECT`, 'client_disconnect', members);
     if (loggedIn) this.#connectionsChanged(account);
+  }
+
+  /** Tells the account of an auth callout service that a client was refused, and why. */
+  calloutRefused({ account, attempt, reason }: CalloutRefusal): void {
+    const { frontEnd, runtime } = this.#options;
+    const { options, host: ip, connectionId = 0, connectionType } = attempt;
+    const { name, lang, version, credentials } = options;
+    const stopUs = runtime.wallUs();
+    const { startUs = stopUs, roundTripMs, clientType } = frontEnd.connection(connectionId)?.report() ?? {};
+    const user = credentials.nkey || credentials.user;
+    const facts = { connectionId, ip, startUs, stopUs, roundTripMs, name, lang, version, account, user };
+    const client = connectionType.startsWith('LEAFNODE')
+      ? this.#client(facts, 'Leafnode')
+      : this.#client({ ...facts, clientType: clientType ?? 'nats' });
+    const members = { client, sent: NO_TRAFFIC, received: NO_TRAFFIC, reason };
+    this.#publishIfHeard('$SYS.ACCOUNT.CLIENT.AUTH.ERR', () => this.#event('client_disconnect', members), account);
   }
 
   /** As in the reference server, only the server that accepted the link reports that it is open. */
@@ -171,6 +191,7 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
       ver: report.version || undefined,
       rtt: report.roundTripMs === undefined ? undefined : Math.round(report.roundTripMs * 1e6),
       stop: report.stopUs === undefined ? undefined : formatTime(report.stopUs),
+      ...signedUserJson(report.signed),
       name_tag: accountTitle(this.#options.sources, report.account || GLOBAL_ACCOUNT),
       kind,
       client_type: report.clientType,
@@ -219,11 +240,11 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
     };
   }
 
-  #publishIfHeard(subject: string, body: () => object): void {
+  #publishIfHeard(subject: string, body: () => object, account = this.#systemAccount): void {
     const { router } = this.#options.frontEnd;
     const bytes = Buffer.from(byteString(subject), 'latin1');
-    if (router.account(this.#systemAccount).match(bytes, 0, bytes.length).empty) return;
-    router.publish(this.#systemAccount, { subject: byteString(subject), payload: Buffer.from(JSON.stringify(body())) });
+    if (router.account(account).match(bytes, 0, bytes.length).empty) return;
+    router.publish(account, { subject: byteString(subject), payload: Buffer.from(JSON.stringify(body())) });
     router.flushSoon();
   }
 }

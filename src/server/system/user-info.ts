@@ -22,11 +22,12 @@ export class UserInfo implements ServiceHandler {
     const identity = this.#frontEnd.connection(publisher.connectionId)?.identity;
     if (identity === undefined) return false;
     if (replyEnd === replyStart) return true;
-    const { user, account, permissions } = identity;
+    const { user, account, permissions, signed } = identity;
     const data = {
       user,
       account,
       account_name: accountTitle(this.#sources, account),
+      user_name: signed?.name || undefined,
       permissions: permissions?.options && permissionsJson(permissions.options),
     };
     const subject = buffer.toString('latin1', replyStart, replyEnd);

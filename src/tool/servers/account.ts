@@ -15,7 +15,7 @@ const INFO = command({
     await context.output.document(info, () => {
       return context.output.facts([
         { title: 'Account', facts: usage(info) },
-        { title: 'Limits', facts: limits(info.limits) },
+        ...limitSections(info),
         { title: 'API', facts: api(info) },
       ]);
     });
@@ -32,6 +32,14 @@ function usage(info: JetStreamAccountStats): readonly Fact[] {
     ['Streams', formatCount(info.streams)],
     ['Consumers', formatCount(info.consumers)],
   ];
+}
+
+/** An account with tiers has limits for each number of replicas, and none in general. */
+function limitSections(info: JetStreamAccountStats): { readonly title: string; readonly facts: readonly Fact[] }[] {
+  if (info.tiers === undefined) return [{ title: 'Limits', facts: limits(info.limits) }];
+  return Object.entries(info.tiers).flatMap(([name, tier]) =>
+    tier === undefined ? [] : { title: `Limits of ${name}`, facts: limits(tier.limits) },
+  );
 }
 
 /** Formats a limit of an account, in which only -1 means unlimited. */

@@ -1,11 +1,12 @@
 /** Owns the interface for authentication: who a client is, decided from what it said in CONNECT. */
+import type { SignedUser } from '../../../base/signed-user.ts';
 import {
   GLOBAL_ACCOUNT,
   type ConnectionType,
   type PermissionOptions,
   type ResponseOptions,
 } from '../../config/index.ts';
-import type { ClientCertificate } from '../../tls/index.ts';
+import type { ClientCertificate, ConnectionSecurity } from '../../tls/index.ts';
 import type { CloseReason, ConnectOptions } from '../../protocol/index.ts';
 
 /**
@@ -28,13 +29,15 @@ export interface Identity {
   readonly isSystemAccount: boolean;
   /** User name as `/connz` shows it; empty for anonymous clients. */
   readonly user: string;
+  /** Undefined: the user has no signed claims. */
+  readonly signed?: SignedUser | undefined;
   readonly permissions?: Permissions | undefined;
   /** Undefined: the user may answer requests only where `permissions` let it publish. */
   readonly responses?: ResponseOptions | undefined;
   /** Limits of the account or user, where they are lower than the server's. */
   readonly maxPayload?: number | undefined;
   readonly maxSubscriptions?: number | undefined;
-  /** How many clients the account may have on this server. Undefined: any number. */
+  /** How many clients the account may have, see `AccountClients`. Undefined: any number. */
   readonly maxConnections?: number | undefined;
   /** When the server ends the connection, whatever the client does. Undefined: never. */
   readonly expiry?: IdentityExpiry | undefined;
@@ -65,6 +68,8 @@ export interface AuthenticationAttempt {
   readonly connectionType: ConnectionType;
   /** The client's certificate, if that decides which user the client is. Undefined: CONNECT decides. */
   readonly certificate?: ClientCertificate | 'missing' | undefined;
+  /** Undefined: the connection is not encrypted. */
+  readonly security?: ConnectionSecurity | undefined;
 }
 
 export interface Authenticator {

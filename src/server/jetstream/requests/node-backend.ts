@@ -28,6 +28,7 @@ import type {
   SnapshotRequest,
   StreamAction,
 } from '../../api/index.ts';
+import { sumOfUsage, tierName } from '../../api/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import {
@@ -162,12 +163,7 @@ export class NodeBackend implements ApiBackend {
   }
 
   async accountUsage(account: string): Promise<AccountUsage> {
-    const [here, elsewhere] = [this.localUsage(account), await this.usageElsewhere(account)];
-    return {
-      memoryBytes: here.memoryBytes + elsewhere.memoryBytes,
-      storageBytes: here.storageBytes + elsewhere.storageBytes,
-      consumers: here.consumers + elsewhere.consumers,
-    };
+    return sumOfUsage([this.localUsage(account), await this.usageElsewhere(account)]);
   }
 
   /** The sum over all other nodes that answer. */
@@ -176,15 +172,8 @@ export class NodeBackend implements ApiBackend {
     const answers = others.map(({ node }) =>
       this.#cluster.request(node, USAGE_SERVICE, Buffer.from(account), USAGE_TIMEOUT_MS),
     );
-    const total = { memoryBytes: 0, storageBytes: 0, consumers: 0 };
-    for (const answer of await Promise.allSettled(answers)) {
-      if (answer.status === 'rejected') continue;
-      const usage = JSON.parse(answer.value.toString()) as AccountUsage;
-      total.memoryBytes += usage.memoryBytes;
-      total.storageBytes += usage.storageBytes;
-      total.consumers += usage.consumers;
-    }
-    return total;
+    const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
+    return sumOfUsage(answered.map(({ value }) => JSON.parse(value.toString()) as AccountUsage));
   }
 
   isUp(node: NodeId): boolean {
@@ -314,14 +303,18 @@ export class NodeBackend implements ApiBackend {
 
   /** The usage on this node only. */
   localUsage(account: string): AccountUsage {
-    const usage = { memoryBytes: 0, storageBytes: 0, consumers: 0 };
+    const parts: AccountUsage[] = [];
     for (const { instance, consumers } of this.#streams.all()) {
       if (instance.account !== account) continue;
       const { bytes } = instance.state();
-      if (instance.config.storage === 'memory') usage.memoryBytes += bytes;
-      else usage.storageBytes += bytes;
-      if (instance.status.role === 'leader') usage.consumers += consumers.consumerCount();
+      const { storage, numReplicas } = instance.config;
+      const usage = {
+        memoryBytes: storage === 'memory' ? bytes : 0,
+        storageBytes: storage === 'file' ? bytes : 0,
+        consumers: instance.status.role === 'leader' ? consumers.consumerCount() : 0,
+      };
+      parts.push({ ...usage, tiers: { [tierName(numReplicas)]: usage } });
     }
-    return usage;
+    return sumOfUsage(parts);
   }
 }

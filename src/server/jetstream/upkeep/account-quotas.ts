@@ -3,11 +3,11 @@
  * always known, that on other nodes is fetched at intervals. Meanwhile an account may exceed its limit by what other
  * leaders store.
  */
-import { ACCOUNT_RESOURCES_EXCEEDED } from '../../../base/api-errors.ts';
+import { ACCOUNT_RESOURCES_EXCEEDED, NO_LIMITS_FOR_TIER } from '../../../base/api-errors.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { Shortage } from '../../../stream/index.ts';
-import type { AccountLimits, AccountUsage } from '../../api/index.ts';
-import type { Storage, StoreLedger } from './store-ledger.ts';
+import { type AccountLimits, type AccountUsage, NO_USAGE, tierName } from '../../api/index.ts';
+import { ALL_STREAMS, type Storage, type StoreLedger } from './store-ledger.ts';
 
 /** Interval for fetching the usage from other nodes, as in the reference server. */
 const REFRESH_MS = 1_500;
@@ -21,11 +21,28 @@ export interface AccountQuotaOptions {
   readonly usedElsewhere: (account: string) => Promise<AccountUsage>;
 }
 
+/** The storage limits of an account, or of one of its tiers. */
+interface Quota {
+  /** Bytes of all replicas together. Negative: no limit. */
+  readonly limitBytes: Readonly<Record<Storage, number>>;
+  /** Bytes on other nodes. */
+  readonly elsewhere: Record<Storage, number>;
+}
+
+/** The quotas of an account by the number of replicas of their tiers. Without tiers there is one, for `ALL_STREAMS`. */
+type Quotas = ReadonlyMap<number, Quota>;
+
+interface QuotaUsage {
+  readonly account: string;
+  readonly storage: Storage;
+  readonly usedBytes: number;
+  readonly limitBytes: number;
+}
+
 export class AccountQuotas {
   readonly #options: AccountQuotaOptions;
-  #bounded: ReadonlyMap<string, AccountLimits>;
+  #bounded: ReadonlyMap<string, Quotas>;
   #started = false;
-  readonly #usedElsewhere = new Map<string, Record<Storage, number>>();
   #timer: Timer | undefined;
   #stopped = false;
   /** Whether usage is being fetched, or will be. */
@@ -33,7 +50,7 @@ export class AccountQuotas {
 
   constructor(options: AccountQuotaOptions) {
     this.#options = options;
-    this.#bounded = bounded(options.limits);
+    this.#bounded = bounded(options.limits, new Map());
   }
 
   start(): void {
@@ -44,7 +61,7 @@ export class AccountQuotas {
   /** Call this when accounts or their limits have changed. */
   limitsChanged(): void {
     const wasIdle = this.#bounded.size === 0;
-    this.#bounded = bounded(this.#options.limits);
+    this.#bounded = bounded(this.#options.limits, this.#bounded);
     if (wasIdle && this.#started && !this.#refreshing) this.start();
   }
 
@@ -62,48 +79,48 @@ export class AccountQuotas {
     storage: Storage,
     { bytes, replicas }: { readonly bytes: number; readonly replicas: number },
   ): Shortage | undefined {
-    const limits = this.#bounded.get(account);
-    if (limits === undefined || bytes <= 0) return undefined;
-    const most = storage === 'file' ? limits.maxStorageBytes : limits.maxMemoryBytes;
-    if (most < 0) return undefined;
-    const elsewhere = this.#elsewhere(account);
-    const roomBytes = (most - this.#options.ledger.held(storage, account) - elsewhere[storage]) / replicas;
+    const quotas = this.#bounded.get(account);
+    if (quotas === undefined || bytes <= 0) return undefined;
+    const tier = quotas.has(ALL_STREAMS) ? ALL_STREAMS : replicas;
+    const quota = quotas.get(tier);
+    if (quota === undefined) return { kind: 'refused', error: NO_LIMITS_FOR_TIER, roomBytes: 0 };
+    const { limitBytes, elsewhere } = quota;
+    if (limitBytes[storage] < 0) return undefined;
+    const usedBytes = this.#options.ledger.held(storage, account, tier) + elsewhere[storage];
+    const roomBytes = (limitBytes[storage] - usedBytes) / replicas;
     elsewhere[storage] += Math.max(0, Math.min(bytes, roomBytes)) * (replicas - 1);
     return bytes <= roomBytes ? undefined : { kind: 'refused', error: ACCOUNT_RESOURCES_EXCEEDED, roomBytes };
   }
 
-  /** Returns the usage of accounts with limits in the whole cluster, as far as this node knows it. */
-  *usage(): Iterable<{
-    readonly account: string;
-    readonly storage: Storage;
-    readonly usedBytes: number;
-    readonly limitBytes: number;
-  }> {
-    for (const [account, { maxStorageBytes, maxMemoryBytes }] of this.#bounded) {
-      const elsewhere = this.#elsewhere(account);
+  /**
+   * Returns the usage of accounts with limits in the whole cluster, as far as this node knows it. Of an account with
+   * tiers it returns the fullest tier.
+   */
+  *usage(): Iterable<QuotaUsage> {
+    const fullness = ({ usedBytes, limitBytes }: QuotaUsage): number => usedBytes / Math.max(1, limitBytes);
+    for (const [account, quotas] of this.#bounded) {
       for (const storage of ['file', 'memory'] as const) {
-        const limitBytes = storage === 'file' ? maxStorageBytes : maxMemoryBytes;
-        const usedBytes = this.#options.ledger.held(storage, account) + elsewhere[storage];
-        if (limitBytes >= 0) yield { account, storage, usedBytes, limitBytes };
+        const tiers = Array.from(quotas, ([tier, { limitBytes, elsewhere }]) => {
+          const usedBytes = this.#options.ledger.held(storage, account, tier) + elsewhere[storage];
+          return { account, storage, usedBytes, limitBytes: limitBytes[storage] };
+        });
+        const [fullest] = tiers.filter(({ limitBytes }) => limitBytes >= 0).sort((a, b) => fullness(b) - fullness(a));
+        if (fullest !== undefined) yield fullest;
       }
     }
   }
 
-  #elsewhere(account: string): Record<Storage, number> {
-    let bytes = this.#usedElsewhere.get(account);
-    if (bytes === undefined) this.#usedElsewhere.set(account, (bytes = { file: 0, memory: 0 }));
-    return bytes;
-  }
-
   async #refresh(): Promise<void> {
     this.#refreshing = true;
-    for (const account of this.#bounded.keys()) {
-      const before = { ...this.#elsewhere(account) };
-      const told = await this.#options.usedElsewhere(account);
-      const now = this.#elsewhere(account);
-      // The answers may not include what was stored while they were on their way.
-      now.file = told.storageBytes + Math.max(0, now.file - before.file);
-      now.memory = told.memoryBytes + Math.max(0, now.memory - before.memory);
+    for (const [account, quotas] of this.#bounded) {
+      const asked = Array.from(quotas, ([tier, { elsewhere }]) => ({ tier, now: elsewhere, before: { ...elsewhere } }));
+      const usage = await this.#options.usedElsewhere(account);
+      for (const { tier, now, before } of asked) {
+        const told = tier === ALL_STREAMS ? usage : (usage.tiers?.[tierName(tier)] ?? NO_USAGE);
+        // The answers may not include what was stored while they were on their way.
+        now.file = told.storageBytes + Math.max(0, now.file - before.file);
+        now.memory = told.memoryBytes + Math.max(0, now.memory - before.memory);
+      }
     }
     this.#refreshing = this.#bounded.size > 0;
     if (this.#stopped || !this.#refreshing) return;
@@ -113,11 +130,27 @@ export class AccountQuotas {
   }
 }
 
-/** Returns the accounts that have a storage limit. */
-function bounded(limits: AccountQuotaOptions['limits']): ReadonlyMap<string, AccountLimits> {
-  const found = new Map<string, AccountLimits>();
+/** Returns the accounts that have a storage limit or tiers. Quotas that are `known` keep the usage of other nodes. */
+function bounded(
+  limits: AccountQuotaOptions['limits'],
+  known: ReadonlyMap<string, Quotas>,
+): ReadonlyMap<string, Quotas> {
+  const found = new Map<string, Quotas>();
   for (const [account, own] of limits) {
-    if (own !== undefined && (own.maxMemoryBytes >= 0 || own.maxStorageBytes >= 0)) found.set(account, own);
+    if (own === undefined || (own.tiers === undefined && own.maxMemoryBytes < 0 && own.maxStorageBytes < 0)) continue;
+    const quotas = new Map<number, Quota>();
+    for (const [tier, { maxStorageBytes, maxMemoryBytes }] of byReplicas(own)) {
+      const copies = tier === ALL_STREAMS ? 1 : tier;
+      const elsewhere = known.get(account)?.get(tier)?.elsewhere ?? { file: 0, memory: 0 };
+      quotas.set(tier, { limitBytes: { file: maxStorageBytes * copies, memory: maxMemoryBytes * copies }, elsewhere });
+    }
+    found.set(account, quotas);
   }
   return found;
+}
+
+function byReplicas(limits: AccountLimits): readonly (readonly [replicas: number, limits: AccountLimits])[] {
+  if (limits.tiers === undefined) return [[ALL_STREAMS, limits]];
+  const named = Object.entries(limits.tiers).filter(([name]) => /^R[1-9]$/.test(name));
+  return named.map(([name, tier]) => [Number(name.slice(1)), tier]);
 }

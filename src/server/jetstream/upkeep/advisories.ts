@@ -1,4 +1,5 @@
 /** Owns the advisories about streams and API calls, published to `$JS.EVENT.ADVISORY`. Consumers publish their own. */
+import { signedUserJson } from '../../../base/signed-user.ts';
 import { byteString } from '../../../base/byte-string.ts';
 import type { NodeId, TimestampUs } from '../../../base/brand.ts';
 import { randomToken } from '../../../base/random-token.ts';
@@ -181,6 +182,8 @@ export class Advisories {
       ver: version,
       server,
       cluster: clusterName || undefined,
+      ...signedUserJson(publisher.description.signed),
+      jwt: undefined,
       kind: 'Client',
       client_type: clientType,
     };

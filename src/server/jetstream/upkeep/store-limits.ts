@@ -44,7 +44,7 @@ export class StoreLimits {
   }): StoreGate {
     const { account, group, storage } = stream;
     return {
-      holds: this.#options.ledger.stream(account, storage),
+      holds: this.#options.ledger.stream(account, storage, stream.replicas),
       shortage: (bytes) => {
         const isLow = this.#isLow(storage);
         const roomBytes = isLow ? 0 : this.#roomBytes(storage);
