@@ -47,6 +47,7 @@ export const invalidJson = (text: string): ApiError => apiError(400, 10025, `inv
 export const MAX_CONSUMERS_REACHED = apiError(400, 10026, 'maximum consumers limit reached');
 export const MAX_STREAMS_REACHED = apiError(400, 10027, 'maximum number of streams reached');
 export const INSUFFICIENT_MEMORY = apiError(500, 10028, 'insufficient memory resources available');
+export const mirrorConsumerFailed = (text: string): ApiError => apiError(500, 10029, text);
 export const MIRROR_MESSAGE_SIZE_TOO_SMALL = apiError(400, 10030, 'stream mirror must have max message size >= source');
 export const MIRROR_WITH_SOURCES = apiError(400, 10031, 'stream mirrors can not also contain other sources');
 export const MIRROR_WITH_SUBJECTS = apiError(400, 10034, 'stream mirrors can not contain subjects');
@@ -57,6 +58,7 @@ export const JETSTREAM_NOT_ENABLED_FOR_ACCOUNT = apiError(503, 10039, 'JetStream
 export const PEER_NOT_A_MEMBER = apiError(400, 10040, 'peer not a member');
 export const sequenceNotFound = (seq: number): ApiError => apiError(400, 10043, `sequence ${seq} not found`);
 export const NOT_A_CLUSTER_MEMBER = apiError(400, 10044, 'server is not a member of the cluster');
+export const sourceConsumerFailed = (text: string): ApiError => apiError(500, 10045, text);
 export const SOURCE_MESSAGE_SIZE_TOO_SMALL = apiError(400, 10046, 'stream source must have max message size >= target');
 export const INSUFFICIENT_STORAGE = apiError(500, 10047, 'insufficient storage resources available');
 export const streamCreateFailed = (text: string): ApiError => apiError(500, 10049, text);

@@ -5,6 +5,8 @@ import type { Runtime, Timer } from '../base/runtime.ts';
 
 /** Shortest time between two attempts. */
 const MIN_PAUSE_MS = 2_000;
+/** The same when the way to the origin has changed. */
+const MIN_PAUSE_AFTER_CHANGE_MS = 1_000;
 /** Additional pause for each consecutive failure. */
 const FAILURE_PAUSE_MS = 10_000;
 const MAX_FAILURE_PAUSE_MS = 120_000;
@@ -16,6 +18,7 @@ export class Attempts {
   readonly #runtime: Runtime;
   readonly #attempt: () => void;
   #timer: Timer | undefined;
+  #dueMs = 0;
   #lastMs: number | undefined;
   #failures = 0;
 
@@ -37,11 +40,22 @@ export class Attempts {
     this.#after(this.#jitterMs());
   }
 
+  /** The way to the origin may work now. Like `hurry`, but for changes that may come many times a second. */
+  retrySoon(): void {
+    this.#failures = 0;
+    const leftMs = (this.#lastMs ?? -Infinity) + MIN_PAUSE_AFTER_CHANGE_MS - this.#runtime.monotonicMs();
+    const delayMs = Math.max(0, leftMs) + this.#jitterMs();
+    if (this.#timer !== undefined && this.#dueMs <= this.#runtime.monotonicMs() + delayMs) return;
+    this.cancel();
+    this.#after(delayMs);
+  }
+
   failed(): void {
     this.#failures++;
   }
 
   succeeded(): void {
+    this.cancel();
     this.#failures = 0;
   }
 
@@ -51,6 +65,7 @@ export class Attempts {
   }
 
   #after(delayMs: number): void {
+    this.#dueMs = this.#runtime.monotonicMs() + delayMs;
     this.#timer = this.#runtime.after(delayMs, () => {
       this.#timer = undefined;
       this.#lastMs = this.#runtime.monotonicMs();

@@ -51,6 +51,14 @@ export interface UpstreamPort {
   publish(subject: string, headers: Buffer): void;
   /** `changed` is called when the stream was created or another node leads it, so that a new attempt is worthwhile. */
   watchStream(name: string, changed: () => void): () => void;
+  /** `changed` is called when receivers of `subject` come or go, for example with a leaf link. */
+  watchReceivers(subject: string, changed: () => void): ReceiverWatch;
+}
+
+export interface ReceiverWatch {
+  /** True if a message to the subject would reach anything now. */
+  readonly taken: boolean;
+  close(): void;
 }
 
 /** State of one origin, as `STREAM.INFO` shows it. */

@@ -7,7 +7,13 @@
  * have no gap and heartbeats match. A flow-control request is answered once all messages before it are stored. This
  * limits the messages in flight, and tells the origin which messages are stored.
  */
-import { MIRROR_NEEDS_FLOW_CONTROL, SOURCE_NEEDS_FLOW_CONTROL, type ApiError } from '../base/api-errors.ts';
+import {
+  MIRROR_NEEDS_FLOW_CONTROL,
+  mirrorConsumerFailed,
+  SOURCE_NEEDS_FLOW_CONTROL,
+  sourceConsumerFailed,
+  type ApiError,
+} from '../base/api-errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import { randomToken } from '../base/short-hash.ts';
@@ -25,12 +31,17 @@ import {
 } from './consumer-request.ts';
 import { headerText } from './header-lines.ts';
 import { EarlyDeliveries } from './early-deliveries.ts';
+import { FlowStall } from './flow-stall.ts';
 import type { OriginKind, Taker } from './origin.ts';
-import type { Delivery, DeliveryReceiver, UpstreamPort } from './types.ts';
+import type { Delivery, DeliveryReceiver, ReceiverWatch, UpstreamPort } from './types.ts';
 
-/** Heartbeats arrive every second. After this much silence the consumer counts as lost. */
-const SILENCE_MS = 10_000;
-const ANSWER_TIMEOUT_MS = 10_000;
+/** Heartbeats arrive every second. After this much silence the consumer, or the request for it, counts as lost. */
+const PATIENCE_MS = 10_000;
+/** On a slow link one large message may take longer, so the patience doubles with each attempt that brings nothing. */
+const MAX_PATIENCE_MS = 80_000;
+/** A session with this much silence has missed heartbeats. */
+const SUSPECT_MS = 2_500;
+const UNAVAILABLE = 503;
 const DELETE_TIMEOUT_MS = 2_000;
 const LEVEL_REQUIRED = 10185;
 const INVALID_JSON = 10025;
@@ -79,6 +90,10 @@ export class Upstream implements DeliveryReceiver {
   readonly #attempts: Attempts;
   readonly #reply = new AckReply();
   readonly #held = new EarlyDeliveries();
+  readonly #stall = new FlowStall();
+  #patienceMs = PATIENCE_MS;
+  /** Receivers of the last request to an external origin. Undefined: the origin is not external. */
+  #way: ReceiverWatch | undefined;
   #state: 'stopped' | 'waiting' | 'asking' | 'running' = 'stopped';
   #endSubscription: (() => void) | undefined;
   #silence: Timer | undefined;
@@ -134,6 +149,7 @@ export class Upstream implements DeliveryReceiver {
     this.#state = 'stopped';
     this.#unwatch?.();
     this.#unwatch = undefined;
+    this.#way?.close();
     this.#attempts.cancel();
     this.#endSession();
     this.#options.sink.end();
@@ -162,7 +178,9 @@ export class Upstream implements DeliveryReceiver {
   }
 
   #ask(): void {
-    if (this.#state !== 'waiting') return;
+    if (this.#state === 'stopped') return;
+    // After a change of the way, an attempt may replace one that is still open.
+    this.#endSession();
     this.#state = 'asking';
     const { port, source, sink, kind, runtime } = this.#options;
     const prefix = source.external?.deliver || (kind === 'mirror' ? '$JS.M' : '$JS.S');
@@ -170,13 +188,45 @@ export class Upstream implements DeliveryReceiver {
     const deliverSubject = source.consumer?.deliverSubject ?? `${prefix}.${randomToken(random)}`;
     const unsubscribe = port.subscribe(deliverSubject, this);
     const request = this.#request(deliverSubject, sink.start(this.#isOtherStream));
-    const cancel = port.request({ ...request, timeoutMs: ANSWER_TIMEOUT_MS }, (answer) => {
+    if (source.external !== undefined) this.#watchWay(request.subject);
+    const cancel = port.request({ ...request, timeoutMs: this.#patienceMs }, (answer) => {
       this.#answered(answer && readAnswer(answer));
     });
     this.#endSubscription = () => {
       cancel();
       unsubscribe();
     };
+  }
+
+  #watchWay(subject: string): void {
+    const { port, runtime } = this.#options;
+    const noWay = `nothing receives ${subject}: a leaf link is down, or an import is missing`;
+    this.#way?.close();
+    const way = port.watchReceivers(subject, () => {
+      if (!way.taken) {
+        this.#report(noWay);
+        if (this.isRunning) this.#lost('the way to upstream is gone');
+      } else if (!this.isRunning || runtime.monotonicMs() - this.#quietSinceMs >= SUSPECT_MS) {
+        this.#patienceMs = PATIENCE_MS;
+        this.#attempts.retrySoon();
+      }
+    });
+    this.#way = way;
+    if (!way.taken) this.#report(noWay);
+  }
+
+  /** Shows a problem that the origin can't report itself. */
+  #report(text: string): void {
+    this.error = this.#options.kind === 'mirror' ? mirrorConsumerFailed(text) : sourceConsumerFailed(text);
+  }
+
+  /** An attempt has brought nothing in time. */
+  #timedOut(reason: string): void {
+    if (this.#way?.taken === true) {
+      this.#report(reason);
+      this.#patienceMs = Math.min(2 * this.#patienceMs, MAX_PATIENCE_MS);
+    }
+    this.#lost(reason);
   }
 
   #request(deliverSubject: string, start: OriginStart): ConsumerRequest {
@@ -199,7 +249,8 @@ export class Upstream implements DeliveryReceiver {
   #answered(answer: ConsumerAnswer | undefined): void {
     if (this.#state !== 'asking') return;
     if (answer === undefined) {
-      this.#failed('no answer from upstream');
+      if (this.#way === undefined) this.#attempts.failed();
+      this.#timedOut('the origin does not answer');
       return;
     }
     if (answer.kind === 'refused') {
@@ -246,6 +297,8 @@ export class Upstream implements DeliveryReceiver {
     // An older server doesn't support consumers for sourcing. It accepts a request that any client may send.
     if (this.#sourcing && (error.errCode === LEVEL_REQUIRED || error.errCode === INVALID_JSON)) this.#sourcing = false;
     if (error.errCode === IDENTITY_MISMATCH && !this.#isOtherStream) this.#beginAtOther();
+    // An external origin without a leader has one again soon, and this node is not notified of that.
+    else if (error.code === UNAVAILABLE && this.#way !== undefined) this.#lost(error.description);
     else this.#failed(error.description);
   }
 
@@ -293,6 +346,7 @@ export class Upstream implements DeliveryReceiver {
       this.#lost('a delivery is missing');
       return;
     }
+    this.error = undefined;
     this.#deliverySeq = reply.deliverySeq;
     this.#streamSeq = reply.seq;
     // The next message counts as received, as in the reference server.
@@ -314,7 +368,17 @@ export class Upstream implements DeliveryReceiver {
       return;
     }
     const stalled = headerText(headers, 'Nats-Consumer-Stalled');
+    this.#patienceMs = PATIENCE_MS;
+    if (!this.#stall.isStalled(stalled, this.#options.runtime.monotonicMs())) this.error = undefined;
+    else if (this.error === undefined) this.#reportStall();
     if (stalled !== undefined) this.#answerFlowControl(stalled);
+  }
+
+  #reportStall(): void {
+    const { logger, source, taker } = this.#options;
+    const text = 'answers to flow control do not reach the origin: import or allow $JS.FC.>';
+    this.#report(text);
+    logger.warn({ account: taker.account, stream: taker.stream, origin: source.name, reason: text }, 'origin.stalled');
   }
 
   #answerFlowControl(reply: string): void {
@@ -323,7 +387,9 @@ export class Upstream implements DeliveryReceiver {
     const position = `Nats-Last-Consumer: ${this.#deliverySeq}\r\nNats-Last-Stream: ${this.#streamSeq}\r\n`;
     const headers = this.#deliverySeq === 0 ? NO_BYTES : Buffer.from(`NATS/1.0\r\n${position}\r\n`);
     const answer = (): void => {
-      if (this.isRunning && this.#endSubscription === subscription) port.publish(reply, headers);
+      if (!this.isRunning || this.#endSubscription !== subscription) return;
+      this.#stall.answered(reply, runtime.monotonicMs());
+      port.publish(reply, headers);
     };
     runtime.soon(() => {
       sink.whenStored(answer);
@@ -332,12 +398,13 @@ export class Upstream implements DeliveryReceiver {
 
   #watchSilence(): void {
     const { runtime } = this.#options;
-    const leftMs = this.#quietSinceMs + SILENCE_MS - runtime.monotonicMs();
+    const leftMs = this.#quietSinceMs + this.#patienceMs - runtime.monotonicMs();
     if (leftMs <= 0) {
-      this.#lost('nothing comes from upstream');
+      if (this.#deliverySeq === 0) this.#timedOut('nothing comes from the origin');
+      else this.#lost('nothing comes from upstream any more');
       return;
     }
-    this.#silence = runtime.after(leftMs, () => {
+    this.#silence = runtime.after(Math.min(leftMs, PATIENCE_MS), () => {
       this.#watchSilence();
     });
   }

@@ -100,6 +100,8 @@ export class AccountNetwork {
       publish: (subject, headers) => {
         this.#answerFlowControl(process, subject, Buffer.from(headers));
       },
+      // The simulator has no external origins, for which alone the receivers are watched.
+      watchReceivers: () => ({ taken: true, close: () => undefined }),
       watchStream: (stream, changed) => {
         const watch = { ...process, stream, changed };
         this.#watches.add(watch);

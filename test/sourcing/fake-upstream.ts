@@ -36,6 +36,8 @@ export class FakeUpstream implements UpstreamPort {
   readonly #receivers = new Map<string, DeliveryReceiver>();
   #asked: (readonly [UpstreamRequest, Answered])[] = [];
   #consumer: FakeConsumer | undefined;
+  readonly #receiverWatchers = new Set<() => void>();
+  #isLinked = true;
   #watchers = new Set<() => void>();
 
   request(request: UpstreamRequest, answered: Answered): () => void {
@@ -60,6 +62,29 @@ export class FakeUpstream implements UpstreamPort {
   watchStream(_name: string, changed: () => void): () => void {
     this.#watchers.add(changed);
     return () => this.#watchers.delete(changed);
+  }
+
+  watchReceivers(_subject: string, changed: () => void): ReturnType<UpstreamPort['watchReceivers']> {
+    const isLinked = (): boolean => this.#isLinked;
+    this.#receiverWatchers.add(changed);
+    return {
+      get taken() {
+        return isLinked();
+      },
+      close: () => this.#receiverWatchers.delete(changed),
+    };
+  }
+
+  /** Cuts or restores the link to an external origin. Open requests are lost. */
+  setLinked(isLinked: boolean): void {
+    this.#isLinked = isLinked;
+    this.#asked = [];
+    for (const changed of [...this.#receiverWatchers]) changed();
+  }
+
+  /** Lets the time of all open requests run out. */
+  timeOut(): void {
+    for (const [, answered] of this.#asked.splice(0)) answered(undefined);
   }
 
   /** Changes the origin's leader, which removes the consumer. */
@@ -87,10 +112,12 @@ export class FakeUpstream implements UpstreamPort {
     }
   }
 
-  beat(): void {
+  /** `stalled`: reply subject of a flow control request that is still unanswered. */
+  beat(stalled?: string): void {
     const consumer = this.#consumer;
     if (consumer === undefined) return;
-    const headers = `NATS/1.0 100 Idle Heartbeat\r\nNats-Last-Consumer: ${consumer.deliverySeq}\r\nNats-Last-Stream: 0\r\n\r\n`;
+    const more = stalled === undefined ? '' : `Nats-Consumer-Stalled: ${stalled}\r\n`;
+    const headers = `NATS/1.0 100 Idle Heartbeat\r\nNats-Last-Consumer: ${consumer.deliverySeq}\r\nNats-Last-Stream: 0\r\n${more}\r\n`;
     this.#send({ subject: consumer.deliverSubject, payload: '', headers, reply: '' });
   }
 

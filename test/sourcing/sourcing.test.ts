@@ -18,6 +18,8 @@ const ORIGIN: StreamSource = {
   consumer: undefined,
 };
 
+const FAR_ORIGIN: StreamSource = { ...ORIGIN, external: { api: '$JS.hub.API', deliver: '' } };
+
 interface Taking extends Fixture {
   readonly upstream: FakeUpstream;
   readonly sourcing: StreamSourcing;
@@ -249,3 +251,67 @@ for (const kind of ['mirror', 'source'] as const) {
     }
   });
 }
+
+test('a mirror reports that its link is down, and asks again within a moment of its return, however long that takes', async () => {
+  const { upstream, runtime, pass, sourcing: mirrored } = mirroring({ mirror: FAR_ORIGIN });
+  await pass(20);
+  upstream.setLinked(false);
+  assert.match(mirrored.info()[0]!.error!.description, /nothing receives \$JS\.hub\.API\.CONSUMER\.CREATE\.UP/);
+  for (let attempt = 0; attempt < 20; attempt++) {
+    upstream.timeOut();
+    runtime.advance(10_000);
+  }
+  upstream.setLinked(true);
+  await pass(200);
+  assert.deepEqual([mirrored.mirrorProgress(), mirrored.info()[0]!.error], ['caughtUp', undefined]);
+});
+
+test('receivers that come and go cause at most one request a second, and none while deliveries arrive', async () => {
+  const { upstream, runtime, pass } = mirroring({ mirror: FAR_ORIGIN });
+  const churn = (): void => {
+    for (let i = 0; i < 100; i++) {
+      runtime.advance(50);
+      upstream.beat();
+      upstream.setLinked(true);
+    }
+  };
+  churn();
+  assert.equal(upstream.requests.length, 5);
+  await pass(1_300);
+  churn();
+  assert.equal(upstream.requests.length, 6);
+});
+
+test('a source waits longer with each attempt that brings nothing, so that a large message passes a slow link', async () => {
+  const { upstream, runtime, pass, ...taking } = sourcing({ sources: [FAR_ORIGIN] });
+  upstream.messages = numbered(1);
+  await pass(20);
+  runtime.advance(10_300);
+  await pass(20);
+  runtime.advance(15_000);
+  upstream.deliver(1);
+  await pass(20);
+  assert.deepEqual(
+    upstream.requests.map(({ timeoutMs }) => timeoutMs),
+    [10_000, 20_000],
+  );
+  assert.deepEqual(payloads({ upstream, runtime, pass, ...taking }), ['1']);
+});
+
+test('a source reports answers to flow control that have no effect, until messages arrive again', async () => {
+  const { upstream, runtime, pass, sourcing: sourced } = sourcing({ sources: [FAR_ORIGIN] });
+  const errorAfter = async (ms: number): Promise<string | undefined> => {
+    runtime.advance(ms);
+    upstream.beat('$JS.FC.UP.C.1');
+    await pass(0);
+    return sourced.info()[0]!.error?.description;
+  };
+  upstream.messages = numbered(1);
+  await pass(20);
+  upstream.askForFlow('$JS.FC.UP.C.1');
+  await pass(0);
+  assert.equal(await errorAfter(2_000), undefined);
+  assert.equal(await errorAfter(1_000), 'answers to flow control do not reach the origin: import or allow $JS.FC.>');
+  upstream.deliver(1);
+  assert.equal(sourced.info()[0]!.error, undefined);
+});

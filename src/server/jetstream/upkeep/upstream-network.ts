@@ -46,6 +46,7 @@ export class UpstreamNetwork {
         this.#router.publish(account, { subject: byteString(subject), headers, payload: NO_PAYLOAD });
         this.#router.flushSoon();
       },
+      watchReceivers: (subject, changed) => this.#router.openRoute(account, byteString(subject), changed),
       watchStream: (stream, changed) => {
         const watch = { account, stream, changed };
         this.#watches.add(watch);

@@ -1,0 +1,23 @@
+/**
+ * Owns noticing that answers to flow control don't reach an origin. Its heartbeats then keep naming a request that was
+ * answered long ago, and it sends no more messages.
+ */
+
+/** An answer that has had no effect for this long is not merely on its way. */
+const STALL_MS = 3_000;
+
+export class FlowStall {
+  #reply = '';
+  #answeredMs = 0;
+
+  answered(reply: string, nowMs: number): void {
+    if (reply === this.#reply) return;
+    this.#reply = reply;
+    this.#answeredMs = nowMs;
+  }
+
+  /** `awaited`: the reply subject that a heartbeat says is unanswered; undefined if there is none. */
+  isStalled(awaited: string | undefined, nowMs: number): boolean {
+    return awaited === this.#reply && nowMs - this.#answeredMs >= STALL_MS;
+  }
+}
