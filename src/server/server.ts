@@ -335,7 +335,8 @@ export class Server {
       },
     });
     this.#events.start();
-    this.#logins.operator?.start(this.#frontEnd, () => this.#header.next());
+    const hasHub = (): boolean => this.#leafNodes?.hasHub(this.#state.options.security.systemAccount) === true;
+    this.#logins.operator?.start(this.#frontEnd, () => this.#header.next(), hasHub);
   }
 
   async #startWebSocket(): Promise<void> {

@@ -155,6 +155,38 @@ test('a WebSocket carries a link, with TLS and without', { skip: needsOpenssl },
   });
 });
 
+test('a server without credentials that links over WebSocket is the no_auth_user of that listener', async () => {
+  const users = 'accounts { A { users: [{ user: a, password: a }] } }';
+  const webSocket = `websocket { ${LISTENER}, no_tls: true, no_auth_user: a }`;
+  const hub = await startServer('hub', `${users}\nleafnodes { ${LISTENER} }\n${webSocket}`);
+  const leaf = await startServer('leaf', `leafnodes { remotes: [{ url: "ws://127.0.0.1:${hub.port}" }] }`);
+  try {
+    const link = await waitFor('the link', () => [...hub.leafNodes.links()][0]);
+    assert.deepEqual([link.account, link.description.user], ['A', 'a']);
+  } finally {
+    await leaf.close();
+    await hub.close();
+  }
+});
+
+test('a reload gives a remote new certificates for its next link', { skip: needsOpenssl }, async () => {
+  const { certFile, keyFile } = authority!.issue();
+  const [pair, ca] = [`cert_file: "${certFile}", key_file: "${keyFile}"`, `ca_file: "${authority!.caFile}"`];
+  const hub = await startServer('hub', `leafnodes { ${LISTENER}, tls { ${pair}, ${ca}, verify: true, timeout: 20 } }`);
+  const config = (tls: string): string =>
+    `leafnodes { reconnect: "10ms", remotes: [{ url: "tls://localhost:${hub.port}", tls { ${tls}, timeout: 20 } }] }`;
+  const leaf = await startServer('leaf', config(ca));
+  try {
+    await waitFor('several attempts', () => hub.frontEnd.nextConnectionId() > 4);
+    assert.deepEqual([...hub.leafNodes.links()], []);
+    leaf.leafNodes.reload(optionsOf(config(`${ca}, ${pair}`)).leafNodes);
+    await waitFor('the link', () => [...hub.leafNodes.links()].length === 1);
+  } finally {
+    await leaf.close();
+    await hub.close();
+  }
+});
+
 test('a server shows its key where users are known by theirs', async () => {
   const user = 'UAB2CB576PHBBPQ5ODORRZ2LYCMWPZGWGCN2KDK7DXOIMZASKUY3RLKK';
   const seed = 'SUAAAAICAMCAKBQHBAEQUCYMBUHA6EARCIJRIFIWC4MBSGQ3DQOR4H776Y';

@@ -43,6 +43,8 @@ export function readFirstInfo(stream: Duplex, runtime: Runtime, timeoutMs: numbe
       finish();
       reject(new Error('no INFO in time'));
     });
+    // This listener stays: until the next reader has its own, an error would end the process.
+    stream.on('error', reject);
     stream.on('data', onData).once('close', onClose).once('end', onClose).resume();
   });
 }

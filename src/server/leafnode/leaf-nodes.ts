@@ -155,6 +155,10 @@ export class LeafNodes {
     return this.#links;
   }
 
+  hasHub(account: string): boolean {
+    return [...this.#links].some(({ terms }) => terms.isHub && terms.account === account);
+  }
+
   /** @throws the listener's error, e.g. EADDRINUSE */
   async start(): Promise<void> {
     const { listener } = this.#options;
@@ -232,7 +236,6 @@ export class LeafNodes {
       return;
     }
     const { transport } = arrival;
-    transport.on('error', () => transport.destroy());
     try {
       const fields = await readFirstInfo(transport, runtime, login.timeoutMs);
       const other = fields === undefined ? '' : textIn(fields, 'compression');

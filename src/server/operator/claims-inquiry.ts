@@ -1,16 +1,22 @@
-/** Owns requesting claims from the cluster's other servers, through the system account. */
+/** Owns requesting claims through the system account: from the cluster's other servers, and from its hub. */
 import { randomToken } from '../../base/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { SubjectRouter } from '../router/index.ts';
 
 const INBOX_TOKEN_LENGTH = 22;
 
+export function lookupSubject(account: string): string {
+  return `$SYS.REQ.ACCOUNT.${account}.CLAIMS.LOOKUP`;
+}
+
 export class ClaimsInquiry {
   readonly #router: SubjectRouter;
   readonly #runtime: Runtime;
   readonly #systemAccount: string;
+  readonly #hasHub: () => boolean;
 
-  constructor(router: SubjectRouter, runtime: Runtime, systemAccount: string) {
+  constructor(router: SubjectRouter, runtime: Runtime, systemAccount: string, hasHub: () => boolean) {
+    this.#hasHub = hasHub;
     this.#router = router;
     this.#runtime = runtime;
     this.#systemAccount = systemAccount;
@@ -21,9 +27,9 @@ export class ClaimsInquiry {
    * server.
    */
   lookup(account: string, timeoutMs: number): Promise<string | undefined> {
-    if ([...this.#router.peers()].length === 0) return Promise.resolve(undefined);
+    if (!this.#hasOthers()) return Promise.resolve(undefined);
     return new Promise((resolve) => {
-      const end = this.#ask(`$SYS.REQ.ACCOUNT.${account}.CLAIMS.LOOKUP`, Buffer.alloc(0), (payload) => {
+      const end = this.#ask(lookupSubject(account), Buffer.alloc(0), (payload) => {
         if (payload.length > 0) finish(payload.toString('utf8'));
       });
       const timer = this.#runtime.after(timeoutMs, () => {
@@ -43,8 +49,12 @@ export class ClaimsInquiry {
     body: Buffer,
     options: { readonly forMs: number; readonly onAnswer: (payload: Buffer) => void },
   ): void {
-    if ([...this.#router.peers()].length === 0) return;
+    if (!this.#hasOthers()) return;
     this.#runtime.after(options.forMs, this.#ask(subject, body, options.onAnswer));
+  }
+
+  #hasOthers(): boolean {
+    return [...this.#router.peers()].length > 0 || this.#hasHub();
   }
 
   #ask(subject: string, payload: Buffer, onAnswer: (payload: Buffer) => void): () => void {

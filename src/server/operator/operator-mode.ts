@@ -16,6 +16,7 @@ import { ClaimsServices } from './claims-services.ts';
 import { ClaimsStore } from './claims-store.ts';
 import { ClusterClients } from './cluster-clients.ts';
 import { reviewConnectedUsers } from './connected-users.ts';
+import { HubClaims } from './hub-claims.ts';
 import { TrustedAccounts } from './trusted-accounts.ts';
 
 export interface OperatorModeOptions {
@@ -39,6 +40,7 @@ export class OperatorMode {
   #services: ClaimsServices | undefined;
   /** Undefined: this server is in no cluster. */
   #clusterClients: ClusterClients | undefined;
+  #hub: HubClaims | undefined;
 
   /** @throws the error of the file system if the directory of claims can't be used */
   constructor(given: OperatorModeOptions) {
@@ -70,11 +72,11 @@ export class OperatorMode {
     this.#clusterClients = new ClusterClients({ cluster, frontEnd, runtime: this.#options.runtime, limitOf });
   }
 
-  /** Starts what needs clients and other servers. */
-  start(frontEnd: FrontEnd, header: () => object): void {
+  /** Starts what needs clients and other servers. `hasHub`: whether the system account has a link to a hub. */
+  start(frontEnd: FrontEnd, header: () => object, hasHub: () => boolean): void {
     const { runtime, systemAccount } = this.#options;
     const { router } = frontEnd;
-    const inquiry = new ClaimsInquiry(router, runtime, systemAccount);
+    const inquiry = new ClaimsInquiry(router, runtime, systemAccount, hasHub);
     this.#store.inquiry = inquiry;
     this.#accounts.onChange((account) => {
       reviewConnectedUsers(account, frontEnd, this.authenticator);
@@ -83,6 +85,7 @@ export class OperatorMode {
     const parts = { accounts: this.#accounts, store: this.#store, inquiry, router, header };
     this.#services = new ClaimsServices({ ...this.#options, ...parts });
     this.#services.start();
+    this.#hub = new HubClaims({ ...this.#options, ...parts, hasHub });
   }
 
   /** Applies changed claims from the configuration and from files. @throws the error of the file system */
@@ -104,6 +107,7 @@ export class OperatorMode {
 
   stop(): void {
     this.#services?.stop();
+    this.#hub?.stop();
     this.#accounts.stop();
   }
 
