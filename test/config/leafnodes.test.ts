@@ -92,6 +92,8 @@ test('a default domain maps the API of an account without JetStream', () => {
   const { security } = load('default_js_domain { "$G": hd }').options;
   assert.deepEqual(security.accounts[0]!.mappings, [
     { source: '$JS.API.>', destinations: [{ subject: '$JS.hd.API.>', percent: 100, cluster: undefined }] },
+    { source: '$KV.>', destinations: [{ subject: '$JS.hd.API.$KV.>', percent: 100, cluster: undefined }] },
+    { source: '$OBJ.>', destinations: [{ subject: '$JS.hd.API.$OBJ.>', percent: 100, cluster: undefined }] },
   ]);
   assert.match(problemsOf('jetstream: true\ndefault_js_domain { "$G": hd }')[0]!, /has JetStream on this server/);
   assert.match(problemsOf('default_js_domain { "$SYS": hd }')[0]!, /is the system account/);

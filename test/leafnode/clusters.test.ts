@@ -74,7 +74,12 @@ test("one member of a queue group receives a message, in the publisher's cluster
     for (const member of far) await member.roundTrip('SUB q G 1\r\n');
     await until('members beyond both links', () => {
       const [group] = first!.frontEnd.router.account('$G').match(Buffer.from('q'), 0, 1).queues;
-      return group?.far?.links.size === 1 && group.far.nodes.size === 1;
+      return (
+        group?.beyondLinks
+          .map(({ hop }) => hop.peer.kind)
+          .sort()
+          .join() === 'link,node'
+      );
     });
     const sender = await client(first!);
     await sender.roundTrip('PUB q 1\r\n!\r\n'.repeat(100));
@@ -86,7 +91,7 @@ test("one member of a queue group receives a message, in the publisher's cluster
     await near.roundTrip('SUB q G 1\r\n');
     await until('a member nearby', () => {
       const [group] = first!.frontEnd.router.account('$G').match(Buffer.from('q'), 0, 1).queues;
-      return group?.members === 1;
+      return group?.membersOnNodes === 1;
     });
     await sender.roundTrip('PUB q 1\r\n!\r\n'.repeat(50));
     await until('all are served nearby', () => count(near, 'MSG q') === 50);

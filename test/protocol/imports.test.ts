@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import type { NodeId } from '../../src/base/brand.ts';
 import { type Message, subjectMatches } from '../../src/server/protocol/index.ts';
 import type { Publication, Publisher } from '../../src/server/router/types.ts';
-import { ReplyTable } from '../../src/server/router/reply-table.ts';
+import { ReplyTable } from '../../src/server/router/imports/reply-table.ts';
 import {
   type AccountImport,
   type Subscriber,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Message } from '../../src/server/protocol/index.ts';
-import { FrameBuilder, FrameReader } from '../../src/server/router/routed-frame.ts';
+import { FrameBuilder, FrameReader } from '../../src/server/router/nodes/routed-frame.ts';
 
 /** All that the first version looks at before it takes a frame, and the flags that it knows. */
 const FIRST_VERSION = 1;

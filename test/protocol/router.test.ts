@@ -160,13 +160,14 @@ test("a queue group distributes messages evenly, and skips members that can't ac
   for (const share of shares.slice(0, 3)) assert.ok(share > 700, `shares ${shares.join(' ')}`);
 });
 
-test('groups with the same name and different filters are different groups', () => {
+test('groups with the same name and different filters are one group', () => {
   const { router } = startRouter();
   const inbox = new Inbox(1);
   subscribe(router, inbox, 'a.*', 'q');
   subscribe(router, inbox, 'a.>', 'q');
-  router.publish(ACCOUNT, { subject: 'a.b', payload: Buffer.alloc(0) });
-  assert.deepEqual(inbox.take(), ['a.* q<a.b:', 'a.> q<a.b:']);
+  for (let i = 0; i < 100; i++) router.publish(ACCOUNT, { subject: 'a.b', payload: Buffer.alloc(0) });
+  assert.equal(inbox.received.length, 100);
+  assert.deepEqual(new Set(inbox.take()), new Set(['a.* q<a.b:', 'a.> q<a.b:']));
 });
 
 test('services and streams count as receivers, get the whole message, and do not withhold it from subscribers', () => {

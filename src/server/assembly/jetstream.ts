@@ -1,5 +1,6 @@
 /** Owns setting up JetStream on a node, from the server's options and its accounts. */
 import type { Runtime } from '../../base/runtime.ts';
+import { subjectsCollide } from '../../base/subjects.ts';
 import { type AccountRegistry, SharedSubjects } from '../accounts/index.ts';
 import { COMPATIBLE_VERSION } from '../cli/index.ts';
 import type { RefusalCounts } from '../client/refusal-counts.ts';
@@ -91,7 +92,7 @@ export function createJetStream(
   parts.accounts.follow({
     accountChanged: ({ name, jetStream: terms, imports }) => {
       accounts.set(name, terms);
-      if (imports.some(isWholeApi)) importsApi.add(name);
+      if (imports.some((each) => replacesApi(each, terms !== undefined))) importsApi.add(name);
       else importsApi.delete(name);
       service.accountChanged(name);
     },
@@ -103,9 +104,9 @@ export function createJetStream(
   return service;
 }
 
-/** Whether an account uses the whole JetStream of another account instead of its own. */
-function isWholeApi({ kind, local }: ImportOptions): boolean {
-  return kind === 'service' && local === WHOLE_API;
+/** Whether an import takes the place of the account's own API. Without JetStream, that API would only refuse. */
+function replacesApi({ kind, local }: ImportOptions, hasJetStream: boolean): boolean {
+  return kind === 'service' && (hasJetStream ? local === WHOLE_API : subjectsCollide(local, WHOLE_API));
 }
 
 /**

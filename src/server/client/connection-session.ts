@@ -14,7 +14,7 @@ import {
   ERR,
   isServerReply,
   isServerSubject,
-  Message,
+  type Message,
   type OperationHandler,
   type ParseFailure,
   type ParserTerms,
@@ -24,14 +24,13 @@ import {
   subscriptionViolation,
 } from '../protocol/index.ts';
 import { quoted } from '../logging/printable.ts';
-import type {
-  AbsentClient,
-  QueueGroup,
-  AccountSubjects,
-  CompiledMapping,
-  MatchResult,
-  Subscriber,
-  TraceRequest,
+import {
+  type AbsentClient,
+  type AccountSubjects,
+  type QueueGroup,
+  Source,
+  type Subscriber,
+  type TraceRequest,
 } from '../router/index.ts';
 import type { Publisher } from '../router/types.ts';
 
@@ -110,19 +109,12 @@ export class ClientSession implements OperationHandler {
   /** Cancels the login that is being decided. */
   #withdrawLogin: (() => void) | undefined;
   #identity: Identity;
-  #account: AccountSubjects;
-  /**
-   * For the subject of the last message: whether the client may publish to it, whether it is valid, and who receives
-   * it.
-   */
+  #source: Source;
+  /** For the subject of the last message: whether the client may publish to it, and whether it is valid. */
   #subjectRefused = false;
   /** Whether the facts about the last subject are out of date, because permissions or subject mappings have changed. */
   #subjectIsStale = false;
   #subjectLiteral = true;
-  #match: MatchResult | undefined;
-  /** Mapping for the subject of the last message. Undefined: there is none. */
-  #mapping: CompiledMapping | undefined;
-  readonly #mapped = new Message();
   /** Undefined: the user has no additional permission to answer requests. */
   #answers: AllowedAnswers | undefined;
   /** The account that counts this connection as one of its clients. */
@@ -132,8 +124,13 @@ export class ClientSession implements OperationHandler {
     this.#connection = connection;
     this.#context = context;
     this.#identity = context.authenticator.anonymous ?? NOBODY;
-    this.#account = this.#identity === NOBODY ? context.router.nobody : context.router.account(this.#identity.account);
+    const account = this.#identity === NOBODY ? context.router.nobody : context.router.account(this.#identity.account);
+    this.#source = new Source('client', account, connection);
     this.subscriptions = new ConnectionSubscriptions(connection, this.#account);
+  }
+
+  get #account(): AccountSubjects {
+    return this.#source.account;
   }
 
   get options(): ConnectOptions {
@@ -195,11 +192,11 @@ export class ClientSession implements OperationHandler {
     this.operations++;
     this.traffic.inMessages++;
     this.traffic.inBytes += given.payloadEnd - given.headersStart;
-    const { mappings } = this.#account;
-    if (!sameSubject) this.#mapping = mappings?.find(given);
-    const isMapped = this.#mapping?.apply(given, this.#mapped) === true;
-    const message = isMapped ? this.#mapped : given;
-    if (!sameSubject || this.#mapping !== undefined) this.#inspectSubject(message);
+    const { router } = this.#context;
+    const source = this.#source;
+    const wasMapped = source.mapping !== undefined;
+    const message = router.path.map(source, given, sameSubject);
+    if (!sameSubject || wasMapped || source.mapping !== undefined) this.#inspectSubject(message);
     const hasReply = message.replyEnd > message.replyStart;
     if (
       (this.#subjectRefused && !this.#isAnswer(message)) ||
@@ -210,20 +207,14 @@ export class ClientSession implements OperationHandler {
     }
     if (this.#options.pedantic && !this.#subjectLiteral) this.#connection.sendError(ERR.invalidPublishSubject);
     if (this.#options.verbose) this.#connection.sendOk();
-    const { router } = this.#context;
     const hasHeaders = message.payloadStart > message.headersStart;
     const trace = hasHeaders ? router.traced.request(this.#account, message) : undefined;
     if (trace !== undefined && this.#refusesTrace(trace)) return;
-    let match = this.#match;
-    if (match === undefined || !this.#account.isCurrent(match)) {
-      match = this.#account.match(message.buffer, message.subjectStart, message.subjectEnd);
-      this.#match = match;
-    }
     if (trace?.only !== true) this.#connection.published(message);
     const taken =
       trace === undefined
-        ? router.route(this.#account, match, message, this.#connection)
-        : router.traced.publish(this.#account, { match, given, message, from: this.#connection, trace });
+        ? router.path.deliver(source, source.match(message), message)
+        : router.traced.publish(source, { given, message, trace });
     if (!taken && trace?.only !== true && hasReply && this.#options.noResponders) this.#sendNoResponders(message);
   }
 
@@ -395,10 +386,10 @@ export class ClientSession implements OperationHandler {
     this.#options = options;
     this.#identity = identity;
     this.#answers = identity.responses && new AllowedAnswers(this.#context.runtime, identity.responses);
-    this.#account = this.#context.router.account(identity.account);
+    this.#source = new Source('client', this.#context.router.account(identity.account), this.#connection);
     // A second CONNECT may lead to another account. No state of the first account may remain.
     this.subscriptions.moveTo(this.#account);
-    this.#match = undefined;
+    this.#subjectIsStale = true;
     this.#connected = true;
     this.#connection.termsChanged();
     this.#connection.liveness.connected();
@@ -446,7 +437,6 @@ export class ClientSession implements OperationHandler {
 
   /** Finds out what applies to all following messages with the same subject. */
   #inspectSubject({ buffer, subjectStart, subjectEnd }: Message): void {
-    this.#match = undefined;
     this.#subjectRefused = !this.#mayPublish(buffer, subjectStart, subjectEnd);
     this.#subjectLiteral =
       !this.#options.pedantic || classifySubject(buffer.toString('latin1', subjectStart, subjectEnd)) === 'literal';

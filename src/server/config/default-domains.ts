@@ -5,7 +5,8 @@
 import type { AccountOptions, SecurityOptions } from './options.ts';
 import type { Position, Problems } from './problems.ts';
 
-const API = '$JS.API.>';
+/** Subjects that stay on their own side of a link, and what follows `$JS.<domain>.API.` in their place. */
+const SUBJECTS = { '$JS.API.>': '>', '$KV.>': '$KV.>', '$OBJ.>': '$OBJ.>' };
 
 /** The domain for each account; empty for a server without a domain. */
 export type DefaultDomains = Readonly<Record<string, string>>;
@@ -33,6 +34,9 @@ export function withDefaultDomains(
 
 function mapped(account: AccountOptions, domain: string): AccountOptions {
   if (domain === '') return account;
-  const destinations = [{ subject: `$JS.${domain}.API.>`, percent: 100, cluster: undefined }];
-  return { ...account, mappings: [...account.mappings, { source: API, destinations }] };
+  const added = Object.entries(SUBJECTS).map(([source, rest]) => ({
+    source,
+    destinations: [{ subject: `$JS.${domain}.API.${rest}`, percent: 100, cluster: undefined }],
+  }));
+  return { ...account, mappings: [...account.mappings, ...added] };
 }

@@ -7,9 +7,10 @@ import { AllowedAnswers } from '../client/login/allowed-answers.ts';
 import { classifySubject, type Message, NO_BYTES, publishViolation } from '../protocol/index.ts';
 import {
   type AccountSubjects,
+  type Choice,
   LeafPeer,
   type LeafPort,
-  type MatchResult,
+  Source,
   type SubjectRouter,
 } from '../router/index.ts';
 import type { Publisher } from '../router/types.ts';
@@ -64,7 +65,9 @@ export interface LinkParts {
   readonly onInfo: (info: LeafInfo) => void;
 }
 
-export class OpenLink extends LinkStage implements Publisher, LeafPort {
+export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
+  /** A message over a link is always for subscribers without a queue group, too. */
+  readonly plain = true;
   readonly terms: LinkTerms;
   readonly leaf: LeafPeer;
   readonly traffic: LinkTraffic = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0, dropped: 0 };
@@ -77,10 +80,13 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
   readonly #wanted = new Map<string, number>();
   readonly #answers: AllowedAnswers | undefined;
   readonly #startUs: TimestampUs;
-  /** Match result for the subject of the last message. */
-  #match: MatchResult | undefined;
+  readonly #source: Source;
+  /** Whether the subject of the last message may pass the link. */
   #taken = false;
-  #from: { readonly publisher: OpenLink; readonly groups: readonly string[] };
+  /** Whether the router has seen a message with that subject. */
+  #isKnownSubject = false;
+  /** Queue groups for which the other side has sent the current message. */
+  #groups = NO_GROUPS;
 
   constructor(connection: LinkConnection, terms: LinkTerms, parts: LinkParts) {
     super(connection);
@@ -95,7 +101,8 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
     this.#startUs = runtime.wallUs();
     this.#account = parts.router.account(terms.account);
     this.leaf = new LeafPeer(this, { name: far.name, cluster: far.cluster || connection.label, isHub, isolated });
-    this.#from = { publisher: this, groups: NO_GROUPS };
+    this.#source = new Source(isHub ? 'hub' : 'spoke', this.#account, this);
+    this.#source.choice = this;
     this.#told = new ToldInterest({
       runtime,
       account: this.#account,
@@ -113,7 +120,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
     this.connection.opened(this.terms.far);
     this.connection.onClosed(() => {
       this.#told.end();
-      this.#account.dropLeaf(this.leaf);
+      this.#account.dropPeer(this.leaf);
       this.#parts.router.flushSoon();
     });
     this.#told.begin();
@@ -160,9 +167,11 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
   }
 
   mayLeave(message: Message): boolean {
-    const { routeBuffer, routeStart, routeEnd, subjectBuffer, subjectStart, subjectEnd } = message;
-    if (message.routedByOther) return this.#outgoing.passes(routeBuffer, routeStart, routeEnd);
-    return this.#outgoing.passes(subjectBuffer, subjectStart, subjectEnd);
+    return this.#outgoing.passes(message.addressBuffer, message.addressStart, message.addressEnd);
+  }
+
+  names({ name }: { readonly name: string }): boolean {
+    return this.#groups.includes(name);
   }
 
   send(message: Message, groups: readonly Buffer[], publisher: Publisher | undefined): boolean {
@@ -193,18 +202,15 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
     traffic.inBytes += message.bodyBytes;
     const { buffer, subjectStart, subjectEnd } = message;
     if (!sameSubject) {
-      this.#match = undefined;
+      this.#isKnownSubject = false;
       this.#taken = this.#incoming.passes(buffer, subjectStart, subjectEnd);
     }
     if (!this.#taken || !this.#mayPublish(message)) return;
-    let match = this.#match;
-    if (match === undefined || !this.#account.isCurrent(match)) {
-      match = this.#account.match(buffer, subjectStart, subjectEnd);
-      this.#match = match;
-    }
-    if (groups !== this.#from.groups) this.#from = { publisher: this, groups };
+    this.#groups = groups;
+    this.#source.origin = this.leaf.origin;
     const isStored = isAckReply(message) && uncoverSubject(message);
-    this.#parts.router.receiveFromLeaf(this.#account, match, message, this.#from);
+    this.#parts.router.path.publish(this.#source, message, this.#isKnownSubject);
+    this.#isKnownSubject = true;
     if (isStored) message.setRoute(NO_BYTES, 0, 0);
   }
 
@@ -250,8 +256,8 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort {
     if (members === 0) this.terms.rights.interestEnded();
     if (members === 0) this.#wanted.delete(key);
     else this.#wanted.set(key, members);
-    if (this.#outgoing.passesInterest(subject, queue))
-      this.#account.setLeafInterest(this.leaf, subject, queue, members);
+    if (!this.#outgoing.passesInterest(subject, queue)) return;
+    this.#account.setPeerInterest(this.leaf, subject, queue, { members });
   }
 
   /**

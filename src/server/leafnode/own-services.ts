@@ -1,5 +1,5 @@
 /**
- * Owns deciding which of this server's own services and streams a server at the other end of a leaf connection is told
+ * Owns deciding which of this server's streams, services, imports and mappings a server at the other end of a leaf connection is told
  * about. Every node of a cluster answers for all streams. So if several nodes are connected to the same hub, only one
  * of them reports them, and requests are answered once.
  */
@@ -14,6 +14,10 @@ import type { Speakers } from './speakers.ts';
  * server information are answered by the server to which the client is connected.
  */
 const NOT_TOLD = ['$JS.ACK.', '$JS.FC.', '$SYS.'];
+
+function isTold(filter: string): boolean {
+  return !NOT_TOLD.some((prefix) => filter.startsWith(prefix));
+}
 
 export interface ServiceWatcher {
   /** Additional subjects to report, as byte strings. */
@@ -43,24 +47,25 @@ export class OwnServices {
       if (current?.account === account && current.group !== previous?.group) this.#tell(current, true);
     });
     speakers.onChange(() => {
-      for (const [watcher, peer] of this.#watchers) this.#tellAll(watcher, this.#speaksTo(peer));
+      for (const [watcher, peer] of this.#watchers) {
+        peer.speaks = speakers.isSpeaker(peer);
+        this.#tellAll(watcher, peer.origin.handlers);
+      }
     });
   }
 
-  /** True if `peer` is told about the services and captures of this interest. */
-  tells(peer: LeafPeer, { filter }: Interest): boolean {
-    return !NOT_TOLD.some((prefix) => filter.startsWith(prefix)) && this.#speaksTo(peer);
+  /** True if `peer` is told about the handlers of this interest. */
+  tells(peer: LeafPeer, { filter, handlers }: Interest): boolean {
+    if (!peer.origin.handlers) return false;
+    return handlers.some(({ subscriber }) => subscriber.kind !== 'service' || isTold(filter));
   }
 
   /** Reports existing streams at once, and then every change. Returns a function that ends this. */
   watch(peer: LeafPeer, watcher: ServiceWatcher): () => void {
     this.#watchers.set(watcher, peer);
-    if (this.#speaksTo(peer)) this.#tellAll(watcher, true);
+    peer.speaks = this.#options.speakers.isSpeaker(peer);
+    if (peer.origin.handlers) this.#tellAll(watcher, true);
     return () => this.#watchers.delete(watcher);
-  }
-
-  #speaksTo(peer: LeafPeer): boolean {
-    return !peer.isHub || this.#options.speakers.isSpeaker(peer);
   }
 
   #tellAll(watcher: ServiceWatcher, wanted: boolean): void {
@@ -70,7 +75,7 @@ export class OwnServices {
   }
 
   #tell(stream: StreamAssignment, wanted: boolean): void {
-    for (const [watcher, peer] of this.#watchers) if (this.#speaksTo(peer)) this.#tellOne(watcher, stream, wanted);
+    for (const [watcher, peer] of this.#watchers) if (peer.origin.handlers) this.#tellOne(watcher, stream, wanted);
   }
 
   /** Reports the subjects on which clients answer the stream's consumers. */

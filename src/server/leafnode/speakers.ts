@@ -153,7 +153,7 @@ export class Speakers implements InterestWatcher {
   }
 
   #others(prefix: string, { hash }: Hub): NodeId[] {
-    return Array.from(this.#options.account.exact(prefix + hash)?.peers.keys() ?? [], ({ node }) => node);
+    return Array.from(this.#options.account.exact(prefix + hash)?.nodes ?? [], ({ node }) => node);
   }
 
   #mark(subject: string): () => void {

@@ -13,7 +13,8 @@ export interface GateRules {
 }
 
 /** Subjects created by servers for answers. They are allowed because the request was. */
-const ANSWERS = new SubjectMatcher(['$JS.ACK.>', '_R_.>']);
+const ANSWER_PREFIXES = ['$JS.ACK.', '_R_.'];
+const ANSWERS = new SubjectMatcher(ANSWER_PREFIXES.map((prefix) => `${prefix}>`));
 
 export class SubjectGate {
   readonly #allow: SubjectMatcher | undefined;
@@ -45,6 +46,7 @@ export class SubjectGate {
   /** True if any subject that matches `filter`, a byte string, may pass. */
   passesInterest(filter: string, queue: string | undefined): boolean {
     if (this.#denied.covers(filter) || this.#queues?.forbid(filter, queue) === true) return false;
-    return this.#allowed === undefined || this.#allowed.some((allowed) => subjectsCollide(allowed, filter));
+    if (this.#allowed === undefined || ANSWER_PREFIXES.some((prefix) => filter.startsWith(prefix))) return true;
+    return this.#allowed.some((allowed) => subjectsCollide(allowed, filter));
   }
 }

@@ -3,7 +3,7 @@
  * connections, as far as the connection's rules allow. After the start it sends only changes.
  */
 import type { Runtime } from '../../base/runtime.ts';
-import type { AccountSubjects, Interest, InterestWatcher, LeafPeer, QueueGroup } from '../router/index.ts';
+import type { AccountSubjects, Interest, InterestWatcher, LeafPeer } from '../router/index.ts';
 import { interestLine } from './link-writer.ts';
 import type { OwnServices } from './own-services.ts';
 import type { SubjectGate } from './subject-gate.ts';
@@ -44,7 +44,7 @@ export class ToldInterest implements InterestWatcher {
           this.#tell(subject, undefined, wanted ? 1 : 0);
         },
         review: () => {
-          for (const interest of account.interests()) if (hasServices(interest)) this.interestChanged(interest);
+          for (const interest of account.interests()) if (interest.handlers.length > 0) this.interestChanged(interest);
         },
       }),
     );
@@ -62,7 +62,7 @@ export class ToldInterest implements InterestWatcher {
   interestChanged(interest: Interest): void {
     const { filter } = interest;
     this.#tell(filter, undefined, this.#isWanted(interest) ? 1 : 0);
-    for (const group of interest.queues.values()) this.#tell(filter, group.name, this.#membersOf(group));
+    for (const group of interest.queues.values()) this.#tell(filter, group.name, group.wantedBy(this.#options.peer));
   }
 
   #tellFrom(filters: readonly string[], from: number): void {
@@ -91,36 +91,9 @@ export class ToldInterest implements InterestWatcher {
     this.#options.write(interestLine(subject, queue, members));
   }
 
-  /** True if a plain subscriber wants these messages that the other side can't reach without this server. */
+  /** True if a message from the other side would reach a receiver without a queue group. */
   #isWanted(interest: Interest): boolean {
     const { peer, services } = this.#options;
-    if (interest.plain.length > 0 || (hasServices(interest) && services.tells(peer, interest))) return true;
-    for (const link of interest.far?.links.keys() ?? []) if (peer.hearsOf(link)) return true;
-    // The other nodes in this cluster have their own connections to the hub.
-    if (peer.isHub) return false;
-    for (const node of interest.peers.keys()) {
-      const spokes = interest.far?.nodes.get(node);
-      if (spokes === undefined || this.#hearsOfCluster(spokes.cluster)) return true;
-    }
-    return false;
+    return interest.local.length > 0 || services.tells(peer, interest) || interest.wantedBy(peer) > 0;
   }
-
-  #membersOf({ local, members, far }: QueueGroup): number {
-    const { peer } = this.#options;
-    let sum = peer.isHub ? local.length : members;
-    for (const [link, count] of far?.links ?? []) if (peer.hearsOf(link)) sum += count;
-    if (peer.isHub) return sum;
-    for (const spokes of far?.nodes.values() ?? []) if (this.#hearsOfCluster(spokes.cluster)) sum += spokes.members;
-    return sum;
-  }
-
-  /** True if the other side is told about interest from this cluster, which is connected to other nodes. */
-  #hearsOfCluster(cluster: string): boolean {
-    const { peer } = this.#options;
-    return !peer.isolated && cluster !== peer.cluster;
-  }
-}
-
-function hasServices({ services, captures }: Interest): boolean {
-  return services.length > 0 || captures.length > 0;
 }

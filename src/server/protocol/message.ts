@@ -56,25 +56,45 @@ export class Message implements Publication {
     return this.routeEnd > this.routeStart;
   }
 
+  /** The subject by which the message is routed: the route if there is one, or else its own subject. */
+  get addressBuffer(): Buffer {
+    return this.routedByOther ? this.routeBuffer : this.subjectBuffer;
+  }
+
+  get addressStart(): number {
+    return this.routedByOther ? this.routeStart : this.subjectStart;
+  }
+
+  get addressEnd(): number {
+    return this.routedByOther ? this.routeEnd : this.subjectEnd;
+  }
+
+  /** Changes the subject by which the message is routed. A message with a route keeps its own subject. */
+  setAddress(buffer: Buffer, start: number, end: number): void {
+    if (this.routedByOther) this.setRoute(buffer, start, end);
+    else this.setSubject(buffer, start, end);
+  }
+
   /** Copies all ranges from `other`. Both messages then share the buffers. */
   assign(other: Message): void {
     this.setSubject(other.subjectBuffer, other.subjectStart, other.subjectEnd);
     this.setReply(other.replyBuffer, other.replyStart, other.replyEnd);
     this.setBody(other.buffer, other.headersStart, other.payloadStart, other.payloadEnd);
     this.setRoute(other.routeBuffer, other.routeStart, other.routeEnd);
+    this.immutableBuffer = other.immutableBuffer;
   }
 
-  /** Returns a copy in a buffer of its own, which is routed by its own subject. */
-  copy(): Message {
+  /** Returns a copy in a buffer of its own, which is routed by its own subject. `headers` replace its own. */
+  copy(headers = this.buffer.subarray(this.headersStart, this.headersEnd)): Message {
     const subject = this.subjectBuffer.subarray(this.subjectStart, this.subjectEnd);
     const reply = this.replyBuffer.subarray(this.replyStart, this.replyEnd);
-    const body = this.buffer.subarray(this.headersStart, this.payloadEnd);
-    const whole = Buffer.concat([subject, reply, body]);
+    const payload = this.buffer.subarray(this.payloadStart, this.payloadEnd);
+    const whole = Buffer.concat([subject, reply, headers, payload]);
     const headersStart = subject.length + reply.length;
     const copy = new Message();
     copy.setSubject(whole, 0, subject.length);
     copy.setReply(whole, subject.length, headersStart);
-    copy.setBody(whole, headersStart, headersStart + this.headersEnd - this.headersStart, whole.length);
+    copy.setBody(whole, headersStart, headersStart + headers.length, whole.length);
     return copy;
   }
 

@@ -1,30 +1,24 @@
 /**
  * Owns the interest in an account's subjects: the trie of filters, cached matches, and telling other nodes about it.
  */
-import type { CaptureHandler, ServiceHandler } from './types.ts';
 import { classifySubject } from '../protocol/index.ts';
-import { toldMembers, type ToldMembers } from './far-interest.ts';
-import { Interest } from './interest.ts';
-import type { LeafPeer } from './leaf-peer.ts';
-import { DecidedPrefixes } from './decided-prefixes.ts';
-import { MatchCache } from './match-cache.ts';
-import { MatchResult } from './match-result.ts';
+import { StreamImports } from './imports/stream-imports.ts';
+import { Interest, type Members, type ToldMembers } from './interest.ts';
+import { DecidedPrefixes } from './match/decided-prefixes.ts';
+import { MatchCache } from './match/match-cache.ts';
+import { MatchResult } from './match/match-result.ts';
+import { SubjectTrie } from './match/subject-trie.ts';
 import { RouteTable } from './route-table.ts';
-import type { RoutePeer } from './route-peer.ts';
-import type { StreamImports } from './stream-imports.ts';
-import { SubjectTrie } from './subject-trie.ts';
 import type { SubjectMappings } from './subject-mappings.ts';
-import type { Subscription } from './subscription.ts';
-import type { AnnouncedAccount, TurnEnd } from './turn-end.ts';
+import { type Handler, type Peer, type Receiver, Subscription, type SubscriptionTerms } from './subscription.ts';
+import type { Flushable, TurnEnd } from './turn-end.ts';
+import type { AnnouncedInterest, Publisher } from './types.ts';
 
-/** Tells other nodes how many subscribers this node has. 0: none any more. `leafs`: see `ToldMembers`. */
-export type Announce = (interest: {
-  readonly account: string;
-  readonly subject: string;
-  readonly queue: string | undefined;
-  readonly members: number;
-  readonly leafs?: string | undefined;
-}) => void;
+/** Tells other nodes how many subscribers this node has. */
+export type Announce = (interest: AnnouncedInterest) => void;
+
+const MAPPING: Handler = { kind: 'mapping', pendingBytes: 0, take: () => false };
+const NO_CLIENT = { name: '', user: '', host: '', lang: '', version: '' };
 
 /** Is told about every change at the end of its turn, before interest without subscribers is removed. */
 export interface InterestWatcher {
@@ -40,9 +34,12 @@ export interface MatchStatistics {
   computed: number;
 }
 
-export class AccountSubjects implements AnnouncedAccount {
+export class AccountSubjects implements Flushable {
   readonly name: string;
   readonly routes: RouteTable;
+  readonly streamImports: StreamImports = new StreamImports(this);
+  /** Publisher of the messages that the server itself creates. It has no connection, and is never paused. */
+  readonly ownPublisher: Publisher;
   readonly statistics: MatchStatistics = { inserts: 0, removes: 0, matches: 0, computed: 0 };
   readonly #announce: Announce;
   readonly #turnEnd: TurnEnd;
@@ -56,23 +53,35 @@ export class AccountSubjects implements AnnouncedAccount {
    * is removed.
    */
   readonly #changed = new Set<Interest>();
-  /** All interest of each node since it connected. Some of it may have ended. */
-  readonly #byPeer = new Map<RoutePeer | LeafPeer, Set<Interest>>();
+  /** The subscriptions of each node and link, by `filter` or `filter queue`. */
+  readonly #byPeer = new Map<Peer, Map<string, Subscription<Peer>>>();
   readonly #watchers = new Set<InterestWatcher>();
   readonly #found: Interest[] = [];
   #subscriptions = 0;
-  /** Undefined: the account has no subject mappings. */
-  mappings: SubjectMappings | undefined;
+  #mappings: SubjectMappings | undefined;
+  /** Each of these ends the interest in the source of a mapping. */
+  #mappedFilters: (() => void)[] = [];
   /** Tracing of messages with a `traceparent` header. Undefined: the header has no effect. */
   trace: { readonly destination: string; readonly sampling: number } | undefined;
-  /** Undefined: the account imports no streams. */
-  streamImports: StreamImports | undefined;
 
   constructor(name: string, options: { readonly announce: Announce; readonly turnEnd: TurnEnd }) {
     this.name = name;
     this.#announce = options.announce;
     this.#turnEnd = options.turnEnd;
     this.routes = new RouteTable(options.turnEnd);
+    const ignore = (): void => undefined;
+    this.ownPublisher = { connectionId: 0, account: name, pause: ignore, resume: ignore, description: NO_CLIENT };
+  }
+
+  /** Undefined: the account has no subject mappings. */
+  get mappings(): SubjectMappings | undefined {
+    return this.#mappings;
+  }
+
+  set mappings(mappings: SubjectMappings | undefined) {
+    this.#mappings = mappings;
+    for (const end of this.#mappedFilters) end();
+    this.#mappedFilters = mappings?.filters.map((subject) => this.add(MAPPING, { subject })) ?? [];
   }
 
   /** Number of subscriptions of local clients. */
@@ -105,7 +114,7 @@ export class AccountSubjects implements AnnouncedAccount {
     const scope = this.#trie.match(buffer, start, end, this.#found);
     const result = new MatchResult(this.#found, this.#generation);
     const { decidedBytes } = this.#trie;
-    if (result.services.length > 0 && decidedBytes > 0) {
+    if (decidedBytes > 0 && result.handlers.some(({ subscriber }) => subscriber.kind === 'service')) {
       this.#services.add(Buffer.from(buffer.subarray(start, start + decidedBytes)), result);
       return result;
     }
@@ -113,96 +122,61 @@ export class AccountSubjects implements AnnouncedAccount {
     return result;
   }
 
-  subscribe(subscription: Subscription): void {
-    this.attach(subscription);
-    this.streamImports?.follow(subscription);
+  /** Subscribes `receiver` until the returned function is called. */
+  add(receiver: Receiver, terms: SubscriptionTerms): () => void {
+    const subscription = new Subscription(receiver, terms);
+    this.subscribe(subscription);
+    return () => {
+      this.unsubscribe(subscription);
+    };
   }
 
-  /** Like `subscribe`, but only for messages of this account, without its imports. */
-  attach(subscription: Subscription): void {
+  subscribe(subscription: Subscription<Receiver>): void {
     const interest = this.#obtain(subscription.subject);
-    interest.add(subscription);
+    interest.membersIn(subscription.queue).add(subscription);
+    this.#touch(interest);
+    this.streamImports.follow(subscription);
+    if (subscription.rules.place !== 'local') return;
     this.#subscriptions++;
     this.statistics.inserts++;
-    this.#touch(interest);
   }
 
-  unsubscribe(subscription: Subscription): void {
+  unsubscribe(subscription: Subscription<Receiver>): void {
     const interest = this.#trie.get(subscription.subject);
     if (interest === undefined || subscription.position < 0) return;
     subscription.closed = true;
-    interest.remove(subscription);
-    this.streamImports?.leave(subscription);
+    interest.membersIn(subscription.queue).remove(subscription);
+    this.#touch(interest);
+    this.streamImports.leave(subscription);
+    if (subscription.rules.place !== 'local') return;
     this.#subscriptions--;
     this.statistics.removes++;
-    this.#touch(interest);
   }
 
-  addService(filter: string, handler: ServiceHandler): () => void {
-    const interest = this.#obtain(filter);
-    interest.addService(handler);
-    this.#touch(interest);
-    return this.#once(interest, () => {
-      interest.removeService(handler);
-    });
+  /** Sets the number of members that another node, or a server at the other end of a link, has. 0: none any more. */
+  setPeerInterest(peer: Peer, subject: string, queue: string | undefined, { members, leafs }: ToldMembers): void {
+    const ofPeer = this.#byPeer.get(peer) ?? new Map<string, Subscription<Peer>>();
+    this.#byPeer.set(peer, ofPeer);
+    const key = queue === undefined ? subject : `${subject} ${queue}`;
+    const before = ofPeer.get(key);
+    if (before !== undefined) this.unsubscribe(before);
+    ofPeer.delete(key);
+    if (members === 0) return;
+    const subscription = new Subscription(peer, { subject, queue, members, leafs });
+    ofPeer.set(key, subscription);
+    this.subscribe(subscription);
   }
 
-  addCapture(filter: string, handler: CaptureHandler): () => void {
-    const interest = this.#obtain(filter);
-    interest.addCapture(handler);
-    this.#touch(interest);
-    return this.#once(interest, () => {
-      interest.removeCapture(handler);
-    });
-  }
-
-  setPeerInterest(peer: RoutePeer, filter: string, queue: string | undefined, told: ToldMembers): void {
-    const interest = this.#obtain(filter);
-    interest.setPeerMembers(peer, queue, told);
-    this.#noteInterest(peer, interest);
-  }
-
-  /** Sets the number of members on a server at the other end of a leaf link. 0: none any more. */
-  setLeafInterest(peer: LeafPeer, filter: string, queue: string | undefined, members: number): void {
-    const interest = this.#obtain(filter);
-    interest.setLeafMembers(peer, queue, members);
-    this.#noteInterest(peer, interest);
-  }
-
-  /** Removes all interest of a leaf link that has closed. */
-  dropLeaf(peer: LeafPeer): void {
-    const ofPeer = this.#byPeer.get(peer) ?? [];
+  /** Removes all interest of a node that has disconnected, or of a link that has closed. */
+  dropPeer(peer: Peer): void {
+    for (const subscription of this.#byPeer.get(peer)?.values() ?? []) this.unsubscribe(subscription);
     this.#byPeer.delete(peer);
-    for (const interest of ofPeer) {
-      interest.dropLeaf(peer);
-      this.#touch(interest);
-    }
-  }
-
-  #noteInterest(peer: RoutePeer | LeafPeer, interest: Interest): void {
-    let ofPeer = this.#byPeer.get(peer);
-    if (ofPeer === undefined) {
-      ofPeer = new Set();
-      this.#byPeer.set(peer, ofPeer);
-    }
-    ofPeer.add(interest);
-    this.#touch(interest);
   }
 
   /** Informs `watcher` until the returned function is called. */
   watch(watcher: InterestWatcher): () => void {
     this.#watchers.add(watcher);
     return () => this.#watchers.delete(watcher);
-  }
-
-  /** Removes all interest of a node that has disconnected. */
-  dropPeer(peer: RoutePeer): void {
-    const ofPeer = this.#byPeer.get(peer) ?? [];
-    this.#byPeer.delete(peer);
-    for (const interest of ofPeer) {
-      interest.dropPeer(peer);
-      this.#touch(interest);
-    }
   }
 
   /** Returns the interest with exactly this filter. */
@@ -221,41 +195,25 @@ export class AccountSubjects implements AnnouncedAccount {
     this.#changed.clear();
     for (const interest of changed) {
       const { filter } = interest;
-      this.#tell(interest, interest.plain.length, filter);
-      for (const group of interest.queues.values()) this.#tell(group, group.local.length, filter, group.name);
+      this.#tell(interest, filter);
+      for (const group of interest.queues.values()) this.#tell(group, filter, group.name);
       for (const watcher of this.#watchers) watcher.interestChanged(interest);
       interest.dropEmptyQueues();
-      if (interest.empty) this.#remove(interest);
+      if (interest.empty && interest.queues.size === 0) this.#trie.delete(filter);
     }
   }
 
+  /** Like `flush`, for callers that can't wait for the end of the turn. */
   flushChanges(): void {
     if (this.#changed.size > 0) this.flush();
   }
 
-  #remove(interest: Interest): void {
-    this.#trie.delete(interest.filter);
-    for (const ofPeer of this.#byPeer.values()) ofPeer.delete(interest);
-  }
-
-  /** `subscribers`: those without a queue group, or one of the groups. */
-  #tell(subscribers: Pick<Interest, 'announced' | 'far'>, own: number, subject: string, queue?: string): void {
-    const { far } = subscribers;
-    const { members, leafs } = far === undefined ? { members: own } : toldMembers(own, far);
-    if (subscribers.announced === members && far?.announced === leafs) return;
-    subscribers.announced = members;
-    if (far !== undefined) far.announced = leafs;
+  #tell(group: Members, subject: string, queue?: string): void {
+    const { members, leafs } = group.forNodes();
+    if (group.announced === members && group.announcedLeafs === leafs) return;
+    group.announced = members;
+    group.announcedLeafs = leafs;
     this.#announce({ account: this.name, subject, queue, members, ...(leafs !== undefined && { leafs }) });
-  }
-
-  #once(interest: Interest, remove: () => void): () => void {
-    let attached = true;
-    return () => {
-      if (!attached) return;
-      attached = false;
-      remove();
-      this.#touch(interest);
-    };
   }
 
   #invalidate(subject: Buffer): void {

@@ -1,78 +1,124 @@
+/** Owns the subscriptions to one subject filter of an account, and what other servers are told about them. */
+import { type Origin, ORIGINS } from './origins.ts';
+import type { Handler, LinkPeer, NodePeer, Peer, Receiver, Subscription } from './subscription.ts';
+
+/** Interest as a node announces it. If only spokes are interested, `leafs` names their cluster: see `Subscription`. */
+export interface ToldMembers {
+  readonly members: number;
+  readonly leafs?: string | undefined;
+}
+
+/** Whether a message may go on to the node or link of `to`. `spokeCluster`: see `Source`. */
+export function mayReach(to: Subscription<Peer>, origin: Origin, spokeCluster: string): boolean {
+  const { subscriber: peer, imported } = to;
+  if (peer.kind === 'node') return origin.nodes !== 'no' && (spokeCluster === '' || to.leafs !== spokeCluster);
+  if (imported !== undefined && !origin.importers) return false;
+  if (peer.isHub) return origin.hubs;
+  // The spoke's cluster has delivered the message itself, but only in the account in which it was published.
+  return imported !== undefined || peer.spokeCluster !== spokeCluster;
+}
+
+const NONE: readonly never[] = [];
+
 /**
- * Owns everything attached to one subject filter of an account: subscribers on this node and others, services, and
- * captures for streams.
+ * The subscriptions with the same filter and queue name, or without a queue name, by the place of their receivers.
+ * There may be a million of these with one subscriber each, so the other lists are allocated only when needed.
  */
-import type { CaptureHandler, ServiceHandler } from './types.ts';
-import { FarInterest, type ToldMembers } from './far-interest.ts';
-import type { LeafPeer } from './leaf-peer.ts';
-import type { RoutePeer } from './route-peer.ts';
-import { delist, enlist, type Subscription } from './subscription.ts';
+export class Members {
+  readonly local: Subscription[] = [];
+  /** What other nodes were last told. */
+  announced = 0;
+  announcedLeafs: string | undefined;
+  #handlers: Subscription<Handler>[] | undefined;
+  #far: Subscription<Peer>[] | undefined;
 
-const NOBODY: ToldMembers = { members: 0 };
+  get handlers(): readonly Subscription<Handler>[] {
+    return this.#handlers ?? NONE;
+  }
 
-/** The members of one queue group: those with the same account, filter and name. */
-export class QueueGroup {
+  get far(): readonly Subscription<Peer>[] {
+    return this.#far ?? NONE;
+  }
+
+  get empty(): boolean {
+    return this.local.length + this.handlers.length + this.far.length === 0;
+  }
+
+  /** Other nodes with interest. */
+  get nodes(): NodePeer[] {
+    return this.far.flatMap(({ subscriber }) => (subscriber.kind === 'node' ? subscriber : []));
+  }
+
+  /** The number of subscribers in this cluster. */
+  get members(): number {
+    return this.local.length + membersOf(this.far.filter(isInCluster));
+  }
+
+  add(subscription: Subscription<Receiver>): void {
+    subscription.position = this.#listOf(subscription).push(subscription) - 1;
+  }
+
+  /** Moves the last subscription of the list to the free place. The order within a list has no meaning. */
+  remove(subscription: Subscription<Receiver>): void {
+    const list = this.#listOf(subscription);
+    const last = list.pop()!;
+    if (last !== subscription) {
+      list[subscription.position] = last;
+      last.position = subscription.position;
+    }
+    subscription.position = -1;
+  }
+
+  /** Returns what to tell other nodes: the receivers that a message from them would reach here. */
+  forNodes(): ToldMembers {
+    if (this.local.length > 0) return { members: this.local.length };
+    const spokes = this.far.filter((to) => mayReach(to, ORIGINS.node, ''));
+    const clusters = new Set(spokes.map(spokeClusterOf));
+    return { members: membersOf(spokes), leafs: clusters.size > 1 ? '' : [...clusters][0] };
+  }
+
+  /** Returns the number of subscribers that a message from `link` would reach, here or on other servers. */
+  wantedBy(link: LinkPeer): number {
+    let members = this.local.length;
+    for (const to of this.far) {
+      if (!mayReach(to, link.origin, link.spokeCluster)) continue;
+      if (!link.isolated || spokeClusterOf(to) === undefined) members += to.members;
+    }
+    return members;
+  }
+
+  #listOf(subscription: Subscription<Receiver>): Subscription<Receiver>[] {
+    const { place } = subscription.rules;
+    if (place === 'local') return this.local;
+    return place === 'far' ? (this.#far ??= []) : (this.#handlers ??= []);
+  }
+}
+
+export class QueueGroup extends Members {
   readonly name: string;
   readonly nameBytes: Buffer;
   /** `filter name` as bytes: the name of the group in messages between nodes. */
   readonly key: Buffer;
-  readonly local: Subscription[] = [];
-  /** The number of members on other nodes. */
-  readonly peers = new Map<RoutePeer, number>();
-  #remoteMembers = 0;
-  /**
-   * Members beyond leaf connections. They get messages only if the group has no member in this cluster. Undefined if
-   * there never were any.
-   */
-  far: FarInterest | undefined;
-  /** The number of members last announced to other nodes. */
-  announced = 0;
 
   constructor(filter: string, name: string) {
+    super();
     this.name = name;
-    this.nameBytes = Buffer.from(name, 'latin1');
     this.key = Buffer.from(`${filter} ${name}`, 'latin1');
-  }
-
-  /** The number of members in this cluster. */
-  get members(): number {
-    return this.local.length + this.#remoteMembers;
-  }
-
-  get empty(): boolean {
-    return this.members === 0 && this.far?.empty !== false;
-  }
-
-  setPeerMembers(peer: RoutePeer, told: ToldMembers): void {
-    if (told.leafs !== undefined || this.far !== undefined) (this.far ??= new FarInterest()).setNode(peer, told);
-    const members = told.leafs === undefined ? told.members : 0;
-    this.#remoteMembers += members - (this.peers.get(peer) ?? 0);
-    if (members === 0) this.peers.delete(peer);
-    else this.peers.set(peer, members);
+    this.nameBytes = this.key.subarray(filter.length + 1);
   }
 }
 
 const NO_QUEUES: ReadonlyMap<string, QueueGroup> = new Map();
-const NO_PEERS: ReadonlyMap<RoutePeer, number> = new Map();
-const NONE: readonly never[] = [];
 
-/** There may be a million of these with one subscriber each, so rarely used members are allocated only when needed. */
-export class Interest {
+/** Its own members are those without a queue name. */
+export class Interest extends Members {
   /** A byte string. */
   readonly filter: string;
   readonly wildcard: boolean;
-  readonly plain: Subscription[] = [];
-  /** Plain subscribers beyond leaf connections. Undefined if there never were any. */
-  far: FarInterest | undefined;
-  /** The number of plain subscribers last announced to other nodes. */
-  announced = 0;
   #queues: Map<string, QueueGroup> | undefined;
-  /** The number of plain subscribers on other nodes. */
-  #peers: Map<RoutePeer, number> | undefined;
-  #services: readonly ServiceHandler[] = NONE;
-  #captures: readonly CaptureHandler[] = NONE;
 
   constructor(filter: string, wildcard: boolean) {
+    super();
     this.filter = filter;
     this.wildcard = wildcard;
   }
@@ -81,108 +127,36 @@ export class Interest {
     return this.#queues ?? NO_QUEUES;
   }
 
-  get peers(): ReadonlyMap<RoutePeer, number> {
-    return this.#peers ?? NO_PEERS;
+  /** Returns the members with this queue name, which are created on first use. */
+  membersIn(queue: string | undefined): Members {
+    if (queue === undefined) return this;
+    this.#queues ??= new Map<string, QueueGroup>();
+    if (!this.#queues.has(queue)) this.#queues.set(queue, new QueueGroup(this.filter, queue));
+    return this.#queues.get(queue)!;
   }
 
-  get services(): readonly ServiceHandler[] {
-    return this.#services;
-  }
-
-  get captures(): readonly CaptureHandler[] {
-    return this.#captures;
-  }
-
-  get empty(): boolean {
-    return (
-      this.plain.length === 0 &&
-      this.queues.size === 0 &&
-      this.peers.size === 0 &&
-      this.far?.empty !== false &&
-      this.#services.length === 0 &&
-      this.#captures.length === 0
-    );
-  }
-
-  add(subscription: Subscription): void {
-    enlist(this.#listOf(subscription), subscription);
-  }
-
-  /** Keeps an empty queue group, because other nodes must still be told that it is empty. */
-  remove(subscription: Subscription): void {
-    delist(this.#listOf(subscription), subscription);
-  }
-
-  addService(handler: ServiceHandler): void {
-    this.#services = [...this.#services, handler];
-  }
-
-  removeService(handler: ServiceHandler): void {
-    this.#services = without(this.#services, handler);
-  }
-
-  addCapture(handler: CaptureHandler): void {
-    this.#captures = [...this.#captures, handler];
-  }
-
-  removeCapture(handler: CaptureHandler): void {
-    this.#captures = without(this.#captures, handler);
-  }
-
-  setPeerMembers(peer: RoutePeer, queue: string | undefined, told: ToldMembers): void {
-    if (queue !== undefined) {
-      this.#queue(queue).setPeerMembers(peer, told);
-      return;
-    }
-    if (told.leafs !== undefined || this.far !== undefined) (this.far ??= new FarInterest()).setNode(peer, told);
-    if (told.members === 0) this.#peers?.delete(peer);
-    else (this.#peers ??= new Map<RoutePeer, number>()).set(peer, told.members);
-  }
-
-  setLeafMembers(peer: LeafPeer, queue: string | undefined, members: number): void {
-    const holder = queue === undefined ? this : this.#queue(queue);
-    (holder.far ??= new FarInterest()).setLink(peer, members);
-  }
-
-  /** Removes all subscribers on that node. */
-  dropPeer(peer: RoutePeer): void {
-    this.setPeerMembers(peer, undefined, NOBODY);
-    for (const group of this.queues.values()) group.setPeerMembers(peer, NOBODY);
-  }
-
-  /** Removes all subscribers beyond that leaf connection. */
-  dropLeaf(peer: LeafPeer): void {
-    this.far?.setLink(peer, 0);
-    for (const group of this.queues.values()) group.far?.setLink(peer, 0);
-  }
-
+  /** Empty queue groups are kept until other servers have been told that they are empty. */
   dropEmptyQueues(): void {
     for (const [name, group] of this.queues) if (group.empty) this.#queues?.delete(name);
   }
 
-  plainMembers(): number {
-    let members = this.plain.length;
-    for (const count of this.peers.values()) members += count;
-    return members + (this.far?.links.size ?? 0);
-  }
-
-  #queue(name: string): QueueGroup {
-    this.#queues ??= new Map<string, QueueGroup>();
-    let group = this.#queues.get(name);
-    if (group === undefined) {
-      group = new QueueGroup(this.filter, name);
-      this.#queues.set(name, group);
-    }
-    return group;
-  }
-
-  #listOf(subscription: Subscription): Subscription[] {
-    return subscription.queue === undefined ? this.plain : this.#queue(subscription.queue).local;
+  subscriptions(): Subscription<Receiver>[] {
+    return [this, ...this.queues.values()].flatMap(({ local, handlers, far }) => [...local, ...handlers, ...far]);
   }
 }
 
-/** Removes one occurrence of `item`, as a handler may be in the list several times. */
-function without<T>(list: readonly T[], item: T): readonly T[] {
-  const at = list.indexOf(item);
-  return [...list.slice(0, at), ...list.slice(at + 1)];
+/** Whether `to` stands for clients of another node, and not for receivers beyond a link. */
+export function isInCluster(to: Subscription<Peer>): boolean {
+  return to.subscriber.kind === 'node' && to.leafs === undefined;
+}
+
+function membersOf(subscriptions: readonly Subscription<Peer>[]): number {
+  return subscriptions.reduce((sum, { members }) => sum + members, 0);
+}
+
+/** Returns the cluster whose own messages `to` must not get; empty for none. Undefined: `to` stands for no spoke. */
+function spokeClusterOf({ subscriber: peer, leafs, imported }: Subscription<Peer>): string | undefined {
+  if (peer.kind === 'node') return leafs;
+  if (peer.isHub) return undefined;
+  return imported === undefined ? peer.spokeCluster : '';
 }

@@ -1,6 +1,6 @@
 /** Owns the notification of an account's open routes when the subscribers of their subjects change. */
 import type { Interest } from './interest.ts';
-import { SubjectTrie } from './subject-trie.ts';
+import { SubjectTrie } from './match/subject-trie.ts';
 import type { Flushable, TurnEnd } from './turn-end.ts';
 
 export interface WatchedRoute {

@@ -1,6 +1,8 @@
 /** Owns an open route: a subject without wildcards in an account, and who receives messages to it. */
 import type { AccountSubjects } from './account-subjects.ts';
-import type { MatchResult } from './match-result.ts';
+import { type MatchResult, takesStored } from './match/match-result.ts';
+import type { Members } from './interest.ts';
+import type { Source } from './source.ts';
 import type { RouteHandle } from './types.ts';
 
 const UNKNOWN = -1;
@@ -9,9 +11,8 @@ export class Route implements RouteHandle {
   /** A byte string. */
   readonly subject: string;
   readonly subjectBytes: Buffer;
+  readonly source: Source;
   readonly account: AccountSubjects;
-  /** The origin of messages delivered through this route, in the form that `FanOut` needs. */
-  readonly origin: { readonly publisher: undefined; readonly routeSubject: Buffer };
   readonly onChange: () => void;
   #match: MatchResult | undefined;
   /** Cached result of `exactPlain` for the current `#match`; -1 if not calculated yet. */
@@ -21,14 +22,14 @@ export class Route implements RouteHandle {
   #closed = false;
 
   /** `behind`: the route in another account that this one stands for. It is closed together with this one. */
-  constructor(account: AccountSubjects, subject: string, onChange: () => void, behind: RouteHandle | undefined) {
-    this.account = account;
+  constructor(source: Source, subject: string, onChange: () => void, behind: RouteHandle | undefined) {
+    this.source = source;
+    this.account = source.account;
     this.subject = subject;
     this.#behind = behind;
     this.subjectBytes = Buffer.from(subject, 'latin1');
-    this.origin = { publisher: undefined, routeSubject: this.subjectBytes };
     this.onChange = onChange;
-    account.routes.add(this);
+    this.account.routes.add(this);
   }
 
   get closed(): boolean {
@@ -53,12 +54,12 @@ export class Route implements RouteHandle {
 
   exactPlain(): number {
     if (this.match.empty) return 0;
-    if (this.#exactPlain === UNKNOWN) this.#exactPlain = this.account.exact(this.subject)?.plainMembers() ?? 0;
+    if (this.#exactPlain === UNKNOWN) this.#exactPlain = receiversIn(this.account.exact(this.subject));
     return this.#exactPlain;
   }
 
   exactQueue(queue: string): number {
-    return this.account.exact(this.subject)?.queues.get(queue)?.members ?? 0;
+    return receiversIn(this.account.exact(this.subject)?.queues.get(queue));
   }
 
   pendingBytes(): number {
@@ -71,4 +72,12 @@ export class Route implements RouteHandle {
     this.#behind?.close();
     this.account.routes.remove(this);
   }
+}
+
+function receiversIn(group: Members | undefined): number {
+  if (group === undefined) return 0;
+  let count = group.local.length;
+  for (const { members } of group.far) count += members;
+  for (const handler of group.handlers) if (takesStored(handler)) count++;
+  return count;
 }

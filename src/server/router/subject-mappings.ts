@@ -1,11 +1,12 @@
 /**
- * Owns the subject mappings of an account: to which other subject a client's message is published. A mapping may have
+ * Owns the subject mappings of an account: to which other subject a message is published. A mapping may have
  * several destinations, each for a share of the messages. If the shares add up to less than 100 %, the remaining
  * messages keep their subject.
  */
+import { byteString } from '../../base/byte-string.ts';
 import { compileSubjectTransform, type SubjectTransform } from '../../base/subject-transform.ts';
 import { invariant } from '../../base/errors.ts';
-import type { Message } from '../protocol/index.ts';
+import { Message } from '../protocol/index.ts';
 
 /** A mapping as configured. Subjects are text. */
 export interface SubjectMapping {
@@ -39,39 +40,38 @@ export class CompiledMapping {
     });
   }
 
-  matches({ subjectBuffer, subjectStart, subjectEnd }: Message): boolean {
+  matches({ addressBuffer, addressStart, addressEnd }: Message): boolean {
     const [first] = this.#destinations;
-    return first !== undefined && first.transform.apply(subjectBuffer, subjectStart, subjectEnd) >= 0;
+    return first !== undefined && first.transform.apply(addressBuffer, addressStart, addressEnd) >= 0;
   }
 
-  /**
-   * Sets `into` to the message with its new subject, in one new buffer. Returns false if the message keeps its subject.
-   */
-  apply(message: Message, into: Message): boolean {
+  /** Returns the message with its new subject, in one new buffer, or `message` itself if it keeps its subject. */
+  apply(message: Message): Message {
     const draw = this.#destinations.length === 1 && this.#destinations[0]!.below >= 1 ? 0 : this.#random();
     const chosen = this.#destinations.find(({ below }) => draw < below)?.transform;
-    if (chosen === undefined) return false;
-    const length = chosen.apply(message.subjectBuffer, message.subjectStart, message.subjectEnd);
-    if (length < 0) return false;
-    const reply = message.replyBuffer.subarray(message.replyStart, message.replyEnd);
-    const headers = message.buffer.subarray(message.headersStart, message.headersEnd);
-    const payload = message.buffer.subarray(message.payloadStart, message.payloadEnd);
-    const whole = Buffer.concat([chosen.output.subarray(0, length), reply, headers, payload]);
-    const headersStart = length + reply.length;
-    into.setSubject(whole, 0, length);
-    into.setReply(whole, length, headersStart);
-    into.setBody(whole, headersStart, headersStart + headers.length, whole.length);
-    return true;
+    const length = chosen?.apply(message.addressBuffer, message.addressStart, message.addressEnd) ?? -1;
+    if (length < 0) return message;
+    const mapped = new Message();
+    mapped.assign(message);
+    if (message.routedByOther) {
+      mapped.setRoute(Buffer.from(chosen!.output.subarray(0, length)), 0, length);
+      return mapped;
+    }
+    mapped.setSubject(chosen!.output, 0, length);
+    return mapped.copy();
   }
 }
 
 export class SubjectMappings {
+  /** The sources of the mappings, as byte strings. */
+  readonly filters: readonly string[];
   readonly #mappings: readonly CompiledMapping[];
 
   /** The first mapping that matches is used. Mappings without wildcards come first. */
   constructor(mappings: readonly SubjectMapping[], random: () => number) {
     const isLiteral = ({ source }: SubjectMapping): boolean => !/(^|\.)[*>](\.|$)/.test(source);
     const sorted = [...mappings.filter(isLiteral), ...mappings.filter((mapping) => !isLiteral(mapping))];
+    this.filters = mappings.map(({ source }) => byteString(source));
     this.#mappings = sorted.map((mapping) => new CompiledMapping(mapping, random));
   }
 

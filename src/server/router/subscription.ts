@@ -1,9 +1,36 @@
-/** Owns a subscription of a local connection, and what the router needs to know about the connection. */
-import type { Message } from '../protocol/index.ts';
+/**
+ * Owns the kinds of receivers, what each gets with a message, and the subscription with which any of them shows
+ * interest in a subject filter.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { SubjectTransform } from '../../base/subject-transform.ts';
+import { type Message, NO_BYTES } from '../protocol/index.ts';
+import type { Origin } from './origins.ts';
 import type { Publisher } from './types.ts';
 
-/** A connection as the router sees it. */
+/**
+ * The table of receivers. `place`: `local` ones exist on this node only, `handlers` on every node, and `far` ones stand
+ * for receivers on other servers. `imports`: whether it gets the messages that its account imports as streams.
+ */
+// prettier-ignore
+export const RECEIVERS = {
+  subscriber:    { place: 'local',    imports: true },
+  // Takes answers in place of a client: one of another account, or one that has left a stopping node.
+  answers:       { place: 'local',    imports: false },
+  stream:        { place: 'handlers', imports: true },
+  service:       { place: 'handlers', imports: false },
+  serviceImport: { place: 'handlers', imports: false },
+  // Receives nothing. It makes linked servers send the messages that a subject mapping applies to.
+  mapping:       { place: 'handlers', imports: false },
+  // Other nodes have the same imports, and announce their interest in the exporting account themselves.
+  node:          { place: 'far',      imports: false },
+  link:          { place: 'far',      imports: true },
+} as const;
+
+/** A receiver on this node only, usually a connection. */
 export interface Subscriber {
+  /** Undefined: `subscriber`. */
+  readonly kind?: 'answers';
   /** Unique on this node, never 0. */
   readonly connectionId: number;
   /** Whether the connection wants to receive its own messages. */
@@ -21,13 +48,99 @@ export interface Subscriber {
   deliver(subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean;
 }
 
-export class Subscription {
-  readonly subscriber: Subscriber;
+/** A receiver that exists on every node, and gets a message on the node where it enters the cluster. */
+export interface Handler {
+  readonly kind: 'stream' | 'service' | 'serviceImport' | 'mapping';
+  readonly pendingBytes: number;
+  /** Returns false if there is no responder after all. It may publish. `via`: the import that led to this handler. */
+  take(message: Message, from: Sender, via: StreamImport | undefined): boolean;
+}
+
+/** Another node of this cluster: see `RoutePeer`. */
+export interface NodePeer {
+  readonly kind: 'node';
+  readonly node: NodeId;
+  readonly pendingBytes: number;
+  send(message: Message, from: Sender, groups: Buffer[], plain: boolean): boolean;
+  ask(message: Message, from: Sender, groups: Buffer[], plain: boolean): void;
+}
+
+/** A server at the other end of a leaf link: see `LeafPeer`. */
+export interface LinkPeer {
+  readonly kind: 'link';
+  readonly name: string;
+  readonly isHub: boolean;
+  readonly spokeCluster: string;
+  readonly isolated: boolean;
+  readonly origin: Origin;
+  readonly pendingBytes: number;
+  mayLeave(message: Message): boolean;
+  send(message: Message, from: Sender, groups: readonly Buffer[]): boolean;
+}
+
+export type Peer = NodePeer | LinkPeer;
+export type Receiver = Subscriber | Handler | Peer;
+
+/** The import through which a receiver gets messages of another account. */
+export interface StreamImport {
+  /** Name of the importing account. */
+  readonly importer: string;
+  /** Undefined: both accounts use the same subjects. */
+  readonly toLocal: SubjectTransform | undefined;
+  readonly allowTrace: boolean;
+}
+
+/** One copy of a message for another server, whatever the number of its subscriptions that match. */
+export interface Hop {
+  readonly peer: Peer;
+  /** The import that leads to a link of another account. */
+  readonly via: StreamImport | undefined;
+  /** The server's subscriptions without a queue group. */
+  readonly plain: Subscription<Peer>[];
+  /** The queue groups for which the server gets the current message, named as that server expects. */
+  readonly groups: Buffer[];
+}
+
+/** Where the current message comes from, as receivers see it: see `Source`. */
+export interface Sender {
+  readonly account: { readonly name: string; readonly ownPublisher: Publisher; flushChanges(): void };
+  readonly publisher: Publisher | undefined;
+  readonly spokeCluster: string;
+  readonly trace: Trace | undefined;
+}
+
+/** Records the way of a message: see `MessageTrace`. */
+export interface Trace {
+  readonly only: boolean;
+  exported(via: StreamImport, message: Message): void;
+  requested(account: string, message: Message, request: Message): void;
+  stored(stream: string | undefined, message: Message, via: StreamImport | undefined): void;
+  delivered(to: Subscription, message: Message, outcome: { readonly isEcho: boolean; readonly taken: boolean }): void;
+  forward(hop: Hop, message: Message, from: Sender, plain: boolean): boolean;
+}
+
+export interface SubscriptionTerms {
+  /** A byte string. */
+  readonly subject: string;
+  readonly queue?: string | undefined;
+  readonly sid?: string;
+  readonly members?: number;
+  readonly leafs?: string | undefined;
+}
+
+export class Subscription<R extends Receiver = Subscriber> {
+  readonly subscriber: R;
   /** Subject as a byte string. */
   readonly subject: string;
   readonly queue: string | undefined;
   readonly sid: string;
   readonly sidBytes: Buffer;
+  /** Number of receivers that it stands for. Only other servers have more than one. */
+  readonly members: number;
+  /** Defined for a node on which only spokes are interested: the name of their cluster, or empty for several. */
+  readonly leafs: string | undefined;
+  /** Defined if it stands in an exporting account for `original`, a subscription of the importing account. */
+  imported: { readonly via: StreamImport; readonly original: Subscription<R> } | undefined;
   /** Messages delivered so far. */
   delivered = 0;
   /** The subscription is removed after this number of messages. 0: no limit. */
@@ -36,30 +149,18 @@ export class Subscription {
   /** Index in the list that holds the subscription. The list keeps it up to date, so that removing needs no search. */
   position = -1;
 
-  constructor(
-    subscriber: Subscriber,
-    terms: { readonly subject: string; readonly queue: string | undefined; readonly sid: string },
-  ) {
+  constructor(subscriber: R, { subject, queue, sid = '', members = 1, leafs }: SubscriptionTerms) {
     this.subscriber = subscriber;
-    this.subject = terms.subject;
-    this.queue = terms.queue;
-    this.sid = terms.sid;
-    this.sidBytes = Buffer.from(terms.sid, 'latin1');
+    this.subject = subject;
+    this.queue = queue;
+    this.sid = sid;
+    this.sidBytes = sid === '' ? NO_BYTES : Buffer.from(sid, 'latin1');
+    this.members = members;
+    this.leafs = leafs;
   }
-}
 
-/** Adds the subscription to a list whose members know their index. */
-export function enlist(list: Subscription[], subscription: Subscription): void {
-  subscription.position = list.length;
-  list.push(subscription);
-}
-
-/** Removes the subscription and moves the last one to its place. The order within a list has no meaning. */
-export function delist(list: Subscription[], subscription: Subscription): void {
-  const last = list.pop()!;
-  if (last !== subscription) {
-    list[subscription.position] = last;
-    last.position = subscription.position;
+  /** The row of its receiver in the table. */
+  get rules(): (typeof RECEIVERS)[keyof typeof RECEIVERS] {
+    return RECEIVERS[this.subscriber.kind ?? 'subscriber'];
   }
-  subscription.position = -1;
 }

@@ -9,13 +9,6 @@ export interface Flushable {
   flush(): void;
 }
 
-/** An account whose new interest other servers must learn of before they get messages that depend on it. */
-export interface AnnouncedAccount extends Flushable {
-  readonly name: string;
-  /** Like `flush`, for callers that can't wait for the end of the turn. */
-  flushChanges(): void;
-}
-
 /** After this many rounds, the rest waits for the next turn, so that sockets can be served. */
 const MAX_ROUNDS = 4;
 

@@ -1,10 +1,18 @@
 /** Owns the interface between the subject router and its users: connections, services and streams. */
 import type { SignedUser } from '../../base/signed-user.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
-import type { LeafPeer, Stallable } from './leaf-peer.ts';
 import type { Publication } from '../protocol/index.ts';
 
 export type { Publication } from '../protocol/index.ts';
+
+/** The part of a publisher that slows it down. */
+export interface Stallable {
+  /**
+   * Pauses the publisher for a few milliseconds, without a call of `resume`, because a receiver of its messages is
+   * about to be overrun.
+   */
+  stall?(): void;
+}
 
 /** The sender of a message. The router needs it for `echo` and `no_responders`, and to slow down a fast publisher. */
 export interface Publisher extends Stallable {
@@ -15,7 +23,7 @@ export interface Publisher extends Stallable {
   pause(): void;
   resume(): void;
   /** The linked server, if the publisher is a leaf link. */
-  readonly leaf?: LeafPeer | undefined;
+  readonly leaf?: { readonly isHub: boolean; readonly spokeCluster: string } | undefined;
   /** Facts about the publisher for API audit and monitoring, ready for JSON. */
   readonly description: {
     readonly name: string;
@@ -51,6 +59,8 @@ export interface ServiceHandler {
 export interface CaptureHandler {
   /** Name of the stream for traces, as a byte string. */
   readonly stream?: string | undefined;
+  /** Bytes captured but not stored yet. A consumer that delivers into the stream is slowed down by it. */
+  readonly pendingBytes?: number;
   /**
    * Stores the message. Returns false if the stream has no leader in time, or its queue is full: the publisher then
    * gets the no-responders status.
@@ -70,14 +80,14 @@ export interface ReceivedMessage {
 /** Interest in a literal subject, kept up to date. `DeliveryTarget` in consumer/ is built on it. */
 export interface RouteHandle {
   readonly subject: string;
-  /** Whether there are subscribers without a queue group anywhere in the cluster, including wildcard subscriptions. */
+  /** Whether anything receives stored messages that are delivered to the subject, here or on another server. */
   readonly interested: boolean;
   /** Whether anything receives messages to the subject: subscribers, queue groups, services or streams. */
   readonly taken: boolean;
-  /** Number of subscriptions to exactly this subject: without a queue group, or in a given group. */
+  /** Number of receivers of exactly this subject: without a queue group, or in a given group. */
   exactPlain(): number;
   exactQueue(queue: string): number;
-  /** Bytes pending at the slowest local connection or link that receives the subject. */
+  /** Bytes pending at the slowest receiver of the subject. */
   pendingBytes(): number;
   close(): void;
 }
@@ -95,6 +105,24 @@ export interface InPlaceReceiver {
    */
   readonly pendingBytes: number;
   receive(message: MessageInPlace): void;
+}
+
+/** A stored message: subject, headers and payload, next to each other in `buffer[subjectStart, end)`. */
+export interface StoredParts {
+  readonly buffer: Buffer;
+  readonly subjectStart: number;
+  readonly headersStart: number;
+  readonly payloadStart: number;
+  readonly end: number;
+}
+
+/** The number of subscribers that a node has for a filter. 0: none any more. `leafs`: see `Subscription`. */
+export interface AnnouncedInterest {
+  readonly account: string;
+  readonly subject: string;
+  readonly queue: string | undefined;
+  readonly members: number;
+  readonly leafs?: string | undefined;
 }
 
 /**
@@ -115,22 +143,10 @@ export interface Router {
 
   openRoute(account: string, subject: string, onChange: () => void): RouteHandle;
   /**
-   * Delivers a stored message. It is routed by the route's subject, but receivers see the message's own subject. Its
-   * parts are slices of one buffer, and `reply` has `replyBytes` ASCII bytes. Everything is copied. Returns false if
-   * there was no receiver.
+   * Delivers a stored message. It is routed by the route's subject, but receivers see the message's own subject.
+   * `reply` has `replyBytes` ASCII bytes. Everything is copied. Returns false if there was no receiver.
    */
-  deliver(
-    route: RouteHandle,
-    message: {
-      readonly buffer: Buffer;
-      readonly subjectStart: number;
-      readonly headersStart: number;
-      readonly payloadStart: number;
-      readonly end: number;
-    },
-    reply: Buffer,
-    replyBytes: number,
-  ): boolean;
+  deliver(route: RouteHandle, message: StoredParts, reply: Buffer, replyBytes: number): boolean;
 
   /** Publishes a message from the server itself. Everything is copied. Returns false if there was no receiver. */
   publish(
@@ -177,16 +193,7 @@ export interface Router {
   /**
    * Handle interest and messages from other nodes (see `onInterest`, `onInterestLost` and `onTraffic` of ClusterNode).
    */
-  remoteInterest(
-    node: NodeId,
-    interest: {
-      readonly account: string;
-      readonly subject: string;
-      readonly queue: string | undefined;
-      readonly members: number;
-      readonly leafs?: string | undefined;
-    },
-  ): void;
+  remoteInterest(node: NodeId, interest: AnnouncedInterest): void;
   remoteInterestLost(node: NodeId): void;
   remoteMessages(node: NodeId, frame: Buffer): void;
 }

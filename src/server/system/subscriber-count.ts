@@ -27,18 +27,11 @@ export class SubscriberCount implements ServiceHandler {
 
 function countSubscribers(account: AccountSubjects, subject: string, queue: string | undefined): number {
   let count = 0;
-  for (const { filter, plain, peers, queues } of account.interests()) {
-    if (!subjectMatches(filter, subject)) continue;
-    if (queue === undefined) count += plain.length + sum(peers.values());
-    for (const group of queues.values()) {
-      if (queue === undefined || group.name === queue) count += group.local.length + sum(group.peers.values());
-    }
+  for (const interest of account.interests()) {
+    if (!subjectMatches(interest.filter, subject)) continue;
+    if (queue === undefined) count += interest.members;
+    for (const group of interest.queues.values())
+      if (queue === undefined || group.name === queue) count += group.members;
   }
   return count;
-}
-
-function sum(numbers: Iterable<number>): number {
-  let total = 0;
-  for (const number of numbers) total += number;
-  return total;
 }

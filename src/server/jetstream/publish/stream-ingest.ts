@@ -155,6 +155,10 @@ export class StreamIngest implements CaptureHandler {
     };
   }
 
+  get pendingBytes(): number {
+    return this.#unsettledBytes;
+  }
+
   setNoAck(noAck: boolean): void {
     this.#keepReplies = !noAck;
   }

@@ -2,7 +2,7 @@
  * Owns mapping replies between accounts. While a request from another account is open, a temporary subject in the
  * service's account stands for the client's reply subject. If there are too many, the oldest is dropped.
  */
-import type { Runtime, Timer } from '../../base/runtime.ts';
+import type { Runtime, Timer } from '../../../base/runtime.ts';
 
 /** Each needs about a hundred bytes. */
 const MAX_OPEN_REPLIES = 100_000;
@@ -83,6 +83,13 @@ export class ReplyTable {
     if (this.#open.size > 0) return;
     this.#timer?.cancel();
     this.#timer = undefined;
+  }
+
+  /** Closes the temporary subject of a request that has no responder after all. Undefined: it was closed already. */
+  takeBack(subject: string): OpenReply | undefined {
+    const opened = this.find(subject.slice(this.prefix.length));
+    if (opened !== undefined) this.close(opened);
+    return opened;
   }
 
   #oldest(): OpenReply | undefined {

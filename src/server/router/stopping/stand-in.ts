@@ -2,10 +2,10 @@
  * Owns receiving answers for a client that lost its connection because this node is stopping. It listens only on the
  * client's own subscriptions, and only for answers that the client waits for.
  */
-import { isSubjectSubset } from '../../base/subjects.ts';
-import type { Message } from '../protocol/index.ts';
-import type { AccountSubjects } from './account-subjects.ts';
-import { Subscription, type Subscriber } from './subscription.ts';
+import { isSubjectSubset } from '../../../base/subjects.ts';
+import type { Message } from '../../protocol/index.ts';
+import type { AccountSubjects } from '../account-subjects.ts';
+import { Subscription, type Subscriber } from '../subscription.ts';
 
 /** If the client sends more requests than this while its connection ends, answers to the others are lost. */
 const MAX_QUESTIONS = 16_384;
@@ -20,6 +20,7 @@ export interface AbsentClient {
 }
 
 export class StandIn implements Subscriber {
+  readonly kind = 'answers';
   readonly connectionId: number;
   readonly echo: boolean;
   readonly wantsNoResponders: boolean;
@@ -97,12 +98,12 @@ export class StandIn implements Subscriber {
     this.#silent.delete(subject);
     const subscription = new Subscription(this, { subject, queue: undefined, sid: '' });
     this.#listening.set(subject, subscription);
-    this.#account.attach(subscription);
+    this.#account.subscribe(subscription);
   }
 
   #isBack(subject: string): boolean {
     const interest = this.#account.exact(subject);
     if (interest === undefined) return false;
-    return interest.peers.size > 0 || interest.plain.some(({ subscriber }) => !(subscriber instanceof StandIn));
+    return interest.nodes.length > 0 || interest.local.some(({ subscriber }) => !(subscriber instanceof StandIn));
   }
 }

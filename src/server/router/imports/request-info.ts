@@ -1,9 +1,9 @@
-/** Owns the header `Nats-Request-Info`, which tells a service about a client from another account. */
-import { formatRfc3339 } from '../../base/rfc3339.ts';
-import { signedUserJson } from '../../base/signed-user.ts';
-import type { Publication, Publisher } from './types.ts';
-import { HeaderLine } from './header-line.ts';
-import { ImportedPublisher } from './imported-publisher.ts';
+/** Owns what a service learns about a client from another account: its publisher, and the header `Nats-Request-Info`. */
+import { formatRfc3339 } from '../../../base/rfc3339.ts';
+import { signedUserJson } from '../../../base/signed-user.ts';
+import { HeaderLine } from '../header-line.ts';
+import type { Publisher } from '../types.ts';
+import type { ReplyTable } from './reply-table.ts';
 
 const REQUEST_INFO = new HeaderLine('Nats-Request-Info');
 const NS_PER_MS = 1e6;
@@ -15,16 +15,44 @@ export interface ServerNames {
   readonly cluster: string;
 }
 
-/**
- * Returns the publication's headers with the real information about `publisher`. A header that the client itself sent
- * is removed.
- */
-export function withRequestInfo(
-  publication: Publication,
-  publisher: Publisher,
-  share: ServerNames | undefined,
-): Buffer {
-  const headers = publication.buffer.subarray(publication.headersStart, publication.headersEnd);
+/** Represents a client in another account. */
+export class ImportedPublisher implements Publisher {
+  readonly account: string;
+  readonly origin: Publisher;
+  /** Maps the replies for its requests back to the client's account. */
+  readonly replies: ReplyTable | undefined;
+
+  constructor(account: string, origin: Publisher, replies: ReplyTable | undefined) {
+    this.account = account;
+    this.origin = origin;
+    this.replies = replies;
+  }
+
+  get connectionId(): number {
+    return this.origin.connectionId;
+  }
+
+  /** Hides the client's details from the account of the service. */
+  get description(): Publisher['description'] {
+    const importer = this.origin.description.importer ?? this.origin.account;
+    return { name: '', user: '', host: '', lang: '', version: '', importer };
+  }
+
+  pause(): void {
+    this.origin.pause();
+  }
+
+  resume(): void {
+    this.origin.resume();
+  }
+
+  stall(): void {
+    this.origin.stall?.();
+  }
+}
+
+/** Returns the headers with the real information about `publisher`, in place of any that the client itself sent. */
+export function withRequestInfo(headers: Buffer, publisher: Publisher, share: ServerNames | undefined): Buffer {
   return REQUEST_INFO.setIn(headers, JSON.stringify(infoOf(publisher, share)));
 }
 

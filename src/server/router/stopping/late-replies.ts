@@ -2,9 +2,9 @@
  * Owns answers for clients whose connections were closed because this node is stopping. A client reconnects to another
  * node and subscribes again, and then gets its answers there.
  */
-import type { Runtime, Timer } from '../../base/runtime.ts';
-import type { Message } from '../protocol/index.ts';
-import type { AccountSubjects } from './account-subjects.ts';
+import type { Runtime, Timer } from '../../../base/runtime.ts';
+import type { Message } from '../../protocol/index.ts';
+import type { AccountSubjects } from '../account-subjects.ts';
 import { StandIn, type AbsentClient } from './stand-in.ts';
 
 /** How long answers are kept. Clients reconnect sooner, or no longer wait for the answer. */

@@ -1,7 +1,7 @@
 /**
  * Owns finding out whether a message must be traced: because of `Nats-Trace-Dest`, or because of W3C's `traceparent`.
  */
-import { classifySubject } from '../protocol/index.ts';
+import { classifySubject } from '../../protocol/index.ts';
 
 const LF = 0x0a;
 const DASH = 0x2d;

@@ -2,12 +2,13 @@
  * Owns sending messages to another node: frames that are collected per turn, and pausing publishers while the link is
  * congested.
  */
-import type { NodeId } from '../../base/brand.ts';
-import type { Runtime } from '../../base/runtime.ts';
-import type { Message } from '../protocol/index.ts';
-import type { Publisher } from './types.ts';
-import { FrameBuilder } from './routed-frame.ts';
-import type { AnnouncedAccount, Flushable, TurnEnd } from './turn-end.ts';
+import type { NodeId } from '../../../base/brand.ts';
+import type { Runtime } from '../../../base/runtime.ts';
+import type { Message } from '../../protocol/index.ts';
+import type { NodePeer, Sender } from '../subscription.ts';
+import type { Publisher } from '../types.ts';
+import { FrameBuilder, spokeKey } from './routed-frame.ts';
+import type { Flushable, TurnEnd } from '../turn-end.ts';
 
 /** A frame of this size is sent immediately, even within a turn. */
 const MAX_FRAME_BYTES = 256 * 1024;
@@ -33,18 +34,18 @@ export interface PeerStatistics {
   dropped: number;
 }
 
-export class RoutePeer implements Flushable {
+export class RoutePeer implements NodePeer, Flushable {
+  readonly kind = 'node';
   readonly node: NodeId;
   readonly statistics: PeerStatistics = { outMessages: 0, outBytes: 0, inMessages: 0, inBytes: 0, dropped: 0 };
-  /** Queue groups for which this node gets the current message. */
-  readonly #picked: Buffer[] = [];
-  #plainPicked = false;
   readonly #traffic: RoutedTraffic;
   readonly #runtime: Runtime;
   readonly #turnEnd: TurnEnd;
   readonly #builder = new FrameBuilder();
-  #account: AnnouncedAccount | undefined;
+  #account: Sender['account'] | undefined;
   #gathered = 0;
+  /** The spoke's cluster that was last named in a frame, and its key. */
+  #spoke = { cluster: '', key: spokeKey('') };
   readonly #held = new Set<Publisher>();
 
   constructor(
@@ -62,64 +63,46 @@ export class RoutePeer implements Flushable {
   }
 
   /**
-   * Chooses this node for the current message: for a queue group, or for subscribers without one. Returns false if it
-   * was chosen before.
+   * Adds the message to the frame, for one member of each of `groups`, and with `plain` for subscribers without a queue
+   * group. It may add to `groups`. Returns false if the message had to be dropped.
    */
-  pick(group: { readonly key: Buffer } | undefined): boolean {
-    const first = !this.#plainPicked && this.#picked.length === 0;
-    if (group === undefined) this.#plainPicked = true;
-    else this.#picked.push(group.key);
-    return first;
-  }
-
-  /**
-   * Adds the message to the frame, for the chosen groups. `routeSubject`: see FrameBuilder. Returns false if the
-   * message had to be dropped.
-   */
-  enqueue(
-    account: AnnouncedAccount,
-    message: Message,
-    options: {
-      readonly routeSubject: Buffer | undefined;
-      readonly publisher: Publisher | undefined;
-      /** Whether the other node should report who receives the message. */
-      readonly traced?: boolean;
-    },
-  ): boolean {
-    const taken = this.pendingBytes <= MAX_PENDING_BYTES;
-    if (taken) {
-      if (this.#account !== account || this.#builder.bytes >= MAX_FRAME_BYTES) this.#sendFrame();
-      if (this.#account === undefined) this.#begin(account);
-      const origin = options.publisher?.leaf?.originKey;
-      if (origin !== undefined) this.#picked.push(origin);
-      this.#builder.add(message, {
-        subject: options.routeSubject,
-        plain: this.#plainPicked,
-        groups: this.#picked,
-        traced: options.traced === true,
-      });
-      this.#gathered++;
-      this.statistics.outMessages++;
-      this.statistics.outBytes += message.bodyBytes;
-      if (options.publisher !== undefined && this.pendingBytes > CONGESTED_BYTES) this.#hold(options.publisher);
-    } else {
+  send(message: Message, source: Sender, groups: Buffer[], plain: boolean): boolean {
+    const { account, publisher } = source;
+    if (this.pendingBytes > MAX_PENDING_BYTES) {
       this.statistics.dropped++;
+      return false;
     }
-    this.#plainPicked = false;
-    this.#picked.length = 0;
-    return taken;
+    if (this.#account !== account || this.#builder.bytes >= MAX_FRAME_BYTES) this.#sendFrame();
+    if (this.#account === undefined) this.#begin(account);
+    this.#add(message, source, groups, plain);
+    this.#gathered++;
+    this.statistics.outMessages++;
+    this.statistics.outBytes += message.bodyBytes;
+    if (publisher !== undefined && this.pendingBytes > CONGESTED_BYTES) this.#hold(publisher);
+    return true;
   }
 
-  /** Asks the node who of the chosen receivers would get the message, without delivering it. */
-  ask(account: AnnouncedAccount, message: Message): void {
+  /** Asks the node which of the chosen receivers would get the message, without delivering it. */
+  ask(message: Message, source: Sender, groups: Buffer[], plain: boolean): void {
     // Earlier messages must arrive first, and so must the interest on which the answer depends.
     this.#sendFrame();
-    account.flush();
-    this.#builder.begin(account.name, { onlyTraces: true });
-    this.#builder.add(message, { subject: undefined, plain: this.#plainPicked, groups: this.#picked, traced: true });
+    source.account.flushChanges();
+    this.#builder.begin(source.account.name, { onlyTraces: true });
+    this.#add(message, source, groups, plain);
     this.#traffic.send(this.node, this.#builder.take());
-    this.#plainPicked = false;
-    this.#picked.length = 0;
+  }
+
+  #add(message: Message, { spokeCluster: cluster, trace }: Sender, groups: Buffer[], plain: boolean): void {
+    if (cluster !== '') {
+      if (cluster !== this.#spoke.cluster) this.#spoke = { cluster, key: spokeKey(cluster) };
+      groups.push(this.#spoke.key);
+    }
+    const { routeBuffer, routeStart, routeEnd } = message;
+    let subject: Buffer | undefined;
+    if (message.routedByOther) {
+      subject = routeEnd - routeStart === routeBuffer.length ? routeBuffer : routeBuffer.subarray(routeStart, routeEnd);
+    }
+    this.#builder.add(message, { subject, plain, groups, traced: trace !== undefined });
   }
 
   flush(): void {
@@ -133,7 +116,7 @@ export class RoutePeer implements Flushable {
     this.#releaseHeld();
   }
 
-  #begin(account: AnnouncedAccount): void {
+  #begin(account: Sender['account']): void {
     this.#account = account;
     this.#gathered = 0;
     this.#builder.begin(account.name);
@@ -146,7 +129,7 @@ export class RoutePeer implements Flushable {
     this.#account = undefined;
     // The client may have subscribed to its reply inbox in this turn, and the other node must learn of that before the
     // request.
-    account.flush();
+    account.flushChanges();
     if (!this.#traffic.send(this.node, this.#builder.take())) this.statistics.dropped += this.#gathered;
   }
 

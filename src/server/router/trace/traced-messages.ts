@@ -1,25 +1,24 @@
 /** Owns publishing traced messages, and the traces that this node publishes for them. */
-import type { NodeId } from '../../base/brand.ts';
-import type { Runtime } from '../../base/runtime.ts';
-import type { Message } from '../protocol/index.ts';
-import type { AccountSubjects } from './account-subjects.ts';
-import type { MatchResult } from './match-result.ts';
+import type { NodeId } from '../../../base/brand.ts';
+import type { Runtime } from '../../../base/runtime.ts';
+import type { Message } from '../../protocol/index.ts';
+import type { AccountSubjects } from '../account-subjects.ts';
+import type { MessagePath } from '../message-path.ts';
+import type { Source } from '../source.ts';
 import { MessageTrace } from './message-trace.ts';
 import { headerValues, isRecorded, tracedHop, type TraceRequest, traceRequest } from './trace-headers.ts';
-import type { Publisher } from './types.ts';
 
 export interface TracedPublish {
-  readonly match: MatchResult;
   /** The message as the client sent it. */
   readonly given: Message;
   /** The message after the account's subject mappings. */
   readonly message: Message;
-  readonly from: Publisher;
   readonly trace: TraceRequest;
 }
 
 export interface TracedMessagesOptions {
   readonly runtime: Runtime;
+  readonly path: MessagePath;
   /** Describes this server for traces. The result is ready for JSON. */
   readonly server: () => object;
   readonly account: (name: string) => AccountSubjects;
@@ -41,39 +40,37 @@ export class TracedMessages {
     return isSampled ? { destination: trace.destination, only: false, isOwn: false } : undefined;
   }
 
-  /** Routes a client's message like the router's `route`. Returns false if there was no receiver. */
-  publish(account: AccountSubjects, { match, given, message, from, trace }: TracedPublish): boolean {
+  /** Delivers a client's message, and publishes its trace. Returns false if there was no receiver. */
+  publish(source: Source, { given, message, trace }: TracedPublish): boolean {
     // The sender wants only the trace, but there is no valid subject for it.
     if (trace.destination === '') return false;
-    const steps = new MessageTrace(this.#options.runtime, { only: trace.only, origin: account.name, hop: '' });
-    steps.published(from, subjectOf(given));
-    if (message !== given) steps.mapped(subjectOf(message));
-    const taken = steps.route(account, match, message, from);
-    this.#tell(account.name, trace.destination, given, steps);
+    const { name, ownPublisher } = source.account;
+    const steps = new MessageTrace(this.#options.runtime, { only: trace.only, origin: name, hop: '' });
+    steps.published(source.publisher ?? ownPublisher, given);
+    if (message !== given) steps.mapped(message);
+    const taken = this.#deliver(source, message, steps);
+    this.#tell(name, trace.destination, given, steps);
     return taken;
   }
 
-  /**
-   * Handles a traced message from another node. `deliver` passes it to the receivers that the other node has chosen
-   * here. With `only` the steps are recorded, but the message is not delivered.
-   */
-  arrived(
-    from: NodeId,
-    {
-      account,
-      message,
-      only,
-    }: { readonly account: AccountSubjects; readonly message: Message; readonly only: boolean },
-    deliver: (steps: MessageTrace) => void,
-  ): void {
+  /** Handles a traced message from another node. With `only` the steps are recorded, but nothing is delivered. */
+  arrived(from: NodeId, source: Source, message: Message, only: boolean): void {
     const { buffer, headersStart, payloadStart } = message;
     const { hop, origin: given, destination: asked } = tracedHop(buffer, headersStart, payloadStart);
-    const origin = given === '' ? account.name : given;
+    const origin = given === '' ? source.account.name : given;
     const steps = new MessageTrace(this.#options.runtime, { only, origin, hop });
-    steps.arrived(from, account, message);
-    deliver(steps);
+    steps.arrived(from, source.account.name, message);
+    source.begin(message, false);
+    this.#deliver(source, message, steps);
     const destination = asked === '' ? this.#options.account(origin).trace?.destination : asked;
     if (destination !== undefined) this.#tell(origin, destination, message, steps);
+  }
+
+  #deliver(source: Source, message: Message, steps: MessageTrace): boolean {
+    source.trace = steps;
+    const taken = this.#options.path.deliver(source, source.match(message), message);
+    source.trace = undefined;
+    return taken;
   }
 
   #tell(account: string, destination: string, message: Message, { events, hops }: MessageTrace): void {
@@ -83,8 +80,4 @@ export class TracedMessages {
     const document = { server: this.#options.server(), request, hops: hops || undefined, events };
     this.#options.publish(account, { subject: destination, payload: Buffer.from(JSON.stringify(document)) });
   }
-}
-
-function subjectOf({ subjectBuffer, subjectStart, subjectEnd }: Message): string {
-  return subjectBuffer.toString('utf8', subjectStart, subjectEnd);
 }

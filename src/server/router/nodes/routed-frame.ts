@@ -7,7 +7,8 @@
  *
  * Lengths and counts are LEB128 varints. Parts in brackets are there if their flag is set. The message is
  * routed by `subject`; its receivers see `wireSubject`, where that differs. A group is `filter name`; the sender has
- * picked the receiving node to serve these groups, and PLAIN says that its plain subscribers are to be served as well.
+ * picked the receiving node to serve one member with that name, and PLAIN says that its plain subscribers are to be
+ * served as well. Only older versions look at the filter.
  * A group that begins with a blank is not a queue group: it names the cluster of the server beyond a leaf link that the
  * message came from. Receivers deliver to their own subscribers only, and to servers beyond their leaf links: a message
  * is never forwarded twice.
@@ -16,8 +17,8 @@
  * deliver the message like any other. Trace-only messages, which must not be delivered, travel in frames with a
  * separate version, which such nodes ignore.
  */
-import { copyBytes, enlarged, writeVarint } from '../../base/byte-writing.ts';
-import { type Message, NO_BYTES } from '../protocol/index.ts';
+import { copyBytes, enlarged, writeVarint } from '../../../base/byte-writing.ts';
+import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
 
 const VERSION = 1;
 /** Version of frames whose messages must not be delivered. */
@@ -33,6 +34,13 @@ const INITIAL_FRAME_BYTES = 4 * 1024;
 const MAX_VARINT_BYTES = 5;
 /** Flags and six varints. */
 const RECORD_FRAMING_BYTES = 1 + 6 * MAX_VARINT_BYTES;
+
+const BLANK = 0x20;
+
+/** Returns the entry in a record's groups that names the cluster of a spoke. */
+export function spokeKey(cluster: string): Buffer {
+  return Buffer.from(` ${cluster}`);
+}
 
 /** Collects messages for one node and one account. */
 export class FrameBuilder {
@@ -173,6 +181,24 @@ export class FrameReader {
     message.setReply(frame, replyStart, replyEnd);
     message.setBody(frame, headersStart, payloadStart, end);
     return true;
+  }
+
+  /** Whether the sender has picked this node for a member of the queue group. */
+  names({ nameBytes }: { readonly nameBytes: Buffer }): boolean {
+    for (let i = 0; i < this.groupCount; i++) {
+      const end = this.groupEnds[i]!;
+      const blank = end - nameBytes.length - 1;
+      if (blank <= this.groupStarts[i]! || this.#frame[blank] !== BLANK) continue;
+      if (equalBytes(this.#frame, blank + 1, end, nameBytes)) return true;
+    }
+    return false;
+  }
+
+  /** Cluster of the spoke that the message came from. Empty: none. */
+  get spokeCluster(): string {
+    const last = this.groupCount - 1;
+    if (last < 0 || this.#frame[this.groupStarts[last]!] !== BLANK) return '';
+    return this.#frame.toString('utf8', this.groupStarts[last]! + 1, this.groupEnds[last]);
   }
 
   #readGroupLengths(count: number): void {

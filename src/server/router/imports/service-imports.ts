@@ -1,0 +1,213 @@
+/**
+ * Owns the services that accounts import from others. A request to an imported subject is published in the exporting
+ * account, to the subject there. Its reply subject is replaced by a temporary one, through which answers come back.
+ *
+ * The exporting account never sees subjects of the importing one. Both accounts exist on every node, so a request
+ * changes its account on the node where it arrives. The temporary reply subject names this node's table, so answers
+ * find their way from any server.
+ */
+import { byteString } from '../../../base/byte-string.ts';
+import type { Runtime } from '../../../base/runtime.ts';
+import type { SubjectTransform } from '../../../base/subject-transform.ts';
+import { Message, NO_BYTES } from '../../protocol/index.ts';
+import type { AccountSubjects } from '../account-subjects.ts';
+import type { MatchResult } from '../match/match-result.ts';
+import type { MessagePath } from '../message-path.ts';
+import { Source } from '../source.ts';
+import type { Handler, Sender, Subscriber, Subscription } from '../subscription.ts';
+import { untraced } from '../trace/message-trace.ts';
+import type { Publisher } from '../types.ts';
+import { type OpenReply, REPLY_PREFIX, ReplyTable, type ResponseRule } from './reply-table.ts';
+import { ImportedPublisher, type ServerNames, withRequestInfo } from './request-info.ts';
+import { type ImportedSubject, transformsOf } from './stream-imports.ts';
+
+/** Acks keep their subject, because it names a consumer of the exporting account. */
+const ACK_PREFIX = Buffer.from('$JS.ACK.');
+
+export interface ServiceTerms {
+  /** Whether the service learns more about the client than its account. */
+  readonly share: boolean;
+  readonly response: ResponseRule;
+}
+
+/** Requests go from `importer` to `exporter`. */
+interface Accounts {
+  readonly importer: AccountSubjects;
+  readonly exporter: AccountSubjects;
+}
+
+interface Surroundings {
+  readonly runtime: Runtime;
+  readonly path: MessagePath;
+  readonly nextInternalId: () => number;
+  readonly names: () => ServerNames;
+  /** This node's ways back, by the prefix of their temporary reply subjects. */
+  readonly waysBack: Map<string, WayBack>;
+}
+
+export class ServiceImports {
+  readonly #surroundings: Surroundings;
+
+  constructor(options: Omit<Surroundings, 'waysBack'>) {
+    this.#surroundings = { ...options, waysBack: new Map() };
+  }
+
+  /** Adds an import. The returned function removes it. */
+  add(accounts: Accounts, terms: ImportedSubject & ServiceTerms): () => void {
+    const wayBack = new WayBack(accounts, terms.response, this.#surroundings);
+    const service = new ServiceImport(wayBack, terms, this.#surroundings);
+    const remove = accounts.importer.add(service, { subject: byteString(terms.local) });
+    return () => {
+      remove();
+      wayBack.close();
+    };
+  }
+
+  /**
+   * Returns the original reply subject, and its account, for which the temporary `subject` stands in `account`.
+   * Undefined: this node knows none.
+   */
+  openedReply(account: string, subject: string): { readonly account: string; readonly reply: Buffer } | undefined {
+    if (!subject.startsWith(REPLY_PREFIX)) return undefined;
+    const end = subject.lastIndexOf('.') + 1;
+    const wayBack = this.#surroundings.waysBack.get(subject.slice(0, end));
+    if (wayBack?.accounts.exporter.name !== account) return undefined;
+    const opened = wayBack.replies.find(subject.slice(end));
+    return opened && { account: wayBack.accounts.importer.name, reply: opened.reply };
+  }
+}
+
+class ServiceImport implements Handler {
+  readonly kind = 'serviceImport';
+  readonly pendingBytes = 0;
+  readonly #wayBack: WayBack;
+  readonly #terms: ImportedSubject & ServiceTerms;
+  readonly #surroundings: Surroundings;
+  readonly #toRemote: SubjectTransform | undefined;
+  /** One source per client, because a client must be paused and resumed as a whole. */
+  readonly #sources = new WeakMap<Publisher, Source>();
+  /** Imports form no cycle, but together with subject mappings they can lead a request back here. */
+  #isBusy = false;
+
+  constructor(wayBack: WayBack, terms: ImportedSubject & ServiceTerms, surroundings: Surroundings) {
+    this.#wayBack = wayBack;
+    this.#terms = terms;
+    this.#surroundings = surroundings;
+    this.#toRemote = transformsOf(terms).toRemote;
+  }
+
+  take(message: Message, from: Sender): boolean {
+    if (this.#isBusy) return false;
+    const { path, names } = this.#surroundings;
+    const { share, allowTrace = false } = this.#terms;
+    const client = from.publisher ?? from.account.ownPublisher;
+    const source = this.#sourceFor(client);
+    const request = new Message();
+    request.assign(message);
+    const local = message.addressBuffer.subarray(message.addressStart, message.addressEnd);
+    if (this.#toRemote !== undefined) {
+      const length = this.#toRemote.apply(local, 0, local.length);
+      request.setAddress(this.#toRemote.output, 0, length);
+    }
+    const { trace } = from;
+    trace?.requested(source.account.name, message, request);
+    if (trace?.only === true && !allowTrace) return true;
+    const { buffer, headersStart, payloadStart, payloadEnd } = message;
+    const given = trace !== undefined && !allowTrace ? untraced(message) : buffer.subarray(headersStart, payloadStart);
+    const headers = withRequestInfo(given, client, share ? names() : undefined);
+    const body = Buffer.concat([headers, buffer.subarray(payloadStart, payloadEnd)]);
+    request.setBody(body, 0, headers.length, body.length);
+    const opened = this.#wayBack.open(request, local);
+    source.trace = allowTrace ? trace : undefined;
+    this.#isBusy = true;
+    const taken = path.publish(source, request);
+    this.#isBusy = false;
+    source.trace = undefined;
+    if (!taken && opened !== undefined) this.#wayBack.replies.close(opened);
+    return taken;
+  }
+
+  #sourceFor(client: Publisher): Source {
+    let source = this.#sources.get(client);
+    if (source === undefined) {
+      const { accounts, replies } = this.#wayBack;
+      source = new Source('request', accounts.exporter, new ImportedPublisher(accounts.exporter.name, client, replies));
+      this.#sources.set(client, source);
+    }
+    return source;
+  }
+}
+
+/** Subscribes to the temporary reply subjects in the exporting account, and publishes answers in the importing one. */
+class WayBack implements Subscriber {
+  readonly kind = 'answers';
+  readonly connectionId: number;
+  readonly echo = true;
+  readonly wantsNoResponders = false;
+  readonly accounts: Accounts;
+  readonly replies: ReplyTable;
+  readonly #surroundings: Surroundings;
+  readonly #unsubscribe: () => void;
+  /** For answers that are requests themselves. Few are, so it is created when needed. */
+  #reverse: WayBack | undefined;
+  /** Receivers of the last answer. A publisher of many answers is slowed down to their speed. */
+  #last: MatchResult | undefined;
+
+  constructor(accounts: Accounts, rule: ResponseRule, surroundings: Surroundings) {
+    this.connectionId = surroundings.nextInternalId();
+    this.accounts = accounts;
+    this.replies = new ReplyTable(surroundings.runtime, rule);
+    this.#surroundings = surroundings;
+    surroundings.waysBack.set(this.replies.prefix, this);
+    this.#unsubscribe = accounts.exporter.add(this, { subject: `${this.replies.prefix}>` });
+  }
+
+  get pendingBytes(): number {
+    return this.#last?.pendingBytes ?? 0;
+  }
+
+  /** Replaces the reply subject of a request to `subject` by a temporary one. Undefined: it needs none. */
+  open(request: Message, subject: Buffer): OpenReply | undefined {
+    const reply = request.replyBuffer.subarray(request.replyStart, request.replyEnd);
+    if (reply.length === 0 || reply.subarray(0, ACK_PREFIX.length).equals(ACK_PREFIX)) return undefined;
+    const opened = this.replies.open(reply, subject);
+    const temporary = Buffer.from(this.replies.prefix + opened.token, 'latin1');
+    request.setReply(temporary, 0, temporary.length);
+    return opened;
+  }
+
+  deliver(_subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean {
+    const { replies } = this;
+    const { importer, exporter } = this.accounts;
+    const { addressBuffer, addressStart, addressEnd } = message;
+    const opened = replies.find(addressBuffer.toString('latin1', addressStart + replies.prefix.length, addressEnd));
+    if (opened === undefined) return false;
+    const isLast = replies.rule.type === 'singleton' || message.bodyBytes === 0;
+    // Closed before the answer is published, because its receiver may answer immediately.
+    if (isLast) replies.close(opened);
+    else replies.renew(opened);
+    const answer = new Message();
+    answer.assign(message);
+    answer.setAddress(opened.reply, 0, opened.reply.length);
+    if (answer.replyEnd > answer.replyStart) {
+      this.#reverse ??= new WayBack({ importer: exporter, exporter: importer }, replies.rule, this.#surroundings);
+      this.#reverse.open(answer, NO_BYTES);
+    }
+    const source = new Source(
+      'answer',
+      importer,
+      publisher && new ImportedPublisher(importer.name, publisher, undefined),
+    );
+    const match = source.match(answer);
+    const taken = this.#surroundings.path.deliver(source, match, answer);
+    this.#last = taken ? match : undefined;
+    if (!taken && !isLast) replies.close(opened);
+    return taken;
+  }
+
+  close(): void {
+    this.#unsubscribe();
+    this.#surroundings.waysBack.delete(this.replies.prefix);
+    this.#reverse?.close();
+  }
+}
