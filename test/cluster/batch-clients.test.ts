@@ -14,7 +14,7 @@ describe('batches of the official client on three nodes', () => {
   let connections: NatsConnection[];
 
   before(async () => {
-    servers = await startServers({ nodes: 3 });
+    servers = await startServers({ nodes: 3, oneProcess: true });
     connections = await Promise.all(servers.urls.map((url) => connect({ servers: url, timeout: 10_000 })));
     const manager = await jetstreamManager(connections[0]!);
     await manager.streams.add({

@@ -95,7 +95,7 @@ export function clientsOnThreeNodes(): (family: Family, node: number) => Client 
   const clients = new Map<string, Client[]>();
 
   before(async () => {
-    servers = await startServers({ nodes: 3 });
+    servers = await startServers({ nodes: 3, oneProcess: true });
     for (const family of FAMILIES) {
       clients.set(family.name, await Promise.all(servers.urls.map((url) => family.connect(url))));
     }

@@ -22,7 +22,7 @@ describe('the official clients on three nodes', () => {
   let connections: NatsConnection[];
 
   before(async () => {
-    servers = await startServers({ nodes: 3 });
+    servers = await startServers({ nodes: 3, oneProcess: true });
     connections = await Promise.all(servers.urls.map((url) => connect({ servers: url, timeout: 10_000 })));
   });
 

@@ -15,7 +15,12 @@ let servers: Servers;
 let client: NatsConnection;
 
 before(async () => {
-  servers = await startServers({ nodes: 3, jetstream: 'domain: hub', config: 'feature_flags { js_ack_fc_v2: true }' });
+  servers = await startServers({
+    nodes: 3,
+    oneProcess: true,
+    jetstream: 'domain: hub',
+    config: 'feature_flags { js_ack_fc_v2: true }',
+  });
   client = await connect({ servers: servers.first.url });
   const jsm = await client.jetstreamManager(PATIENT);
   await jsm.streams.add({ name: 'S', subjects: ['s.>'], num_replicas: 3 });

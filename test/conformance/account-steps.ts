@@ -65,7 +65,12 @@ export interface Sharers {
 /** Starts Millrace, or the reference server if PEER is the path of its executable. */
 export async function startSharers(nodes: number): Promise<Sharers> {
   const binary = process.env['PEER'];
-  const servers = await startServers({ nodes, config: CONFIG, ...(binary !== undefined && { binary }) });
+  const servers = await startServers({
+    nodes,
+    oneProcess: true,
+    config: CONFIG,
+    ...(binary !== undefined && { binary }),
+  });
   const enter = (user: string, node: number, options = {}): Promise<RawClient> => {
     const { port } = servers.nodes[node % nodes]!;
     return RawClient.connect(`nats://${user}:${user}@127.0.0.1:${port}`, options);

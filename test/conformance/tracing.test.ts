@@ -204,7 +204,7 @@ test('a message is delivered without a trace if that is to go to a subject with 
 
 test('every node that a message passes tells of it, and clients there do not get one that only asks its way', async () => {
   const binary = process.env['PEER'];
-  const cluster = await startServers({ nodes: 2, ...(binary !== undefined && { binary }) });
+  const cluster = await startServers({ nodes: 2, oneProcess: true, ...(binary !== undefined && { binary }) });
   const [here, there] = await Promise.all(cluster.nodes.map(({ url }) => RawClient.connect(url)));
   try {
     const subscription = there!.subscribe('far', 'Q');

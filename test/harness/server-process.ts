@@ -7,14 +7,16 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { openSync, closeSync } from 'node:fs';
+import { get } from 'node:http';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { freePorts } from './free-ports.ts';
 import { exceptionsInLog, failOnExceptions } from './logged-exceptions.ts';
 import { waitFor } from './wait-for.ts';
 
 /** Path of the executable. MILLRACE can name another build. */
 export const MILLRACE = process.env['MILLRACE'] ?? join(import.meta.dirname, '..', '..', 'bin', 'millrace');
+const MORE_SERVERS = join(import.meta.dirname, 'more-servers.cjs');
 const STOP_PATIENCE_MS = 20_000;
 
 export interface ServerOptions {
@@ -35,6 +37,20 @@ export interface ServerOptions {
   readonly env?: NodeJS.ProcessEnv;
   /** Directory for the data, if it must not be next to the logs. */
   readonly storeRoot?: string;
+  /**
+   * Runs all nodes in one process, where they share compiled code and need much less processor time. They still talk
+   * gRPC, but can't be stopped one by one. Ignored for other executables than this build.
+   */
+  readonly oneProcess?: boolean;
+}
+
+interface NodeOptions {
+  readonly name: string;
+  readonly port: number;
+  readonly monitorPort: number;
+  readonly directory: string;
+  readonly binary: string;
+  readonly env: NodeJS.ProcessEnv;
 }
 
 /** One node: its addresses, and its process while that runs. */
@@ -50,14 +66,7 @@ export class ServerProcess {
   /** Length of the log when the previous process had ended. */
   #checkedLogLength = 0;
 
-  constructor(options: {
-    readonly name: string;
-    readonly port: number;
-    readonly monitorPort: number;
-    readonly directory: string;
-    readonly binary: string;
-    readonly env: NodeJS.ProcessEnv;
-  }) {
+  constructor(options: NodeOptions) {
     this.name = options.name;
     this.port = options.port;
     this.monitorPort = options.monitorPort;
@@ -78,10 +87,13 @@ export class ServerProcess {
     return join(this.directory, `${this.name}.log`);
   }
 
+  get configFile(): string {
+    return join(this.directory, `${this.name}.conf`);
+  }
+
   start(): void {
     const log = openSync(this.logFile, 'a');
-    const configFile = join(this.directory, `${this.name}.conf`);
-    this.#child = spawn(this.binary, ['-c', configFile], {
+    this.#child = spawn(this.binary, ['-c', this.configFile], {
       stdio: ['ignore', log, log],
       env: { ...process.env, ...this.#env },
     });
@@ -91,12 +103,8 @@ export class ServerProcess {
   /** Resolves once `/healthz` answers with status 200. */
   async ready(): Promise<void> {
     try {
-      await waitFor(`${this.name} being healthy`, async () => {
-        if (this.#child?.exitCode != null) throw new Error(`exited with ${this.#child.exitCode}`);
-        const response = await fetch(`http://127.0.0.1:${this.monitorPort}/healthz`);
-        await response.arrayBuffer();
-        return response.status === 200;
-      });
+      await waitFor(`${this.name} being healthy`, () => this.#child?.exitCode != null || isHealthy(this.monitorPort));
+      if (this.#child?.exitCode != null) throw new Error(`exited with ${this.#child.exitCode}`);
     } catch (error) {
       throw new Error(`${this.name} did not become ready; its log:\n${await this.log()}`, { cause: error });
     }
@@ -136,6 +144,16 @@ export class ServerProcess {
   }
 }
 
+/** Does without `fetch`, whose first use costs as much processor time as the start of a server. */
+function isHealthy(monitorPort: number): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    get({ host: '127.0.0.1', port: monitorPort, path: '/healthz' }, (response) => {
+      response.resume();
+      resolve(response.statusCode === 200);
+    }).on('error', reject);
+  });
+}
+
 async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const gone = once(child, 'exit');
@@ -169,9 +187,71 @@ export class Servers {
     return node;
   }
 
+  protected get processes(): readonly ServerProcess[] {
+    return this.nodes;
+  }
+
+  /** Starts all nodes, and resolves once they are healthy. */
+  async start(): Promise<void> {
+    for (const each of this.processes) each.start();
+    await Promise.all(this.nodes.map((node) => node.ready()));
+  }
+
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.kill(signal)));
+    await Promise.all(this.processes.map((node) => node.kill(signal)));
     await rm(this.directory, { recursive: true, force: true });
+  }
+}
+
+/** A node in a process that it shares with the other nodes, as it does the log. */
+class SharingNode extends ServerProcess {
+  readonly #shared: ServerProcess;
+
+  constructor(options: NodeOptions, shared: ServerProcess) {
+    super(options);
+    this.#shared = shared;
+  }
+
+  override get logFile(): string {
+    return this.#shared.logFile;
+  }
+
+  override start(): never {
+    throw new Error(`${this.name} shares its process: start the servers without oneProcess`);
+  }
+
+  override kill(): never {
+    return this.start();
+  }
+}
+
+class ServersInOneProcess extends Servers {
+  readonly #shared: ServerProcess;
+
+  constructor(nodes: readonly NodeOptions[], directory: string) {
+    const { env } = nodes[0]!;
+    const preload = {
+      NODE_OPTIONS: `${env['NODE_OPTIONS'] ?? process.env['NODE_OPTIONS'] ?? ''} --require ${JSON.stringify(MORE_SERVERS)}`,
+      MORE_SERVERS: nodes
+        .slice(1)
+        .map(({ name }) => join(directory, `${name}.conf`))
+        .join(delimiter),
+    };
+    const shared = new ServerProcess({ ...nodes[0]!, env: { ...env, ...preload } });
+    super(
+      nodes.map((node) => new SharingNode(node, shared)),
+      directory,
+    );
+    this.#shared = shared;
+  }
+
+  protected override get processes(): readonly ServerProcess[] {
+    return [this.#shared];
+  }
+
+  /** Kills the process: after another signal, the first node that has stopped would end it all the same. */
+  override stop(): Promise<void> {
+    return super.stop('SIGKILL');
   }
 }
 
@@ -180,7 +260,8 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
   const directory = await mkdtemp(join(tmpdir(), 'millrace-'));
   const ports = await freePorts(options.nodes * 3);
   const routes = ports.filter((_, i) => i % 3 === 2).map((port) => `nats://127.0.0.1:${port}`);
-  const nodes: ServerProcess[] = [];
+  const binary = options.binary ?? MILLRACE;
+  const nodes: NodeOptions[] = [];
   for (let i = 0; i < options.nodes; i++) {
     const name = `${options.name ?? 'n'}${i + 1}`;
     const [port, monitorPort, clusterPort] = ports.slice(i * 3) as [number, number, number];
@@ -199,13 +280,17 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
       options.config ?? '',
     ];
     await writeFile(join(directory, `${name}.conf`), config.join('\n'));
-    const binary = options.binary ?? MILLRACE;
-    nodes.push(new ServerProcess({ name, port, monitorPort, directory, binary, env: options.env ?? {} }));
+    nodes.push({ name, port, monitorPort, directory, binary, env: options.env ?? {} });
   }
-  const servers = new Servers(nodes, directory);
+  const isShared = options.oneProcess === true && nodes.length > 1 && binary === MILLRACE;
+  const servers = isShared
+    ? new ServersInOneProcess(nodes, directory)
+    : new Servers(
+        nodes.map((node) => new ServerProcess(node)),
+        directory,
+      );
   try {
-    for (const node of nodes) node.start();
-    await Promise.all(nodes.map((node) => node.ready()));
+    await servers.start();
   } catch (error) {
     await servers.stop('SIGKILL');
     throw error;

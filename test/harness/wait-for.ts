@@ -1,7 +1,10 @@
 /** Owns waiting in tests: for a named condition with a time limit, never for a fixed time. */
 import { setTimeout as delay } from 'node:timers/promises';
 
-const POLL_MS = 20;
+/** The pause between probes is this share of the time waited so far, within the two limits. */
+const PAUSE_SHARE = 1 / 8;
+const MIN_PAUSE_MS = 10;
+const MAX_PAUSE_MS = 100;
 /** Long, because a test machine may be busy. The limit is only reached if something is wrong. */
 const PATIENCE_MS = 60_000;
 
@@ -34,7 +37,7 @@ export async function waitFor<T>(
   probe: () => Promise<T | undefined | false> | T | undefined | false,
   patienceMs = PATIENCE_MS,
 ): Promise<T> {
-  const deadline = performance.now() + patienceMs;
+  const begin = performance.now();
   let timer: NodeJS.Timeout | undefined;
   const lost = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
@@ -51,8 +54,9 @@ export async function waitFor<T>(
       } catch (error) {
         lastError = error;
       }
-      if (performance.now() > deadline) throw new Error(`waited in vain for: ${condition}`, { cause: lastError });
-      await delay(POLL_MS);
+      const waitedMs = performance.now() - begin;
+      if (waitedMs > patienceMs) throw new Error(`waited in vain for: ${condition}`, { cause: lastError });
+      await delay(Math.min(Math.max(waitedMs * PAUSE_SHARE, MIN_PAUSE_MS), MAX_PAUSE_MS));
     }
   } finally {
     clearTimeout(timer);

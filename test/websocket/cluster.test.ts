@@ -6,7 +6,7 @@ import { frame, RawWebSocket } from './raw-websocket.ts';
 
 test('WebSocket clients get the WebSocket addresses of all servers, and other clients the others', async () => {
   const config = 'websocket { listen: "127.0.0.1:-1", no_tls: true }';
-  const servers = await startServers({ nodes: 2, withoutJetStream: 2, config });
+  const servers = await startServers({ nodes: 2, oneProcess: true, withoutJetStream: 2, config });
   try {
     const ports: number[] = [];
     for (const { monitorPort } of servers.nodes) {
