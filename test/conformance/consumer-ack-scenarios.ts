@@ -1,5 +1,6 @@
 /** Owns the expected behaviour of acks: their forms, ack floors, repeated deliveries, and advisories. */
 import assert from 'node:assert/strict';
+import { shortHash } from '../../src/base/short-hash.ts';
 import { comesTo, Ear, EXPLICIT, ofC, shown } from './consumer-steps.ts';
 import { ABSENT, answers, ANYTHING, consumer, messages, scenario, SOME_TIME, stream } from './scenario.ts';
 import { becomes } from './timed-steps.ts';
@@ -149,8 +150,8 @@ const KINDS: readonly Scenario[] = [
       d(),
       takes('1', '2'),
       async (client) => {
-        // szMpdrwD is the hash of account $G.
-        const [answer] = await client.request(`${taken[0]!.replyTo.replace('ACK.', 'ACK._.szMpdrwD.')}.more`, '+ACK');
+        const long = taken[0]!.replyTo.replace('ACK.', `ACK._.${shortHash(client.account)}.`);
+        const [answer] = await client.request(`${long}.more`, '+ACK');
         assert.equal(answer?.headers, '');
         const [foreign] = await client.request(taken[1]!.replyTo.replace('ACK.', 'ACK._.zzzzzzzz.'), '+ACK');
         assert.match(foreign?.headers ?? '', /^NATS\/1\.0 503/);
@@ -603,12 +604,12 @@ const EVENTS: readonly Scenario[] = [
       confirms(0),
       answers('CONSUMER.RESET.C.d', '', { reset_seq: 2 }),
       answers('CONSUMER.INFO.C.d', '', { name: 'd' }),
-      events.hearsJson({
+      events.hearsJson((account) => ({
         type: 'io.nats.jetstream.advisory.v1.api_audit',
         subject: '$JS.API.CONSUMER.INFO.C.d',
         response: ANYTHING,
-        client: { acc: '$G', kind: 'Client', client_type: 'nats' },
-      }),
+        client: { acc: account, kind: 'Client', client_type: 'nats' },
+      })),
     ],
   ),
 ];

@@ -284,21 +284,21 @@ const PINNED: readonly Scenario[] = [
       pullsInto(b, 'p', { batch: 5, group: 'g', expires: 20e9 }),
       publish(2),
       a.hears('m'),
-      e.hearsJson({
+      e.hearsJson((account) => ({
         type: 'io.nats.jetstream.advisory.v1.consumer_group_pinned',
-        account: '$G',
+        account,
         stream: 'C',
         consumer: 'p',
         group: 'g',
-      }),
-      d.hearsJson({
+      })),
+      d.hearsJson((account) => ({
         type: 'io.nats.jetstream.advisory.v1.consumer_group_unpinned',
-        account: '$G',
+        account,
         stream: 'C',
         consumer: 'p',
         group: 'g',
         reason: 'timeout',
-      }),
+      })),
       publish(1),
       b.hears('m', 'm'),
     ],

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { comesTo, Ear, EXPLICIT, pullsInto, shown } from './consumer-steps.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { answers, consumer, messages, scenario, stream } from './scenario.ts';
+import { answers, consumer, ledHere, messages, scenario, stream } from './scenario.ts';
 import type { Scenario, Step } from './scenario.ts';
 
 const C = stream('C', { subjects: ['c.>'] });
@@ -319,6 +319,7 @@ const SERVING: readonly Scenario[] = [
     ['C'],
     [
       C,
+      ledHere('C'),
       messages(['c.a', '1'], ['c.a', '2'], ['c.a', '3'], ['c.a', '4'], ['c.a', '5']),
       D,
       async (client) => {

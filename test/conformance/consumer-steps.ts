@@ -83,11 +83,15 @@ export class Ear {
     };
   }
 
-  /** Expects that the next message is JSON that contains this. */
-  hearsJson(expected: object): Step {
-    return async () => {
+  /** Expects that the next message is JSON that contains this, which may depend on the client's account. */
+  hearsJson(expected: object | ((account: string) => object)): Step {
+    return async ({ account }) => {
       const [reply] = await this.#take(1);
-      assertContains(JSON.parse(reply!.payload), expected, reply!.subject);
+      assertContains(
+        JSON.parse(reply!.payload),
+        typeof expected === 'function' ? expected(account) : expected,
+        reply!.subject,
+      );
     };
   }
 

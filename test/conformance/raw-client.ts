@@ -35,6 +35,8 @@ const CRLF = '\r\n';
 const ANSWER_TIMEOUT_MS = 30_000;
 
 export class RawClient {
+  /** The user's name in capitals, which is how tests name accounts; the default account without a user. */
+  readonly account: string;
   readonly #socket: Socket;
   readonly #inbox = `_INBOX.conf.${process.pid}.${Math.floor(performance.now() * 1000)}`;
   readonly #waiters = new Map<string, Waiter>();
@@ -42,13 +44,13 @@ export class RawClient {
   #received: Buffer = Buffer.alloc(0);
   #nextSid = 1;
   #onPong: (() => void) | undefined;
-  #clustered = false;
+  #info: { readonly server_name?: string; readonly cluster?: string } = {};
 
   /** Connects. `options` are added to CONNECT, with user and password from the URL. */
   static async connect(url: string, options: object = {}): Promise<RawClient> {
     const { hostname, port, username, password } = new URL(url);
     const socket = connect({ host: hostname, port: Number(port) });
-    const client = new RawClient(socket);
+    const client = new RawClient(socket, username === '' ? '$G' : username.toUpperCase());
     const ready = client.#pong();
     const credentials = username === '' ? {} : { user: username, pass: password };
     const plain = { verbose: false, pedantic: false, headers: true, no_responders: true };
@@ -58,7 +60,8 @@ export class RawClient {
     return client;
   }
 
-  private constructor(socket: Socket) {
+  private constructor(socket: Socket, account: string) {
+    this.account = account;
     this.#socket = socket;
     socket.setNoDelay(true);
     socket.on('data', (chunk) => {
@@ -71,7 +74,11 @@ export class RawClient {
 
   /** Whether the server's INFO names a cluster. */
   get clustered(): boolean {
-    return this.#clustered;
+    return this.#info.cluster !== undefined;
+  }
+
+  get serverName(): string | undefined {
+    return this.#info.server_name;
   }
 
   /**
@@ -183,7 +190,7 @@ export class RawClient {
         continue;
       }
       this.#received = this.#received.subarray(lineEnd + CRLF.length);
-      if (verb === 'INFO') this.#clustered = 'cluster' in (JSON.parse(line.slice('INFO '.length)) as object);
+      if (verb === 'INFO') this.#info = JSON.parse(line.slice('INFO '.length)) as object;
       if (verb === 'PING') this.#socket.write(`PONG${CRLF}`);
       if (verb === 'PONG') this.#onPong?.();
     }

@@ -97,6 +97,24 @@ export function singleStream(name: string, config: object = {}): Step {
   return stream(name, { num_replicas: 1, ...config });
 }
 
+/** Makes the client's server the leader of a stream, for scenarios in which the leader must see the client's subscriptions. */
+export function ledHere(name: string): Step {
+  return async (client) => {
+    if (!client.clustered) return;
+    await waitFor(`${client.serverName!} leading ${name}`, async () => {
+      const { cluster } = await requestJson(client, `STREAM.INFO.${name}`, '', undefined);
+      if ((cluster as { readonly leader?: string }).leader === client.serverName) return true;
+      await requestJson(
+        client,
+        `STREAM.LEADER.STEPDOWN.${name}`,
+        { placement: { preferred: client.serverName } },
+        undefined,
+      );
+      return false;
+    });
+  };
+}
+
 export function consumer(streamName: string, name: string, config: object = {}): Step {
   const body = { stream_name: streamName, config: { durable_name: name, ...config } };
   return answers(`CONSUMER.CREATE.${streamName}.${name}`, body, { name });
