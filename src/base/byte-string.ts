@@ -11,3 +11,11 @@ export function byteString(text: string): string {
   }
   return text;
 }
+
+/** The reverse of `byteString`. */
+export function fromByteString(bytes: string): string {
+  for (let i = 0; i < bytes.length; i++) {
+    if (bytes.charCodeAt(i) > 0x7f) return Buffer.from(bytes, 'latin1').toString('utf8');
+  }
+  return bytes;
+}

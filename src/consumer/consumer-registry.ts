@@ -13,10 +13,11 @@ import {
   type ApiError,
 } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
+import { byteString, fromByteString } from '../base/byte-string.ts';
 import { invariant } from '../base/errors.ts';
 import type { LastingPages } from '../raft/index.ts';
 import { subjectsCollide } from '../base/subjects.ts';
-import { subjectFilter, type ApplyContext, type ExtensionHost } from '../stream/index.ts';
+import { SeqList, subjectFilter, type ApplyContext, type ExtensionHost } from '../stream/index.ts';
 import { takeUpState } from './state/archived-state.ts';
 import { CheckpointPages, parsePageKey } from './state/checkpoint-pages.ts';
 import { ByteReader } from './state/compact-bytes.ts';
@@ -56,6 +57,10 @@ export class ConsumerRegistry {
   readonly #members = new Map<string, Member>();
   readonly #byId = new Map<number, Member>();
   readonly index = new MemberIndex();
+  /** Contains all consumers with pending or exhausted messages. Removals concern no others. */
+  readonly #tracking = new Set<Member>();
+  /** Undefined after a consumer was added or deleted. */
+  #sortedNames: readonly string[] | undefined;
   readonly #lasting: LastingConsumers;
   /**
    * Number of consumers that mirrors and sources created. They hold messages of a work queue besides the consumer that
@@ -67,7 +72,7 @@ export class ConsumerRegistry {
   constructor(host: ExtensionHost, clock: ReplicatedClock) {
     this.#host = host;
     this.#clock = clock;
-    this.#sweep = new InterestSweep(host, () => this.#byId.values());
+    this.#sweep = new InterestSweep(host, { tracking: this.#tracking, index: this.index });
     this.#pages = new CheckpointPages(() => this.#encodeGlobals());
     this.#lasting = new LastingConsumers(host);
   }
@@ -96,8 +101,10 @@ export class ConsumerRegistry {
     return this.#members.get(name);
   }
 
-  names(): IterableIterator<string> {
-    return this.#members.keys();
+  /** Sorted by their bytes. */
+  names(): readonly string[] {
+    this.#sortedNames ??= Array.from(this.#members.keys(), byteString).sort().map(fromByteString);
+    return this.#sortedNames;
   }
 
   members(): IterableIterator<Member> {
@@ -298,6 +305,8 @@ export class ConsumerRegistry {
     this.index.remove(member);
     if (member.replicated.config.sourcing) this.#sourcing--;
     this.#members.delete(name);
+    this.#tracking.delete(member);
+    this.#sortedNames = undefined;
     this.#byId.delete(member.replicated.id);
     this.#pages.deleted(member.replicated);
     this.#lasting.deleted(member.replicated);
@@ -315,13 +324,15 @@ export class ConsumerRegistry {
     if (retention === 'limits') return;
     // Only sourcing consumers hold work-queue messages that another consumer may have finished already.
     if (retention === 'workqueue' && !consumer.config.sourcing) return;
-    this.#sweep.extend(Math.min(consumer.floorStreamSeq + 1, ...consumer.exhausted.keys()));
+    this.#sweep.extend(Math.min(consumer.floorStreamSeq + 1, consumer.exhausted.lowest));
   }
 
   #register(member: Member): void {
     this.#members.set(member.replicated.name, member);
     this.#byId.set(member.replicated.id, member);
     this.index.add(member);
+    this.#sortedNames = undefined;
+    if (member.replicated.tracksAny) this.#tracking.add(member);
     if (member.replicated.config.sourcing) this.#sourcing++;
   }
 
@@ -343,9 +354,17 @@ export class ConsumerRegistry {
       // The consumer was deleted between proposal and commit.
       if (member === undefined) continue;
       this.#pages.willChange(member.replicated);
+      this.#tracking.add(member);
       replaySteps(new ByteReader(steps), this.#stepsOf(member.replicated));
       this.#mixState(member.replicated);
+      if (!member.replicated.tracksAny) this.#tracking.delete(member);
+      this.#dropListIfDone(member.replicated);
     }
+  }
+
+  #dropListIfDone(state: ReplicatedConsumer): void {
+    const { initial, floorStreamSeq } = state;
+    if (initial.first !== 0 && initial.isReady && floorStreamSeq >= initial.seqs.at(-1)!) this.#pages.dropList(state);
   }
 
   #stepsOf(state: ReplicatedConsumer): ProgressSteps {
@@ -415,7 +434,7 @@ export class ConsumerRegistry {
   // ---- removed messages -----------------------------------------------------------------------------------------
 
   removed(seq: Seq): void {
-    for (const { replicated } of this.#members.values()) {
+    for (const { replicated } of this.#tracking) {
       if (!replicated.tracks(seq)) continue;
       this.#pages.willChange(replicated);
       replicated.finish(seq);
@@ -424,7 +443,7 @@ export class ConsumerRegistry {
   }
 
   removedBelow(seq: Seq, purge: boolean): void {
-    for (const { replicated } of this.#members.values()) {
+    for (const { replicated } of purge ? this.#members.values() : this.#tracking) {
       if (!replicated.tracksBelow(seq) && (!purge || replicated.floorStreamSeq >= seq - 1)) continue;
       this.#pages.willChange(replicated);
       replicated.removeBelow(seq);
@@ -447,6 +466,8 @@ export class ConsumerRegistry {
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void {
     for (const member of this.#members.values()) this.index.remove(member);
     this.#members.clear();
+    this.#tracking.clear();
+    this.#sortedNames = undefined;
     this.#sourcing = 0;
     this.#byId.clear();
     this.#pages.restored();
@@ -455,6 +476,7 @@ export class ConsumerRegistry {
     this.#digest.value = 0;
     this.#sweep.next = 0;
     this.#sweep.through = 0;
+    const lists = new Map<number, Float64Array>();
     for (const [key, value] of pages) {
       const page = parsePageKey(key);
       switch (page.kind) {
@@ -463,18 +485,19 @@ export class ConsumerRegistry {
           break;
         case 'consumer': {
           const { state, initialLength } = decodeConsumer(value);
-          state.initial = new Float64Array(initialLength);
+          if (initialLength > 0) lists.set(state.id, new Float64Array(initialLength));
           this.#register({ replicated: state, filter: subjectFilter(state.config.filterSubjects) });
           break;
         }
         case 'list': {
-          const member = this.#byId.get(page.id);
-          invariant(member !== undefined, `list of consumer ${page.id}, which has no page`);
-          decodeList(value, member.replicated.initial, page.chunk * LIST_PAGE_SEQS);
+          const list = lists.get(page.id);
+          invariant(list !== undefined, `list of consumer ${page.id}, which has no page or no list`);
+          decodeList(value, list, page.chunk * LIST_PAGE_SEQS);
           break;
         }
       }
     }
+    for (const [id, list] of lists) this.#byId.get(id)!.replicated.initial = SeqList.of(list);
   }
 
   #encodeGlobals(): Buffer {

@@ -8,7 +8,7 @@ import { UnavailableError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupStatus, LastingPages, PageSink } from '../raft/index.ts';
-import type { ApplyContext, ExtensionHost, StreamConfig } from '../stream/index.ts';
+import { subjectFilter, type ApplyContext, type ExtensionHost, type StreamConfig } from '../stream/index.ts';
 import { parseAckTokens, type AckTokens } from './acks/ack-subject.ts';
 import { flowControlAck } from './acks/flow-control-ack.ts';
 import { replySubjects } from './acks/reply-subjects.ts';
@@ -88,6 +88,8 @@ class StreamConsumers implements ConsumerSet {
     action: ConsumerAction,
     sentTimes?: readonly string[],
   ): Promise<ConsumerResult<ConsumerInfo>> {
+    const preparing = this.#host.prepareFilter(subjectFilter(config.filterSubjects));
+    if (preparing !== undefined) await preparing;
     if (config.direct) return { ok: true, value: this.#leading().createDirect(config) };
     return this.#creations.take(config.name, () => this.#createReplicated(config, action, sentTimes));
   }
@@ -111,6 +113,7 @@ class StreamConsumers implements ConsumerSet {
     const result = (await (term?.passedOver.atRest(name, change) ?? change())) as ConsumerResult<string>;
     if (!result.ok) return result;
     await this.#term?.passedOver.deliverSkipped(name);
+    await this.#term?.find(name)?.prepared;
     const info = this.info(name);
     return info === undefined ? { ok: false, error: CONSUMER_NOT_FOUND } : { ok: true, value: info };
   }
@@ -185,8 +188,8 @@ class StreamConsumers implements ConsumerSet {
     return configs;
   }
 
-  names(): string[] {
-    return [...this.#registry.names()].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+  names(): readonly string[] {
+    return this.#registry.names();
   }
 
   get serving(): boolean {

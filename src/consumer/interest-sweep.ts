@@ -4,28 +4,27 @@
  * the log, so that every replica removes the same messages, and no step blocks the event loop for long.
  */
 import type { Seq } from '../base/brand.ts';
-import { emptyStoredMessage, type ExtensionHost, type SubjectFilter } from '../stream/index.ts';
-import type { ReplicatedConsumer } from './state/replicated-state.ts';
+import type { ExtensionHost } from '../stream/index.ts';
+import type { Member, MemberIndex } from './member.ts';
 
 /** Number of sequences checked per step. */
 const STEP_SEQS = 2048;
+const NO_SUBJECT = Buffer.alloc(0);
 
-interface Needing {
-  readonly replicated: ReplicatedConsumer;
-  readonly filter: SubjectFilter | undefined;
+interface Consumers {
+  readonly index: MemberIndex;
+  /** Contains all consumers with pending or exhausted messages. */
+  readonly tracking: ReadonlySet<Member>;
 }
 
 export class InterestSweep {
   readonly #stream: ExtensionHost;
-  readonly #consumers: () => Iterable<Needing>;
-  readonly #view = emptyStoredMessage();
-  /** True if `#view` holds the message being checked. */
-  #subjectKnown = false;
+  readonly #consumers: Consumers;
   /** The sweep still has to check the sequences [next, through]. */
   next = 0;
   through = 0;
 
-  constructor(stream: ExtensionHost, consumers: () => Iterable<Needing>) {
+  constructor(stream: ExtensionHost, consumers: Consumers) {
     this.#stream = stream;
     this.#consumers = consumers;
   }
@@ -54,47 +53,26 @@ export class InterestSweep {
     return this.next;
   }
 
+  /** A consumer needs a message that it has delivered even if its filter has changed since. */
   needed(seq: number): boolean {
-    this.#subjectKnown = false;
-    for (const consumer of this.#consumers()) {
-      if (!consumer.replicated.needs(seq)) continue;
-      if (consumer.replicated.tracks(seq) || this.#matches(seq, consumer.filter)) return true;
-    }
-    return false;
+    for (const { replicated } of this.#consumers.tracking)
+      if (replicated.tracks(seq) && replicated.needs(seq)) return true;
+    return this.#anyMatching(seq, ({ replicated }) => replicated.needs(seq));
   }
 
   /** A work queue keeps messages that no consumer has processed, even if it has no consumers. */
   #isFree(seq: number): boolean {
-    return !this.needed(seq) && (this.#stream.config.retention !== 'workqueue' || this.#isDone(seq));
+    if (this.needed(seq)) return false;
+    return (
+      this.#stream.config.retention !== 'workqueue' ||
+      this.#anyMatching(seq, ({ replicated }) => replicated.isDoneWith(seq))
+    );
   }
 
-  /** True if a consumer has processed the message. Call it right after `needed`, which loads the message's subject. */
-  #isDone(seq: number): boolean {
-    for (const { replicated, filter } of this.#consumers()) {
-      if (replicated.isDoneWith(seq) && this.#matches(seq, filter)) return true;
-    }
-    return false;
-  }
-
-  #matches(seq: number, filter: SubjectFilter | undefined): boolean {
-    if (filter === undefined) return true;
-    const view = this.#view;
-    this.#subjectKnown ||= this.#stream.read(seq as Seq, view, () => undefined) === 'message';
-    return this.#subjectKnown
-      ? filter.matches(view.buffer, view.subjectStart, view.headersStart)
-      : this.#matchesByCount(seq, filter);
-  }
-
-  /**
-   * Decides whether the filter matches a message that isn't in memory, from the stream's subject counts. Replicas that
-   * have it in memory must come to the same result.
-   */
-  #matchesByCount(seq: number, filter: SubjectFilter): boolean {
-    const cursor = this.#stream.openCursor({ position: seq as Seq, filter, onReady: () => undefined });
-    const from = cursor.countPending();
-    cursor.seek((seq + 1) as Seq);
-    const behind = cursor.countPending();
-    cursor.close();
-    return from > behind;
+  /** True if `test` is true for a consumer whose filter matches the live message `seq`. */
+  #anyMatching(seq: number, test: (member: Member) => boolean): boolean {
+    const { index } = this.#consumers;
+    const subject = index.hasFilters ? this.#stream.subjectOf(seq as Seq)! : NO_SUBJECT;
+    return index.some(subject, 0, subject.length, test);
   }
 }

@@ -9,7 +9,11 @@ export interface Member {
   filter: SubjectFilter | undefined;
 }
 
+/** Up to this many consumers, asking each one is faster than a lookup by subject. */
+export const FEW_MEMBERS = 16;
+
 export class MemberIndex {
+  readonly #all = new Set<Member>();
   readonly #filtered = new FilterIndex<Member>();
   readonly #unfiltered = new Set<Member>();
 
@@ -33,13 +37,29 @@ export class MemberIndex {
     return !this.#filtered.empty && this.#filtered.match(buffer, start, end).length > 0;
   }
 
+  /**
+   * True if `test` is true for a consumer whose filter matches the subject in `buffer[start, end)`. No other consumer is
+   * tested, and none after the first success.
+   */
+  some(buffer: Buffer, start: number, end: number, test: (member: Member) => boolean): boolean {
+    if (this.#all.size <= FEW_MEMBERS) {
+      for (const member of this.#all)
+        if (member.filter?.matches(buffer, start, end) !== false && test(member)) return true;
+      return false;
+    }
+    for (const member of this.#unfiltered) if (test(member)) return true;
+    return this.hasFilters && this.filteredFor(buffer, start, end).some(test);
+  }
+
   add(member: Member): void {
+    this.#all.add(member);
     if (member.filter === undefined) this.#unfiltered.add(member);
     else for (const subject of member.filter.subjects) this.#filtered.add(subject, member);
   }
 
   /** Removes a consumer. Its filter must be the same as when it was added. */
   remove(member: Member): void {
+    this.#all.delete(member);
     if (member.filter === undefined) this.#unfiltered.delete(member);
     else for (const subject of member.filter.subjects) this.#filtered.remove(subject, member);
   }

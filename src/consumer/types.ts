@@ -187,7 +187,7 @@ export interface ConsumerSet extends StreamExtension {
   /** Configurations of all consumers except `name` and direct ones. */
   othersThan(name: string): ConsumerConfig[];
   /** Names of all consumers except direct ones, sorted bytewise. */
-  names(): string[];
+  names(): readonly string[];
 
   /** True if this node leads the stream and isn't handing over leadership: clients' messages should be handled here. */
   readonly serving: boolean;

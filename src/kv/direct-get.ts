@@ -153,6 +153,7 @@ async function getBatch(
   runtime: Runtime,
 ): Promise<Buffer[]> {
   const filter = request.nextBySubject === '' ? undefined : requestedFilter([request.nextBySubject]);
+  await stream.prepareFilter(filter);
   const reading = new Reading(stream, { position: lowerBound(stream, request), filter }, runtime);
   let pending = reading.countPending();
   try {
@@ -179,8 +180,9 @@ async function getMultiLast(
   response: Response,
   runtime: Runtime,
 ): Promise<Buffer[]> {
-  const upToSeq = upperBound(stream, request);
   const filter = requestedFilter(request.multiLast);
+  await stream.prepareFilter(filter);
+  const upToSeq = upperBound(stream, request);
   const found =
     upToSeq >= stream.state().lastSeq
       ? stream.lastSeqPerSubject(filter, MAX_SUBJECTS)

@@ -39,9 +39,12 @@ export async function lookUpMessage(stream: StreamReader, selector: MessageSelec
 
 async function findSeq(stream: StreamReader, selector: MessageSelector): Promise<Seq> {
   const { lastBySubject, nextBySubject } = selector;
-  if (lastBySubject !== '') return stream.lastSeqOf(requestedFilter([lastBySubject]));
+  if (lastBySubject !== '' || nextBySubject !== '') {
+    const filter = requestedFilter([lastBySubject || nextBySubject]);
+    await stream.prepareFilter(filter);
+    return lastBySubject !== '' ? stream.lastSeqOf(filter) : stream.nextSeqOf(filter, lowerBound(stream, selector));
+  }
   const from = lowerBound(stream, selector);
-  if (nextBySubject !== '') return stream.nextSeqOf(requestedFilter([nextBySubject]), from);
   return from > stream.state().lastSeq ? NO_SEQ : from;
 }
 

@@ -13,6 +13,7 @@ export { emptyStoredMessage } from './records/block-cursor.ts';
 export { ReadBudget } from './records/read-budget.ts';
 export { createStream, type CreatedStream, type StreamEvents, type StreamOptions } from './stream.ts';
 export { emptyPlacedBatch, PlacedBatchWriter } from './entries/placed-batch.ts';
+export { SeqList } from './store/seq-list.ts';
 export { requestedFilter, subjectFilter } from './store/subject-filter.ts';
 export { originsOf } from './config/origin-rules.ts';
 export type { SourcePosition } from './source-positions.ts';

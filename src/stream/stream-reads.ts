@@ -1,6 +1,7 @@
 /** Owns reads of a stream on this node: they see the state that its replica has applied. */
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { yieldToEventLoop, type Runtime } from '../base/runtime.ts';
+import { runInSlices } from '../base/slices.ts';
 import type { GroupHandle, GroupStatus, LogIndex } from '../raft/index.ts';
 import { BlockCursor, type CursorSource } from './records/block-cursor.ts';
 import type { RecordLoader } from './records/record-loader.ts';
@@ -8,7 +9,9 @@ import { recordOrdinal, RecordWalker } from './records/record-walker.ts';
 import type { StreamRoles } from './stream-roles.ts';
 import { BlockRef } from './store/block-table.ts';
 import type { MessageStore } from './store/message-store.ts';
-import { lastSeqOf, lastSeqPerSubject, nextSeqOf, subjectCounts } from './store/store-queries.ts';
+import type { SeqList } from './store/seq-list.ts';
+import { allLastSeqs, lastSeqOf, lastSeqPerSubject, nextSeqOf } from './store/store-queries.ts';
+import { subjectCounts } from './store/subject-listing.ts';
 import type {
   StoredMessage,
   StreamConfig,
@@ -16,6 +19,7 @@ import type {
   StreamExtension,
   StreamReader,
   StreamState,
+  SubjectCounts,
   SubjectFilter,
 } from './types.ts';
 
@@ -122,7 +126,24 @@ export class StreamReads implements StreamReader, CursorSource {
     return nextSeqOf(current, filter, from, () => yieldToEventLoop(this.runtime)) as Promise<Seq>;
   }
 
-  subjectCounts(filter: SubjectFilter): Promise<[subject: string, count: number][]> {
-    return subjectCounts(this.store, filter, () => yieldToEventLoop(this.runtime));
+  allLastSeqs(filter: SubjectFilter | undefined): SeqList {
+    return allLastSeqs(this.store, filter, this.runtime);
+  }
+
+  subjectCounts(
+    filter: SubjectFilter,
+    page: { readonly offset: number; readonly limit: number },
+  ): Promise<SubjectCounts> {
+    return runInSlices(subjectCounts(this.store.subjects, filter, page), this.runtime);
+  }
+
+  prepareFilter(filter: SubjectFilter | undefined): Promise<void> | undefined {
+    const work = filter && this.store.subjects.learn(filter);
+    return work === undefined || work.next().done === true ? undefined : runInSlices(work, this.runtime);
+  }
+
+  subjectOf(seq: Seq): Buffer | undefined {
+    const id = this.store.subjectOf(seq);
+    return id < 0 ? undefined : this.store.subjects.bytesOf(id);
   }
 }

@@ -131,6 +131,7 @@ class Stream implements StateMachine {
       read: (seq, into, onReady) => this.access.read(seq, into, onReady),
       batches: options.batches ?? new BatchBudget(),
       purgeStep: options.purgeStep ?? MESSAGES_PER_PURGE_STEP,
+      consumerCount: () => this.#extension.consumerCount(),
       beforeBatch: () => {
         this.#extension.beforeProposal();
       },

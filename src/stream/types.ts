@@ -4,9 +4,11 @@
  */
 import type { NodeId, Seq, TimestampUs } from '../base/brand.ts';
 import type { ApiError } from '../base/api-errors.ts';
+import type { Runtime } from '../base/runtime.ts';
 import type { GroupStatus, LastingPages, LogIndex, PageSink } from '../raft/index.ts';
 import type { MessageView } from './messages/message-format.ts';
 import type { SourcePosition } from './source-positions.ts';
+import type { SeqList } from './store/seq-list.ts';
 
 /** A stream's configuration with defaults filled in. -1 means unlimited; a duration of 0 means off. */
 export interface StreamConfig {
@@ -172,6 +174,7 @@ export interface StreamReader {
   readonly account: string;
   readonly config: StreamConfig;
   readonly createdUs: TimestampUs;
+  readonly runtime: Runtime;
   state(): StreamState;
   openCursor(options: {
     readonly position: Seq;
@@ -199,8 +202,27 @@ export interface StreamReader {
   lastSeqPerSubject(filter: SubjectFilter | undefined, limit: number): Float64Array<ArrayBuffer>;
   /** Lowest live matching sequence at or after `from`; 0 if there is none. */
   nextSeqOf(filter: SubjectFilter, from: Seq): Promise<Seq>;
-  /** Number of live messages per matching subject, sorted by subject. */
-  subjectCounts(filter: SubjectFilter): Promise<[subject: string, count: number][]>;
+  /** The last sequence that each matching subject has now. With many subjects, the list is ready only later. */
+  allLastSeqs(filter: SubjectFilter | undefined): SeqList;
+  /** One page of the matching subjects, sorted by their bytes. */
+  subjectCounts(
+    filter: SubjectFilter,
+    page: { readonly offset: number; readonly limit: number },
+  ): Promise<SubjectCounts>;
+  /**
+   * Await this before queries with a new filter, which could otherwise hold the event loop while they compare millions of
+   * subjects. Undefined: there is nothing to wait for.
+   */
+  prepareFilter(filter: SubjectFilter | undefined): Promise<void> | undefined;
+  /** Subject of the live message at `seq`, without reading the message; undefined if there is none. */
+  subjectOf(seq: Seq): Buffer | undefined;
+}
+
+export interface SubjectCounts {
+  /** Number of matching subjects on all pages. */
+  readonly total: number;
+  /** Each subject with its number of live messages. They are looked up while the caller iterates. */
+  readonly page: Iterable<[subject: string, count: number]>;
 }
 
 /** Operations on a stream that go through its log, as JSON. */

@@ -4,11 +4,13 @@
  */
 import type { NodeId, Seq, TimestampUs } from '../../src/base/brand.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
+import { SystemRuntime } from '../../src/base/runtime.ts';
 import { SubjectMatcher } from '../../src/base/subjects.ts';
 import type { GroupStatus, LogIndex, Term } from '../../src/raft/index.ts';
 import {
   emptyMessageView,
   readMessage,
+  SeqList,
   storedMessageBytes,
   writeMessagePrefix,
   type ApplyContext,
@@ -19,6 +21,7 @@ import {
   type StreamCursor,
   type StreamExtension,
   type StreamState,
+  type SubjectCounts,
   type SubjectFilter,
 } from '../../src/stream/index.ts';
 
@@ -70,6 +73,8 @@ export interface Proposer {
 export class FakeStream implements ExtensionHost {
   readonly account = 'A';
   readonly createdUs = 0 as TimestampUs;
+  /** Only lists of tens of thousands of messages use it. */
+  readonly runtime = new SystemRuntime();
   config: StreamConfig;
   status: GroupStatus = STATUS_FOLLOWER;
   extension!: StreamExtension;
@@ -271,7 +276,21 @@ export class FakeStream implements ExtensionHost {
     return Promise.resolve(0 as Seq);
   }
 
-  subjectCounts(filter: SubjectFilter): Promise<[subject: string, count: number][]> {
+  allLastSeqs(filter: SubjectFilter | undefined): SeqList {
+    return SeqList.of(this.lastSeqPerSubject(filter));
+  }
+
+  prepareFilter(): undefined {
+    return undefined;
+  }
+
+  subjectOf(seq: Seq): Buffer | undefined {
+    if (!this.isLive(seq)) return undefined;
+    const { bytes } = this.#messages[seq - 1]!;
+    return bytes.subarray(12, 12 + bytes.readUInt16BE(8));
+  }
+
+  subjectCounts(filter: SubjectFilter): Promise<SubjectCounts> {
     const counts = new Map<string, number>();
     for (let seq = 1; seq <= this.#messages.length; seq++) {
       if (!this.matches(seq, filter)) continue;
@@ -279,7 +298,7 @@ export class FakeStream implements ExtensionHost {
       const subject = bytes.toString('utf8', 12, 12 + bytes.readUInt16BE(8));
       counts.set(subject, (counts.get(subject) ?? 0) + 1);
     }
-    return Promise.resolve([...counts].sort(([a], [b]) => (a < b ? -1 : 1)));
+    return Promise.resolve({ total: counts.size, page: [...counts].sort(([a], [b]) => (a < b ? -1 : 1)) });
   }
 }
 

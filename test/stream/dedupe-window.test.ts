@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PageSink } from '../../src/raft/index.ts';
-import { DedupeWindow } from '../../src/stream/publish/dedupe-window.ts';
+import { DEDUPE_PAGES, DedupeWindow } from '../../src/stream/publish/dedupe-window.ts';
 import { pageNumber } from '../../src/stream/store/page-tracker.ts';
+import { checkpoint, openFixture } from './stream-fixture.ts';
 
 function write(window: DedupeWindow, pages: Map<string, Buffer>): void {
   const sink: PageSink = {
@@ -89,4 +90,31 @@ test('pages of the duplicate window are deleted once all their ids have expired'
     assert.equal(find(copy, `id-${round}-1`), round * 300 + 1);
   }
   assert.ok(pages.size <= 4, `${pages.size} pages`);
+});
+
+test('many ids that expire together are forgotten at once, and freed over the next entries', () => {
+  const window = new DedupeWindow();
+  for (let seq = 1; seq <= 30_000; seq++) add(window, `id-${seq}`, seq);
+  const full = window.memoryBytes;
+  window.expire(299_000);
+  assert.deepEqual([window.size, window.held, find(window, 'id-20000')], [100, 30_000 - 4096, 0]);
+  add(window, 'id-20000', 30_001);
+  for (let entry = 0; entry < 7; entry++) window.expire(299_000);
+  assert.deepEqual([window.held, find(window, 'id-20000'), find(window, 'id-30000')], [101, 30_001, 30_000]);
+  assert.ok(window.memoryBytes < full / 10, `${window.memoryBytes} of ${full} bytes`);
+});
+
+test('the leader of an idle stream proposes one entry that frees its expired ids', () => {
+  const { submit, group, runtime, machine, stream } = openFixture({ duplicateWindowMs: 120_000 });
+  submit(Array.from({ length: 2000 }, (_, i) => ({ subject: 'a', headers: { 'Nats-Msg-Id': `id-${i}` } })));
+  const pages = new Map<string, Buffer>();
+  const idPagesAfter = (ms: number): number => {
+    group.run();
+    runtime.advance(ms);
+    group.run();
+    checkpoint(machine, pages);
+    return [...pages.keys()].filter((key) => key.charCodeAt(0) === DEDUPE_PAGES).length;
+  };
+  assert.deepEqual([idPagesAfter(119_000), idPagesAfter(3000), idPagesAfter(600_000)], [4, 0, 0]);
+  assert.deepEqual([group.entries.size, stream.state().messages], [2, 2000]);
 });

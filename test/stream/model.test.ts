@@ -146,7 +146,7 @@ class Run {
       const { subject } = this.model.messages.get(seq)!;
       counts.set(subject, (counts.get(subject) ?? 0) + 1);
     }
-    assert.deepEqual(new Map(await stream.subjectCounts(filter)), counts);
+    assert.deepEqual(new Map((await stream.subjectCounts(filter, { offset: 0, limit: 100 })).page), counts);
     const lasts = [...counts.keys()].map((subject) => this.model.matching((each) => each === subject).at(-1)!);
     assert.deepEqual(
       [...stream.lastSeqPerSubject(filter, 100)],

@@ -144,8 +144,10 @@ test('after the clock is set back, intervals still fire, and a daily schedule do
   fixture.publish('s.every', { 'Nats-Schedule': '@every 10s', 'Nats-Schedule-Target': 's.t' });
   fixture.publish('s.cron', { 'Nats-Schedule': '*/10 * * * * *', 'Nats-Schedule-Target': 's.c' });
   const counts = async (): Promise<number[]> => {
-    const found = await fixture.stream.subjectCounts(subjectFilter(['s.>'])!);
-    return ['s.day', 's.t', 's.c'].map((subject) => found.find(([each]) => each === subject)?.[1] ?? 0);
+    const found = new Map(
+      (await fixture.stream.subjectCounts(subjectFilter(['s.>'])!, { offset: 0, limit: 100 })).page,
+    );
+    return ['s.day', 's.t', 's.c'].map((subject) => found.get(subject) ?? 0);
   };
   await pass(fixture, 20_500);
   assert.deepEqual(await counts(), [1, 2, 2]);
@@ -156,7 +158,7 @@ test('after the clock is set back, intervals still fire, and a daily schedule do
   assert.equal(day, 1);
   assert.ok(every! >= 7 && every! <= 8, `${every}`);
   assert.ok(cron! >= 7 && cron! <= 8, `${cron}`);
-  const later = await fixture.stream.subjectCounts(subjectFilter(['s.later'])!);
+  const later = [...(await fixture.stream.subjectCounts(subjectFilter(['s.later'])!, { offset: 0, limit: 1 })).page];
   assert.ok(later[0]![1] >= 5, `${later[0]![1]}`);
 });
 

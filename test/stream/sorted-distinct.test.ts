@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sortedDistinct } from '../../src/stream/store/sorted-distinct.ts';
+import { runAtOnce } from '../../src/base/slices.ts';
+import { sortDistinct } from '../../src/stream/store/sorted-distinct.ts';
 import { Random } from '../sim/random.ts';
 
 /** `count` distinct numbers from `from` on, in random order, that make up about one in `spread` of their range. */
@@ -17,7 +18,8 @@ test('distinct numbers are sorted correctly, whether few or many, dense or far a
       for (const from of [1, 2 ** 31 - 7, 2 ** 40 + 1]) {
         const values = numbers(random, { count, from, spread });
         const expected = [...values].sort((a, b) => a - b);
-        assert.deepEqual([...sortedDistinct(values)], expected, `${count} from ${from}, one in ${spread}`);
+        runAtOnce(sortDistinct(values));
+        assert.deepEqual([...values], expected, `${count} from ${from}, one in ${spread}`);
       }
     }
   }

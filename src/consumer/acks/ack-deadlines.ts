@@ -1,17 +1,24 @@
 /** Owns what happens to messages whose ack wait has ended. `Ledger.ackDueMs` says when to look for them. */
+import { lowerBound } from '../../base/lower-bound.ts';
 import { SLACK_MS, type Ledger } from '../state/ledger.ts';
 
 /** With more pending messages than this, the set is searched for expired ones only every `LARGE_PENDING_CHECK_MS`. */
 const LARGE_PENDING = 10_000;
 const LARGE_PENDING_CHECK_MS = 20;
+/** Most pending messages checked in one call. The next call continues a millisecond later. */
+const CHECKED_PER_CALL = 32_768;
 
 /** Queues expired messages for redelivery. Returns true if a message was queued or ran out of attempts. */
 export function expireAcks(ledger: Ledger, nowMs: number): boolean {
   const { redelivery, held } = ledger;
   const { pending } = ledger.state;
   const exhausted: [seq: number, attempts: number][] = [];
-  let next = Infinity;
-  for (let at = pending.head; at < pending.tail; at++) {
+  const { fromSeq, nextMs } = ledger.ackSearch ?? { fromSeq: 0, nextMs: Infinity };
+  const start =
+    pending.head + lowerBound(pending.tail - pending.head, (i) => pending.seqAt(pending.head + i) < fromSeq);
+  const end = Math.min(pending.tail, start + CHECKED_PER_CALL);
+  let next = nextMs;
+  for (let at = start; at < end; at++) {
     const attempts = pending.attemptsAt(at);
     if (attempts === 0) continue;
     const deadlineMs = pending.deliveredMsAt(at) + ledger.ackWaitMs(attempts) + SLACK_MS;
@@ -20,8 +27,10 @@ export function expireAcks(ledger: Ledger, nowMs: number): boolean {
     else if (ledger.isLast(attempts)) exhausted.push([pending.seqAt(at), attempts]);
     else redelivery.push(pending.seqAt(at));
   }
+  ledger.ackSearch = end < pending.tail ? { fromSeq: pending.seqAt(end), nextMs: next } : undefined;
   for (const [seq, attempts] of exhausted) ledger.giveUp(seq, attempts);
-  ledger.ackDueMs = pending.size > LARGE_PENDING ? Math.max(next, nowMs + LARGE_PENDING_CHECK_MS) : next;
+  if (ledger.ackSearch !== undefined) ledger.ackDueMs = nowMs + 1;
+  else ledger.ackDueMs = pending.size > LARGE_PENDING ? Math.max(next, nowMs + LARGE_PENDING_CHECK_MS) : next;
   return redelivery.size > 0 || exhausted.length > 0;
 }
 

@@ -6,6 +6,9 @@
 import { InvariantError } from '../../base/errors.ts';
 
 const INITIAL_CAPACITY = 16;
+/** Arrays of an empty set are always kept up to the first of these lengths, and never above the second. */
+const MIN_FREED_CAPACITY = 128;
+const MAX_KEPT_CAPACITY = 32_768;
 const EMPTY = new Float64Array(0);
 const EMPTY_COUNTS = new Uint32Array(0);
 
@@ -26,6 +29,8 @@ export class AckPending {
   #head = 0;
   #tail = 0;
   #size = 0;
+  /** Highest size since the set was last empty. */
+  #peak = 0;
   /** Number of pending messages with more than one delivery attempt. */
   #redelivered = 0;
   /** Position at which `find` looks first: acks mostly come in order. */
@@ -91,7 +96,7 @@ export class AckPending {
     this.#deliveredMs[at] = deliveredMs;
     this.#messageUs[at] = messageUs;
     this.#attempts[at] = attempts;
-    this.#size++;
+    if (++this.#size > this.#peak) this.#peak = this.#size;
     if (attempts > 1) this.#redelivered++;
   }
 
@@ -138,7 +143,18 @@ export class AckPending {
       this.#head = 0;
       this.#tail = 0;
       this.#hint = 0;
+      this.#shrink();
     }
+  }
+
+  /** Frees the empty arrays, unless the next batch of deliveries is likely to need them again. */
+  #shrink(): void {
+    const capacity = this.#seqs.length;
+    const isSpare = capacity > MAX_KEPT_CAPACITY || (capacity > MIN_FREED_CAPACITY && this.#peak * 8 < capacity);
+    this.#peak = 0;
+    if (!isSpare) return;
+    this.#seqs = this.#firstDeliveries = this.#deliveredMs = this.#messageUs = EMPTY;
+    this.#attempts = EMPTY_COUNTS;
   }
 
   /** Counts one more delivery attempt and returns the number of attempts so far. */

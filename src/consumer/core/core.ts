@@ -58,11 +58,11 @@ export class ConsumerCore {
     { effects, onReady }: { readonly effects: Effects; readonly onReady: () => void },
   ) {
     const ledger = new Ledger(replicated, surroundings.stream, effects);
-    const { config, deliveredStreamSeq, initial, waiting } = ledger.state;
+    const { config, deliveredStreamSeq, waiting } = ledger.state;
     const filter = subjectFilter(config.filterSubjects);
     const source = new MessageSource(surroundings.stream, {
       position: deliveredStreamSeq + 1,
-      initial,
+      initial: replicated.initial,
       filter,
       onReady,
     });
@@ -90,6 +90,11 @@ export class ConsumerCore {
 
   get paused(): boolean {
     return this.#pause.active;
+  }
+
+  /** See `MessageSource.prepared`. */
+  get prepared(): Promise<void> | undefined {
+    return this.#source.prepared;
   }
 
   get draining(): boolean {
@@ -361,6 +366,7 @@ export class ConsumerCore {
 
   /** Makes the next call of `time()` examine the ack waits of all pending messages. */
   #recheckAcks(): void {
+    this.ledger.ackSearch = undefined;
     this.ledger.ackDueMs = this.ledger.state.pending.size > 0 ? this.#surroundings.nowMs() : Infinity;
   }
 

@@ -10,7 +10,7 @@ import type { DeliveryTarget } from '../types.ts';
 export interface Surroundings {
   readonly stream: Pick<
     ExtensionHost,
-    'config' | 'isLive' | 'namesSourcesForServers' | 'openCursor' | 'read' | 'state' | 'status' | 'timeOf'
+    'config' | 'isLive' | 'namesSourcesForServers' | 'openCursor' | 'read' | 'runtime' | 'state' | 'status' | 'timeOf'
   >;
   /** The replicated clock, in whole milliseconds. */
   readonly nowMs: () => number;

@@ -4,14 +4,15 @@
  * `wait`, and `onReady` is called when it can be read.
  */
 import type { Seq } from '../../base/brand.ts';
-import { lowerBound } from '../../base/lower-bound.ts';
 import {
   emptyStoredMessage,
+  type SeqList,
   type StoredMessage,
   type StreamCursor,
   type StreamReader,
   type SubjectFilter,
 } from '../../stream/index.ts';
+import { ListedMessages } from './listed-messages.ts';
 
 export type SourceStep = 'message' | 'end' | 'wait' | 'lost';
 
@@ -19,16 +20,15 @@ export type SourceStep = 'message' | 'end' | 'wait' | 'lost';
 const UNCOUNTED = -1;
 
 export class MessageSource {
-  readonly #stream: Pick<StreamReader, 'isLive' | 'openCursor' | 'read'>;
+  readonly #stream: Pick<StreamReader, 'openCursor' | 'read'>;
   readonly #onReady: () => void;
-  readonly #initial: Float64Array;
-  /** Position in `#initial` of the next message to deliver. */
-  #initialAt: number;
+  /** Undefined without a list, and once it is read: it may be large. */
+  #listed: ListedMessages | undefined;
   readonly #initialView: StoredMessage | undefined;
   #filter: SubjectFilter | undefined;
   /** Opened when first needed: most consumers of a node are idle. */
   #cursor: StreamCursor | undefined;
-  /** Lowest sequence that the cursor may deliver. */
+  /** Lowest sequence that the cursor may deliver. It is moved past the list when the cursor is opened. */
   #position: number;
   #fromInitial = false;
   #numPending = UNCOUNTED;
@@ -36,21 +36,27 @@ export class MessageSource {
   #atEnd = false;
 
   constructor(
-    stream: Pick<StreamReader, 'isLive' | 'openCursor' | 'read'>,
+    stream: Pick<StreamReader, 'isLive' | 'openCursor' | 'read' | 'runtime'>,
     start: {
       readonly position: number;
-      readonly initial: Float64Array;
+      readonly initial: SeqList;
       readonly filter: SubjectFilter | undefined;
       readonly onReady: () => void;
     },
   ) {
     this.#stream = stream;
     this.#onReady = start.onReady;
-    this.#initial = start.initial;
     this.#filter = start.filter;
-    this.#initialAt = lowerBound(start.initial.length, (at) => start.initial[at]! < start.position);
-    this.#initialView = start.initial.length > 0 ? emptyStoredMessage() : undefined;
-    this.#position = Math.max(start.position, (start.initial.at(-1) ?? 0) + 1);
+    this.#position = start.position;
+    if (start.initial.first === 0) return;
+    this.#initialView = emptyStoredMessage();
+    this.#listed = new ListedMessages(stream, start.initial, start.position);
+    void this.prepared?.then(start.onReady);
+  }
+
+  /** Await this before counting, which would otherwise hold the event loop. Undefined: there is nothing to wait for. */
+  get prepared(): Promise<void> | undefined {
+    return this.#listed?.isPrepared === false ? this.#listed.prepared : undefined;
   }
 
   // ---- reading --------------------------------------------------------------------------------------------------
@@ -62,7 +68,7 @@ export class MessageSource {
 
   /** Every message below this sequence was delivered or skipped. */
   get position(): number {
-    return this.#initial[this.#initialAt] ?? this.#position;
+    return this.#listed?.position ?? this.#cursorPosition();
   }
 
   get atEnd(): boolean {
@@ -79,14 +85,18 @@ export class MessageSource {
   }
 
   #advance(): SourceStep {
-    while (this.#initialAt < this.#initial.length) {
-      const seq = this.#initial[this.#initialAt]! as Seq;
-      const step = this.#stream.read(seq, this.#initialView!, this.#onReady);
-      if (step === 'wait') return 'wait';
-      this.#initialAt++;
-      if (step === 'gone') continue;
-      this.#fromInitial = true;
-      return step;
+    const listed = this.#listed;
+    if (listed !== undefined) {
+      if (!listed.isPrepared) return 'wait';
+      for (let seq = listed.take(); seq !== undefined; seq = listed.take()) {
+        const step = this.#stream.read(seq as Seq, this.#initialView!, this.#onReady);
+        if (step === 'gone') continue;
+        if (step === 'wait') listed.putBack();
+        this.#fromInitial = true;
+        return step;
+      }
+      this.#position = this.#cursorPosition();
+      this.#listed = undefined;
     }
     this.#fromInitial = false;
     const cursor = this.#openCursor();
@@ -103,7 +113,7 @@ export class MessageSource {
   /** Makes the next `next` return the same message again. */
   putBack(): void {
     if (this.#fromInitial) {
-      this.#initialAt--;
+      this.#listed?.putBack();
       return;
     }
     const cursor = this.#openCursor();
@@ -112,6 +122,11 @@ export class MessageSource {
   }
 
   close(): void {
+    this.#listed?.close();
+    this.#closeCursor();
+  }
+
+  #closeCursor(): void {
     this.#cursor?.close();
     this.#cursor = undefined;
   }
@@ -132,10 +147,10 @@ export class MessageSource {
   /** `count` of the newly stored messages first..last match the filter. */
   stored(first: number, last: number, count: number): void {
     this.#atEnd = false;
-    if (this.#numPending === UNCOUNTED || !this.#isAhead(last)) return;
+    if (this.#numPending === UNCOUNTED || last < this.#position) return;
     // If the consumer starts in the middle of these messages, it is unknown how many matching ones come before its
     // start.
-    this.#numPending = this.#isAhead(first) ? this.#numPending + count : UNCOUNTED;
+    this.#numPending = first >= this.#position ? this.#numPending + count : UNCOUNTED;
   }
 
   /** Messages were stored, and it is unknown how many match the filter. */
@@ -146,7 +161,8 @@ export class MessageSource {
 
   /** Message `seq` left the stream. Its subject is in subject[start, end) if it is known. */
   removed(seq: number, subject: Buffer | undefined, start: number, end: number): void {
-    if (this.#numPending === UNCOUNTED || !this.#isAhead(seq)) return;
+    const isListed = this.#listed?.removed(seq) === true;
+    if (this.#numPending === UNCOUNTED || (!isListed && seq < this.#position)) return;
     if (this.#filter !== undefined) {
       if (subject === undefined) {
         this.#numPending = UNCOUNTED;
@@ -160,6 +176,7 @@ export class MessageSource {
   /** Every message below `seq` left the stream. */
   removedBelow(seq: number): void {
     if (this.position < seq) this.#numPending = UNCOUNTED;
+    this.#listed?.removedBelow(seq);
   }
 
   setFilter(filter: SubjectFilter | undefined): void {
@@ -168,11 +185,8 @@ export class MessageSource {
     this.recount();
   }
 
-  /** True if a message stored at `seq` is still to be read. */
-  #isAhead(seq: number): boolean {
-    if (seq >= this.#position) return true;
-    const at = lowerBound(this.#initial.length, (place) => this.#initial[place]! < seq);
-    return at >= this.#initialAt && this.#initial[at] === seq;
+  #cursorPosition(): number {
+    return Math.max(this.#position, (this.#listed?.last ?? 0) + 1);
   }
 
   /**
@@ -181,16 +195,15 @@ export class MessageSource {
    */
   #count(): number {
     const isReading = this.#cursor !== undefined;
-    let count = this.#openCursor().countPending();
-    if (!isReading) this.close();
-    for (let at = this.#initialAt; at < this.#initial.length; at++) {
-      if (this.#stream.isLive(this.#initial[at]! as Seq)) count++;
-    }
-    return count;
+    const count = this.#openCursor().countPending();
+    if (!isReading) this.#closeCursor();
+    return count + (this.#listed?.count() ?? 0);
   }
 
   #openCursor(): StreamCursor {
-    this.#cursor ??= this.#stream.openCursor({
+    if (this.#cursor !== undefined) return this.#cursor;
+    this.#position = this.#cursorPosition();
+    this.#cursor = this.#stream.openCursor({
       position: this.#position as Seq,
       filter: this.#filter,
       onReady: this.#onReady,

@@ -1,4 +1,5 @@
 /** Owns the queue of messages to redeliver: first in, first out, each message at most once. */
+import type { AckPending } from '../acks/ack-pending.ts';
 
 /** Processed entries are removed from the list once there are this many, and they are at least half of it. */
 const MIN_CUT = 1024;
@@ -40,8 +41,11 @@ export class RedeliveryQueue {
     if (this.#queued.size > 0) this.#queued.delete(seq);
   }
 
-  deleteThrough(seq: number): void {
-    for (const queued of this.#queued) if (queued <= seq) this.#queued.delete(queued);
+  /** Cancels redeliveries up to and including `seq`. Call it while `pending` still has these messages. */
+  deleteThrough(seq: number, pending: AckPending): void {
+    for (let at = pending.head; this.#queued.size > 0 && at < pending.tail && pending.seqAt(at) <= seq; at++) {
+      this.#queued.delete(pending.seqAt(at));
+    }
   }
 
   #skip(): void {

@@ -2,7 +2,7 @@
  * Owns the start position of a new consumer. It is computed when the creation is applied, so every replica finds the
  * same one.
  */
-import type { StreamReader, SubjectFilter } from '../../stream/index.ts';
+import { SeqList, type StreamReader, type SubjectFilter } from '../../stream/index.ts';
 import type { ConsumerConfig } from '../types.ts';
 
 export interface StartPosition {
@@ -12,13 +12,11 @@ export interface StartPosition {
    * With `last_per_subject`: sequences of the messages to deliver before everything stored later. Empty with other
    * policies.
    */
-  readonly initial: Float64Array;
+  readonly initial: SeqList;
 }
 
 /** The empty `initial` of all other deliver policies. */
-export const NO_LIST = new Float64Array(0);
-/** No limit: the list has one entry per subject, and the stream keeps all subjects in memory anyway. */
-const ALL_SUBJECTS = Number.MAX_SAFE_INTEGER - 1;
+export const NO_LIST = SeqList.of(new Float64Array(0));
 
 export function startPosition(
   stream: StreamReader,
@@ -43,8 +41,8 @@ export function startPosition(
         initial: NO_LIST,
       };
     case 'last_per_subject': {
-      const initial = stream.lastSeqPerSubject(filter, ALL_SUBJECTS);
-      return { seq: initial[0] ?? Math.max(1, lastSeq), initial };
+      const initial = stream.allLastSeqs(filter);
+      return { seq: initial.first || Math.max(1, lastSeq), initial };
     }
   }
 }

@@ -87,6 +87,16 @@ export class Consumer implements Delivering, Due, Recorded {
     return this.#core.paused;
   }
 
+  /** Await this before `info` of a new consumer. Undefined: there is nothing to wait for. */
+  get prepared(): Promise<void> | undefined {
+    return this.#core.prepared;
+  }
+
+  /** True if any message is pending or out of attempts. */
+  get tracksAny(): boolean {
+    return this.#core.ledger.state.tracksAny;
+  }
+
   get draining(): boolean {
     return this.#core.draining;
   }

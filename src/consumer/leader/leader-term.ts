@@ -12,7 +12,7 @@ import { emptyStoredMessage, type ExtensionHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
 import type { Change, ConsumerRegistry } from '../consumer-registry.ts';
-import type { Member } from '../member.ts';
+import { FEW_MEMBERS, type Member } from '../member.ts';
 import { encodeOperation } from '../state/operations.ts';
 import type { ConsumerConfig, ConsumerInfo, Outlet } from '../types.ts';
 import { Consumer, type ConsumerServices } from './consumer.ts';
@@ -43,6 +43,8 @@ export class LeaderTerm {
   readonly number: Term;
   readonly #services: TermServices;
   readonly #consumers = new Map<Member, Consumer>();
+  /** Contains all consumers that may wait for acks of messages which their filter no longer matches. */
+  readonly #refiltered = new Set<Member>();
   readonly #direct = new DirectConsumers();
   readonly recorder: ProgressRecorder;
   readonly #deadlines: DeadlineQueue;
@@ -170,6 +172,7 @@ export class LeaderTerm {
         return;
       }
       case 'configured':
+        this.#refiltered.add(member);
         this.#consumers.get(member)?.configure(config);
         return;
       case 'restarted':
@@ -178,6 +181,7 @@ export class LeaderTerm {
       case 'deleted':
         this.#consumers.get(member)?.deleted();
         this.#consumers.delete(member);
+        this.#refiltered.delete(member);
         if (isOwn) advisories.publish(name, { kind: 'deleted' });
     }
   }
@@ -192,6 +196,7 @@ export class LeaderTerm {
     const existing = this.#direct.get(config.name);
     if (existing !== undefined) {
       this.#direct.configure(existing, config);
+      this.#refiltered.add(existing);
       const consumer = this.#consumers.get(existing)!;
       consumer.configure(config);
       return consumer.info();
@@ -212,6 +217,7 @@ export class LeaderTerm {
     if (member === undefined) return false;
     const consumer = this.#consumers.get(member);
     this.#direct.delete(member);
+    this.#refiltered.delete(member);
     this.#consumers.delete(member);
     consumer?.deleted();
     this.#services.advisories.publish(name, { kind: 'deleted' });
@@ -228,6 +234,7 @@ export class LeaderTerm {
 
   #lead(member: Member): Consumer {
     const consumer = new Consumer(member.replicated, this.#consumerServices);
+    if (consumer.tracksAny) this.#refiltered.add(member);
     this.#consumers.set(member, consumer);
     consumer.start();
     return consumer;
@@ -288,7 +295,19 @@ export class LeaderTerm {
 
   /** See `StreamExtension.messageRemoved`. */
   messageRemoved(seq: Seq, subject: Buffer | undefined, start: number, end: number): void {
-    for (const consumer of this.#consumers.values()) consumer.removed(seq, subject, start, end);
+    if (subject === undefined || this.#consumers.size <= FEW_MEMBERS) {
+      for (const consumer of this.#consumers.values()) consumer.removed(seq, subject, start, end);
+      return;
+    }
+    const notify = (member: Member): boolean => {
+      this.#consumers.get(member)?.removed(seq, subject, start, end);
+      return false;
+    };
+    for (const { index } of [this.#services.registry, this.#direct]) index.some(subject, start, end, notify);
+    for (const member of this.#refiltered) {
+      if (this.#consumers.get(member)?.tracksAny !== true) this.#refiltered.delete(member);
+      else if (member.filter?.matches(subject, start, end) === false) notify(member);
+    }
   }
 
   /** See `StreamExtension.messagesRemovedBelow`. */

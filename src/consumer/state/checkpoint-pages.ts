@@ -3,6 +3,8 @@
  * is encoded when it is written, or just before its consumer changes while the checkpoint is still being written.
  */
 import type { PageSink } from '../../raft/index.ts';
+import type { SeqList } from '../../stream/index.ts';
+import { NO_LIST } from '../delivery/start-position.ts';
 import { LIST_PAGE_SEQS, encodeConsumer, encodeList } from './consumer-page.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 
@@ -52,6 +54,8 @@ export class CheckpointPages {
   /** Consumers of the frozen state whose pages are not encoded yet. */
   readonly #toEncode = new Set<ReplicatedConsumer>();
   #encoded: PendingPage[] = [];
+  /** New lists of the frozen state, each with the number of its next page. A list never changes. */
+  #lists: { readonly id: number; readonly list: SeqList; chunk: number }[] = [];
 
   constructor(encodeGlobals: () => Buffer) {
     this.#encodeGlobals = encodeGlobals;
@@ -65,17 +69,21 @@ export class CheckpointPages {
 
   created(consumer: ReplicatedConsumer): void {
     this.#changed.add(consumer);
-    if (consumer.initial.length > 0) this.#newLists.add(consumer);
+    if (consumer.initial.first !== 0) this.#newLists.add(consumer);
   }
 
   deleted(consumer: ReplicatedConsumer): void {
     this.willChange(consumer);
     this.#changed.delete(consumer);
-    this.#newLists.delete(consumer);
     this.#deleted.push(consumerKey(consumer.id));
-    for (let from = 0, chunk = 0; from < consumer.initial.length; from += LIST_PAGE_SEQS, chunk++) {
-      this.#deleted.push(listKey(consumer.id, chunk));
-    }
+    this.#deleteList(consumer);
+  }
+
+  /** Frees the initial list of a consumer that has no more use for it. */
+  dropList(consumer: ReplicatedConsumer): void {
+    this.willChange(consumer);
+    this.#deleteList(consumer);
+    consumer.initial = NO_LIST;
   }
 
   begin(): void {
@@ -87,13 +95,18 @@ export class CheckpointPages {
     for (const consumer of this.#frozen.changed) this.#toEncode.add(consumer);
     this.#encoded = [{ key: GLOBALS_KEY, value: this.#encodeGlobals() }];
     for (const key of this.#frozen.deleted) this.#encoded.push({ key, value: undefined });
-    for (const consumer of this.#frozen.newLists) this.#encodeList(consumer);
+    this.#lists = Array.from(this.#frozen.newLists, ({ id, initial }) => ({ id, list: initial, chunk: 0 }));
   }
 
   /** Writes up to about `maxBytes`. Returns true when all pages are written. */
   write(sink: PageSink, maxBytes: number): boolean {
     let bytes = 0;
     while (bytes < maxBytes) {
+      const list = this.#lists.at(-1)?.list;
+      if (list?.isReady === false) {
+        list.advance();
+        return false;
+      }
       const page = this.#nextPage();
       if (page === undefined) return true;
       if (page.value === undefined) sink.delete(page.key);
@@ -108,12 +121,15 @@ export class CheckpointPages {
     this.#frozen = undefined;
     this.#toEncode.clear();
     this.#encoded = [];
+    this.#lists = [];
     if (durable || frozen === undefined) return;
     const gone = new Set(this.#deleted.map((key) => key.toString('hex')));
     for (const consumer of frozen.changed) {
       if (!gone.has(consumerKey(consumer.id).toString('hex'))) this.#changed.add(consumer);
     }
-    for (const consumer of frozen.newLists) this.#newLists.add(consumer);
+    for (const consumer of frozen.newLists) {
+      if (this.#changed.has(consumer) && consumer.initial !== NO_LIST) this.#newLists.add(consumer);
+    }
     this.#deleted = [...frozen.deleted, ...this.#deleted];
   }
 
@@ -125,10 +141,12 @@ export class CheckpointPages {
     this.#deleted = [];
     this.#toEncode.clear();
     this.#encoded = [];
+    this.#lists = [];
   }
 
+  /** Lists come first, because the page of a consumer needs the length of its list. */
   #nextPage(): PendingPage | undefined {
-    const page = this.#encoded.pop();
+    const page = this.#nextListPage() ?? this.#encoded.pop();
     if (page !== undefined) return page;
     for (const consumer of this.#toEncode) {
       this.#toEncode.delete(consumer);
@@ -137,11 +155,20 @@ export class CheckpointPages {
     return undefined;
   }
 
-  /** Encodes the initial list of a new consumer. The list never changes, so it can be encoded early. */
-  #encodeList(consumer: ReplicatedConsumer): void {
-    for (let from = 0, chunk = 0; from < consumer.initial.length; from += LIST_PAGE_SEQS, chunk++) {
-      this.#encoded.push({ key: listKey(consumer.id, chunk), value: encodeList(consumer.initial, from) });
-    }
+  #nextListPage(): PendingPage | undefined {
+    const writing = this.#lists.at(-1);
+    if (writing === undefined) return undefined;
+    const { seqs } = writing.list;
+    const chunk = writing.chunk++;
+    if (writing.chunk * LIST_PAGE_SEQS >= seqs.length) this.#lists.pop();
+    return { key: listKey(writing.id, chunk), value: encodeList(seqs, chunk * LIST_PAGE_SEQS) };
+  }
+
+  #deleteList(consumer: ReplicatedConsumer): void {
+    this.#newLists.delete(consumer);
+    // No page of a list is written before it is ready.
+    const length = consumer.initial.isReady ? consumer.initial.seqs.length : 0;
+    for (let chunk = 0; chunk * LIST_PAGE_SEQS < length; chunk++) this.#deleted.push(listKey(consumer.id, chunk));
   }
 }
 

@@ -20,7 +20,7 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
   writer.number(state.floorConsumerSeq);
   writer.number(state.floorStreamSeq);
   writer.number(state.passedOverBelow);
-  writer.number(state.initial.length);
+  writer.number(state.initial.seqs.length);
   writer.number(state.waiting.size);
   for (const inbox of state.waiting) writer.text(inbox);
   writer.text(state.pin.id);

@@ -24,6 +24,8 @@ export class Ledger {
   readonly held = new HeldDeliveries();
   /** No pending message's ack wait ends before this time. */
   ackDueMs = Infinity;
+  /** An unfinished search for expired messages. `nextMs`: the earliest deadline among those below `fromSeq`. */
+  ackSearch: { readonly fromSeq: number; nextMs: number } | undefined;
   readonly #unconfirmed: UnconfirmedDeliveries | undefined;
   readonly #replicated: ReplicatedConsumer;
   readonly #stream: Surroundings['stream'];
@@ -108,9 +110,9 @@ export class Ledger {
 
   finishThrough(consumerSeq: number, seq: number): void {
     if (this.state.isDoneThrough(seq)) return;
+    this.redelivery.deleteThrough(seq, this.state.pending);
     this.state.finishThrough(consumerSeq, seq);
     this.log.finishThrough(consumerSeq, seq);
-    this.redelivery.deleteThrough(seq);
     this.#noted();
   }
 
@@ -156,9 +158,9 @@ export class Ledger {
   }
 
   removedBelow(seq: number, purge: boolean): void {
+    this.redelivery.deleteThrough(seq - 1, this.state.pending);
     this.state.removeBelow(seq);
     if (purge) this.state.passOver(seq);
-    this.redelivery.deleteThrough(seq - 1);
     this.followFloor();
   }
 
@@ -181,6 +183,7 @@ export class Ledger {
   /** A message must be acked before `deadlineMs`. */
   #expectAck(deadlineMs: number): void {
     if (deadlineMs + SLACK_MS < this.ackDueMs) this.ackDueMs = deadlineMs + SLACK_MS;
+    if (this.ackSearch !== undefined) this.ackSearch.nextMs = Math.min(this.ackSearch.nextMs, deadlineMs + SLACK_MS);
   }
 
   /** A change was noted. If delivery removes messages from the stream, it should be recorded soon. */

@@ -7,6 +7,9 @@ import type { ConsumerConfig } from '../types.ts';
 import type { TimestampUs } from '../../base/brand.ts';
 import { parseGoTime } from '../../base/go-time.ts';
 import { AckPending } from '../acks/ack-pending.ts';
+import type { SeqList } from '../../stream/index.ts';
+import { NO_LIST } from '../delivery/start-position.ts';
+import { ExhaustedMessages } from './exhausted-messages.ts';
 
 export interface ConsumerIdentity {
   /**
@@ -48,11 +51,11 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   /** The pinned client; an empty id if none. */
   pin: { readonly id: string; readonly sinceUs: TimestampUs } = NO_PIN;
   /** Messages that used up their delivery attempts, with the number of attempts. They are neither pending nor done. */
-  readonly exhausted = new Map<number, number>();
+  readonly exhausted = new ExhaustedMessages();
   /** Inboxes of waiting pull requests, which the next leader notifies of the change. */
   readonly waiting = new Set<string>();
-  /** With `last_per_subject`: the sequences to deliver first, ascending; otherwise empty. Set once. */
-  initial: Float64Array = new Float64Array(0);
+  /** With `last_per_subject`: the sequences to deliver first, until they are done; otherwise empty. */
+  initial: SeqList = NO_LIST;
 
   constructor(identity: ConsumerIdentity, config: ConsumerConfig, startSeq: number) {
     this.id = identity.id;
@@ -117,9 +120,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
    * attempts.
    */
   isDoneThrough(seq: number): boolean {
-    if (seq > this.floorStreamSeq) return false;
-    for (const exhausted of this.exhausted.keys()) if (exhausted <= seq) return false;
-    return true;
+    return seq <= this.floorStreamSeq && seq < this.exhausted.lowest;
   }
 
   /**
@@ -141,7 +142,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
 
   /** Every message below `seq` left the stream. */
   removeBelow(seq: number): void {
-    if (this.pending.size === 0 && this.exhausted.size === 0) return;
+    if (!this.tracksAny) return;
     const before = this.pending.lowest;
     this.#dropThrough(seq - 1);
     if (this.pending.lowest !== before) this.#raiseFloor();
@@ -171,9 +172,11 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   }
 
   tracksBelow(seq: number): boolean {
-    if (this.pending.size > 0 && this.pending.lowest < seq) return true;
-    for (const tracked of this.exhausted.keys()) if (tracked < seq) return true;
-    return false;
+    return (this.pending.size > 0 && this.pending.lowest < seq) || this.exhausted.lowest < seq;
+  }
+
+  get tracksAny(): boolean {
+    return this.pending.size > 0 || this.exhausted.size > 0;
   }
 
   /** Stores times as clients wrote them, and drops those that the configuration no longer contains. */
@@ -186,7 +189,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     this.sentTimes = [...new Set([...texts, ...this.sentTimes])].filter(isCurrent);
   }
 
-  /** Returns the copy that the leader works with. */
+  /** Returns the copy that the leader works with, without the initial list. */
   clone(): ReplicatedConsumer {
     const copy = new ReplicatedConsumer(this, this.config, this.deliveredStreamSeq + 1);
     copy.deliveredConsumerSeq = this.deliveredConsumerSeq;
@@ -196,7 +199,6 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     copy.pending = this.pending.clone();
     for (const [seq, attempts] of this.exhausted) copy.exhausted.set(seq, attempts);
     for (const inbox of this.waiting) copy.waiting.add(inbox);
-    copy.initial = this.initial;
     copy.pin = this.pin;
     return copy;
   }
@@ -208,11 +210,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
       pending.removeAt(pending.head);
       each?.(done);
     }
-    for (const done of this.exhausted.keys()) {
-      if (done > seq) continue;
-      this.exhausted.delete(done);
-      each?.(done);
-    }
+    this.exhausted.deleteThrough(seq, each);
   }
 
   /**

@@ -3,6 +3,7 @@ import type { ApiError } from '../../base/api-errors.ts';
 import type { ApiResponse } from './backend.ts';
 import type { Answer } from './call.ts';
 import { jsonText } from './json-text.ts';
+import type { LongJson } from './long-json.ts';
 
 const TYPE_PREFIX = 'io.nats.jetstream.api.v1.';
 
@@ -12,14 +13,22 @@ export function envelope(responseType: string, answer: Answer, failureMembers?: 
   const { progress } = answer;
   switch (answer.kind) {
     case 'success':
-      return { kind: 'json', body: encodeSuccess(responseType, answer.body), headers: answer.headers, progress };
+      return {
+        kind: 'json',
+        body: encodeSuccess(responseType, answer.body, answer.long),
+        headers: answer.headers,
+        progress,
+      };
     case 'error':
       return { kind: 'json', body: encodeError(responseType, answer.error, failureMembers), progress };
   }
 }
 
-export function encodeSuccess(responseType: string, body: object): Buffer {
-  return Buffer.from(jsonText({ type: TYPE_PREFIX + responseType, ...body }));
+export function encodeSuccess(responseType: string, body: object, long: readonly LongJson[] = []): Buffer {
+  const text = jsonText({ type: TYPE_PREFIX + responseType, ...body });
+  if (long.length === 0) return Buffer.from(text);
+  const parts = long.reduce<(string | Buffer)[]>((before, member) => member.putInto(before), [text]);
+  return Buffer.concat(parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part)));
 }
 
 export function encodeError(responseType: string, error: ApiError, failureMembers?: object): Buffer {

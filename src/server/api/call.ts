@@ -6,11 +6,14 @@ import type { AccountTurns } from './account-turns.ts';
 import type { ApiBackend, ApiRequest, ApiResponse, LocalStream, StreamProgress } from './backend.ts';
 import { decodeRequest } from './decoder.ts';
 import type { Decoded, Fields } from './decoder.ts';
+import type { LongJson } from './long-json.ts';
 
 export type Answer =
   | {
       readonly kind: 'success';
       readonly body: object;
+      /** The members of `body`, at any depth, whose text is already written. */
+      readonly long?: readonly LongJson[];
       readonly headers?: Buffer | undefined;
       readonly progress?: StreamProgress;
     }

@@ -1,16 +1,19 @@
 /** Owns STREAM.INFO. On request it also counts messages by subject, in pages, and lists deleted sequences. */
 import type { Seq } from '../../base/brand.ts';
 import { requestedFilter, type StreamReader } from '../../stream/index.ts';
-import { JETSTREAM_UNAVAILABLE } from '../../base/api-errors.ts';
-import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
+import { INSUFFICIENT_RESOURCES, JETSTREAM_UNAVAILABLE } from '../../base/api-errors.ts';
+import { runInSlices } from '../../base/slices.ts';
 import { decodeOptionalBody, failure, success } from './call.ts';
 import type { Answer, Endpoint } from './call.ts';
 import { flag, int, text } from './decoder.ts';
+import { writeLongJson, type LongJson } from './long-json.ts';
 import { alternatesJson, streamInfoJson } from './stream-info-json.ts';
 
 const MAX_SUBJECTS_PER_PAGE = 100_000;
-/** How many sequences are examined before other work gets a turn. */
-const SEQUENCES_PER_TURN = 50_000;
+/** Most deleted sequences that are listed: some 50 MB, close to what a connection may have pending by default. */
+const MAX_DELETED = 5_000_000;
+/** Live sequences skipped in about the time that writing one deleted sequence takes. */
+const LIVE_PER_ITEM = 16;
 const NO_PAGE = { total: 0, offset: 0, limit: 0 };
 
 const REQUEST = {
@@ -29,11 +32,16 @@ export const STREAM_INFO: Endpoint = {
     const body = decodeOptionalBody(call, REQUEST);
     if (!body.ok) return failure(body.error);
     const { stream, backend } = call;
+    const wantsDeleted = body.value.deleted_details === true && stream.state().numDeleted > 0;
+    if (wantsDeleted && stream.state().numDeleted > MAX_DELETED) return failure(INSUFFICIENT_RESOURCES);
     const { page, subjects } = await subjectPage(stream, body.value.subjects_filter ?? '', body.value.offset ?? 0);
-    const wanted = body.value.deleted_details === true;
-    const deleted = wanted ? await deletedSequences(stream, backend.runtime) : undefined;
+    const deleted = wantsDeleted
+      ? await runInSlices(writeLongJson('deleted', '[]', deletedSequences(stream)), stream.runtime)
+      : undefined;
     const info = streamInfoJson(backend, call.assignment, call, { subjects, deleted });
-    return success({ ...page, ...info, alternates: alternatesJson(backend, call.assignment) });
+    const alternates = alternatesJson(backend, call.assignment);
+    const long = [subjects, deleted].filter((member) => member !== undefined);
+    return { kind: 'success', body: { ...page, ...info, alternates }, long };
   },
 
   /** Without a leader, any member can answer with its own state. */
@@ -48,29 +56,24 @@ async function subjectPage(
   stream: StreamReader,
   filter: string,
   requestedOffset: number,
-): Promise<{ readonly page: object; readonly subjects: Readonly<Record<string, number>> | undefined }> {
+): Promise<{ readonly page: object; readonly subjects: LongJson | undefined }> {
   if (filter === '') return { page: NO_PAGE, subjects: undefined };
-  const counts = await stream.subjectCounts(requestedFilter([filter]));
-  if (counts.length === 0) return { page: NO_PAGE, subjects: undefined };
-  const offset = Math.max(requestedOffset, 0);
-  const selected = counts.slice(offset, offset + MAX_SUBJECTS_PER_PAGE);
-  return {
-    page: { total: counts.length, offset, limit: MAX_SUBJECTS_PER_PAGE },
-    subjects: selected.length > 0 ? Object.fromEntries(selected) : undefined,
-  };
+  const wanted = { offset: Math.max(requestedOffset, 0), limit: MAX_SUBJECTS_PER_PAGE };
+  const { total, page } = await stream.subjectCounts(requestedFilter([filter]), wanted);
+  if (total === 0) return { page: NO_PAGE, subjects: undefined };
+  const subjects = await runInSlices(writeLongJson('subjects', '{}', members(page)), stream.runtime);
+  return { page: { total, ...wanted }, subjects };
 }
 
-/**
- * Returns the deleted sequences between the first and last message, ascending. There may be millions, so other work
- * gets turns in between.
- */
-async function deletedSequences(stream: StreamReader, runtime: Runtime): Promise<number[]> {
-  const { firstSeq, lastSeq, numDeleted } = stream.state();
-  const deleted: number[] = [];
-  if (numDeleted === 0) return deleted;
+function* members(counts: Iterable<[subject: string, count: number]>): Iterable<string> {
+  for (const [subject, count] of counts) yield `${JSON.stringify(subject)}:${count}`;
+}
+
+/** The deleted sequences between the first and last message, ascending, and undefined for some of the others. */
+function* deletedSequences(stream: StreamReader): Iterable<string | undefined> {
+  const { firstSeq, lastSeq } = stream.state();
   for (let seq: number = firstSeq; seq <= lastSeq; seq++) {
-    if (!stream.isLive(seq as Seq)) deleted.push(seq);
-    if (seq % SEQUENCES_PER_TURN === 0) await yieldToEventLoop(runtime);
+    if (!stream.isLive(seq as Seq)) yield String(seq);
+    else if (seq % LIVE_PER_ITEM === 0) yield undefined;
   }
-  return deleted;
 }

@@ -9,6 +9,7 @@ import type {
   SubjectMapping,
 } from '../../stream/index.ts';
 import { choice, duration, flag, int, int32, int64, list, sentTime, struct, text, textMap, uint64 } from './decoder.ts';
+import type { LongJson } from './long-json.ts';
 import type { Decoded, SentTime, Shape } from './decoder.ts';
 import { formatAsSent } from '../../base/go-time.ts';
 import { formatRfc3339 } from '../../base/rfc3339.ts';
@@ -272,8 +273,8 @@ export function sortedByKey(metadata: Readonly<Record<string, string>>): Readonl
 }
 
 export interface StateDetails {
-  readonly deleted?: readonly number[] | undefined;
-  readonly subjects?: Readonly<Record<string, number>> | undefined;
+  readonly deleted?: LongJson | undefined;
+  readonly subjects?: LongJson | undefined;
 }
 
 export function streamStateJson(state: StreamState, details: StateDetails): object {
@@ -287,7 +288,7 @@ export function streamStateJson(state: StreamState, details: StateDetails): obje
     num_subjects: state.numSubjects || undefined,
     subjects: details.subjects,
     num_deleted: state.numDeleted || undefined,
-    deleted: details.deleted && details.deleted.length > 0 ? details.deleted : undefined,
+    deleted: details.deleted,
     consumer_count: state.consumerCount,
   };
 }

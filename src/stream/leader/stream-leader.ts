@@ -14,6 +14,7 @@ import type { AbandonReason } from '../batches/atomic-intake.ts';
 import type { BatchBudget } from '../batches/batch-limits.ts';
 import { CounterSink } from '../counters/counter-sink.ts';
 import {
+  ENTRY_BATCH,
   ENTRY_OPERATION,
   ENTRY_PLACED_BATCH,
   ENTRY_PLACED_BATCH_WITH_IDS,
@@ -34,6 +35,9 @@ import type { OperationResult, StreamConfig, StreamOperation, StreamReader, Subm
 import type { UpkeepContext } from './upkeep-context.ts';
 import { Upkeep } from './upkeep.ts';
 
+/** The payload of a batch with a count of 0. */
+const NO_MESSAGES = Buffer.alloc(4);
+
 /** Objects that a stream's leader uses and that outlive its term. */
 export interface LeaderSurroundings {
   readonly createdUs: TimestampUs;
@@ -48,6 +52,7 @@ export interface LeaderSurroundings {
   readonly gate: StoreGate | undefined;
   /** Number of messages per step of a purge. */
   readonly purgeStep: number;
+  readonly consumerCount: () => number;
   /** Returns whether all members know the rules of an apply level. */
   readonly rulesAreKnown: (level: number) => boolean;
   /** Called before messages are proposed to an idle group. */
@@ -113,6 +118,7 @@ export class StreamLeader {
       reader: new MessageReader(read, runtime),
       execute: (operation) => this.#log(operation),
       produce: (batch) => this.proposer.execute(ENTRY_PRODUCED_BATCH, encodeProducedBatch(batch)),
+      passTime: () => this.proposer.execute(ENTRY_BATCH, NO_MESSAGES),
     };
     this.#upkeep = new Upkeep(context, this.#newPurgeKeeper());
     this.#upkeep.schedule();
@@ -190,7 +196,7 @@ export class StreamLeader {
   }
 
   #newPurgeKeeper(): PurgeKeeper {
-    const { runtime, purgeStep, rulesAreKnown } = this.#surroundings;
+    const { runtime, purgeStep, consumerCount, rulesAreKnown } = this.#surroundings;
     const { store, purges } = this.#state;
     return new PurgeKeeper(
       {
@@ -198,6 +204,7 @@ export class StreamLeader {
         propose: (step) => this.#log(rulesAreKnown(LEVEL_2) ? { ...step, freesIds: true } : step),
         pause: () => yieldToEventLoop(runtime),
         messagesPerStep: purgeStep,
+        consumerCount,
       },
       purges,
     );

@@ -16,4 +16,6 @@ export interface UpkeepContext {
   /** `execute` and `produce` propose an entry, and resolve when it is applied. They reject once the term is over. */
   readonly execute: (operation: LoggedOperation) => Promise<unknown>;
   readonly produce: (batch: readonly ProducedMessage[]) => Promise<unknown>;
+  /** Like these, for a batch without messages. */
+  readonly passTime: () => Promise<unknown>;
 }

@@ -1,8 +1,9 @@
 /**
- * Owns the background tasks of a stream's leader: expiring messages, firing schedules, removing what a changed
+ * Owns the background tasks of a stream's leader: expiring messages and their ids, firing schedules, removing what a changed
  * configuration no longer allows, and completing purges. The leader only proposes; replicas apply.
  */
 import { ExpiryKeeper } from '../expiry/expiry-keeper.ts';
+import { IdKeeper } from '../publish/id-keeper.ts';
 import type { PurgeKeeper } from '../removal/purge-keeper.ts';
 import { ScheduleKeeper } from '../schedules/schedule-keeper.ts';
 import type { UpkeepContext } from './upkeep-context.ts';
@@ -12,6 +13,7 @@ export class Upkeep {
   readonly #context: UpkeepContext;
   readonly #expiry: ExpiryKeeper;
   readonly #schedules: ScheduleKeeper;
+  readonly #ids: IdKeeper;
   #isSweeping = false;
 
   constructor(context: UpkeepContext, purges: PurgeKeeper) {
@@ -19,6 +21,7 @@ export class Upkeep {
     this.#context = context;
     this.#expiry = new ExpiryKeeper(context);
     this.#schedules = new ScheduleKeeper(context);
+    this.#ids = new IdKeeper(context);
   }
 
   /** Call it when the leader is ready, and when entries were applied. */
@@ -27,6 +30,7 @@ export class Upkeep {
     this.#schedules.schedule();
     if (this.#context.state.sweep !== undefined) this.#keepSweeping();
     this.purges.schedule();
+    this.#ids.schedule();
   }
 
   /** The configuration changed, so timers must be set again. */
@@ -39,6 +43,7 @@ export class Upkeep {
   end(): void {
     this.#expiry.end();
     this.#schedules.end();
+    this.#ids.end();
   }
 
   /** Proposes the next steps of a sweep that a change of configuration started. */

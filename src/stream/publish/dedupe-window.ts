@@ -2,32 +2,47 @@
  * Owns the message ids within the duplicate window, and the sequences of their messages. Time comes from log entries.
  * An id is kept until the window has passed since its message was stored, or until a purge removes the message: a
  * purged message can be published again. If the message is removed in any other way, its id stays.
+ *
+ * Millions of ids may expire with one entry. They are forgotten at once, but their memory is freed a few thousand at a
+ * time, or all at once if no id is left.
  */
-import { Float64Column } from '../store/columns.ts';
+import { copyBytes } from '../../base/byte-writing.ts';
 import { InternedStrings } from '../store/interned-strings.ts';
 import { PageTracker } from '../store/page-tracker.ts';
 
 export const DEDUPE_PAGES = 0x34;
-const IDS_PER_PAGE = 512;
+const PAGE_BITS = 9;
+const IDS_PER_PAGE = 1 << PAGE_BITS;
 /**
  * Most ids. If there are more, the oldest are forgotten early. Differs from the reference server, which has no limit.
  */
 const MAX_DEDUPE_IDS = 8 * 1024 * 1024;
-const FIRST_CAPACITY = 16;
+/** Forgotten ids freed with each entry, and with each new id. */
+const FREED_PER_ENTRY = 4096;
+const FREED_PER_ID = 2;
 const ENTRY_BYTES = 18;
+
+/** The numbers of an entry of the queue. Sequences are ascending; a negative one means that the id was forgotten early. */
+const SEQ = 0;
+const TIME_US = 1;
+const ID = 2;
+const FIELDS = 3;
+const FIRST_ENTRIES = 16;
+/** With each interned id, the ordinal of its latest entry. */
+const ORDINAL = 0;
+const COLUMNS = { words: 0, floats: 1 };
 
 export class DedupeWindow {
   readonly pages: PageTracker;
-  #ids = new InternedStrings();
-  /** Position of each interned id in the queue, as an ordinal. */
-  readonly #ordinals = new Float64Column();
+  #ids = new InternedStrings(COLUMNS);
   /**
-   * With `#timesUs` and `#held`, a ring buffer in order of time. Ordinals only grow; the place in the ring is the
-   * ordinal modulo the ring's length. Sequences are ascending; a negative one means that the id was forgotten early.
+   * The queue of ids in order of time, a page of entries each. Entries are numbered by ordinals, which only grow: those in
+   * [#freed, #head) are forgotten and not yet freed, and those in [#head, #tail) are the window.
    */
-  #seqs = new Float64Array(FIRST_CAPACITY);
-  #timesUs = new Float64Array(FIRST_CAPACITY);
-  #held = new Uint32Array(FIRST_CAPACITY);
+  #queue: Float64Array[] = [];
+  /** Ordinal of the first entry of `#queue[0]`. */
+  #base = 0;
+  #freed = 0;
   #head = 0;
   #tail = 0;
 
@@ -37,6 +52,20 @@ export class DedupeWindow {
 
   get size(): number {
     return this.#tail - this.#head;
+  }
+
+  /** Number of ids that take memory, including forgotten ones. */
+  get held(): number {
+    return this.#tail - this.#freed;
+  }
+
+  get memoryBytes(): number {
+    return this.#queue.reduce((bytes, page) => bytes + page.byteLength, this.#ids.memoryBytes);
+  }
+
+  /** When the message of the latest id was stored. The window must not be empty. */
+  get newestUs(): number {
+    return this.#get(this.#tail - 1, TIME_US);
   }
 
   /** Ordinal of the oldest id. Part of the checkpoint, because its pages may still contain older ids. */
@@ -49,46 +78,38 @@ export class DedupeWindow {
     if (this.#head === this.#tail) return 0;
     const id = this.#ids.find(buffer, start, end);
     if (id < 0) return 0;
-    const place = this.#ordinals.get(id) % this.#seqs.length;
-    return this.#timesUs[place]! > afterUs ? Math.max(0, this.#seqs[place]!) : 0;
+    const ordinal = this.#ids.float(id, ORDINAL);
+    return ordinal >= this.#head && this.#get(ordinal, TIME_US) > afterUs ? Math.max(0, this.#get(ordinal, SEQ)) : 0;
   }
 
   /** Adds an id that is not in the window. `timeUs` must not decrease. */
   add(buffer: Buffer, start: number, end: number, seq: number, timeUs: number): void {
-    if (this.size >= MAX_DEDUPE_IDS) this.#forgetOldest();
-    if (this.size === this.#seqs.length) this.#grow();
+    if (this.size >= MAX_DEDUPE_IDS) this.#forgetUpTo(this.#head + 1);
+    this.#free(FREED_PER_ID);
     const ordinal = this.#tail;
-    const page = Math.floor(ordinal / IDS_PER_PAGE);
-    if (ordinal % IDS_PER_PAGE === 0) this.pages.created(page);
-    else this.pages.touch(page);
+    if (ordinal % IDS_PER_PAGE === 0) this.pages.created(pageOf(ordinal));
+    else this.pages.touch(pageOf(ordinal));
     this.#append(this.#ids.intern(buffer, start, end), seq, timeUs);
   }
 
   /** Forgets the ids of messages stored at or before `timeUs`. */
   expire(timeUs: number): void {
-    while (this.#head < this.#tail && this.#timesUs[this.#head % this.#seqs.length]! <= timeUs) this.#forgetOldest();
+    this.#forgetUpTo(this.#firstAbove(TIME_US, timeUs));
+    this.#free(FREED_PER_ENTRY);
   }
 
   /** All messages below `seq` were purged: forgets their ids. */
   forgetBelow(seq: number): void {
-    if (this.#head === this.#tail) return;
-    if (Math.abs(this.#seqs[(this.#tail - 1) % this.#seqs.length]!) < seq) this.#clear();
-    while (this.#head < this.#tail && Math.abs(this.#seqs[this.#head % this.#seqs.length]!) < seq) this.#forgetOldest();
+    this.#forgetUpTo(this.#firstAbove(SEQ, seq - 1));
+    this.#free(FREED_PER_ENTRY);
   }
 
   /** Message `seq` was purged: forgets its id. */
   forget(seq: number): void {
-    const length = this.#seqs.length;
-    let low = this.#head;
-    let high = this.#tail;
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (Math.abs(this.#seqs[middle % length]!) < seq) low = middle + 1;
-      else high = middle;
-    }
-    if (low === this.#tail || this.#seqs[low % length] !== seq) return;
-    this.pages.touch(Math.floor(low / IDS_PER_PAGE));
-    this.#seqs[low % length] = -seq;
+    const ordinal = this.#firstAbove(SEQ, seq - 1);
+    if (ordinal === this.#tail || this.#get(ordinal, SEQ) !== seq) return;
+    this.pages.touch(pageOf(ordinal));
+    this.#queue[pageOf(ordinal - this.#base)]![(ordinal % IDS_PER_PAGE) * FIELDS + SEQ] = -seq;
   }
 
   /** Restores one page of a checkpoint; pages come in order. Returns false if the page is invalid. */
@@ -96,14 +117,13 @@ export class DedupeWindow {
     if (value.length < 2) return false;
     let at = 2;
     const first = page * IDS_PER_PAGE + value.readUInt16BE(0);
-    if (this.#head === this.#tail) this.#head = this.#tail = first;
+    if (this.#head === this.#tail) this.#restartAt(first);
     if (first !== this.#tail) return false;
     while (at < value.length) {
       if (at + ENTRY_BYTES > value.length) return false;
       const start = at + ENTRY_BYTES;
       const end = start + value.readUInt16BE(at + 16);
       if (end > value.length) return false;
-      if (this.size === this.#seqs.length) this.#grow();
       this.#append(this.#ids.intern(value, start, end), value.readDoubleBE(at), value.readDoubleBE(at + 8));
       at = end;
     }
@@ -114,54 +134,75 @@ export class DedupeWindow {
    * Called after all pages were restored: removes the ids that were already forgotten when the checkpoint was written.
    */
   restoreHead(head: number): void {
-    while (this.#head < this.#tail && this.#head < head) this.#forgetOldest();
+    this.#forgetUpTo(Math.min(head, this.#tail));
+  }
+
+  #get(ordinal: number, field: number): number {
+    const place = ordinal - this.#base;
+    return this.#queue[place >>> PAGE_BITS]![(place & (IDS_PER_PAGE - 1)) * FIELDS + field]!;
+  }
+
+  /** First ordinal of the window whose sequence or time is above `value`; `#tail` if there is none. */
+  #firstAbove(field: typeof SEQ | typeof TIME_US, value: number): number {
+    let low = this.#head;
+    let high = this.#tail;
+    if (low === high || Math.abs(this.#get(low, field)) > value) return low;
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (Math.abs(this.#get(middle, field)) <= value) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 
   #append(id: number, seq: number, timeUs: number): void {
     const ordinal = this.#tail++;
-    this.#ordinals.reserve(id + 1);
-    this.#ordinals.set(id, ordinal);
-    const place = ordinal % this.#seqs.length;
-    this.#seqs[place] = seq;
-    this.#timesUs[place] = timeUs;
-    this.#held[place] = id;
+    this.#ids.setFloat(id, ORDINAL, ordinal);
+    const place = ordinal - this.#base;
+    const at = (place & (IDS_PER_PAGE - 1)) * FIELDS;
+    let page = this.#queue[place >>> PAGE_BITS];
+    if (page === undefined || at >= page.length) {
+      // The first page starts small, because there may be thousands of streams with a few ids each.
+      const before = page;
+      page = new Float64Array(Math.min(IDS_PER_PAGE, FIRST_ENTRIES + place * 2) * FIELDS);
+      if (before !== undefined) page.set(before);
+      this.#queue[place >>> PAGE_BITS] = page;
+    }
+    page[at + SEQ] = seq;
+    page[at + TIME_US] = timeUs;
+    page[at + ID] = id;
   }
 
-  #forgetOldest(): void {
-    const ordinal = this.#head;
-    const page = Math.floor(ordinal / IDS_PER_PAGE);
-    // A frozen page must keep the id, because replay from that checkpoint needs it. A page is deleted when all of its
+  /** Forgets the ids below the ordinal `head`. */
+  #forgetUpTo(head: number): void {
+    if (head <= this.#head) return;
+    // A frozen page must keep its ids, because replay from that checkpoint needs them. A page is deleted when all of its
     // ids are forgotten.
-    if (ordinal % IDS_PER_PAGE === IDS_PER_PAGE - 1) this.pages.touch(page);
-    else this.pages.preserve(page);
-    const id = this.#held[ordinal % this.#seqs.length]!;
-    // After a purge, a new message may use the same id, which must then stay.
-    if (this.#ordinals.get(id) === ordinal) this.#ids.release(id);
-    this.#head++;
+    for (let page = pageOf(this.#head); page <= pageOf(head - 1); page++) {
+      if (page < pageOf(head) || head === this.#tail) this.pages.touch(page);
+      else this.pages.preserve(page);
+    }
+    if (head === this.#tail) this.#restartAt(head);
+    else this.#head = head;
   }
 
-  #clear(): void {
-    for (let page = Math.floor(this.#head / IDS_PER_PAGE); page * IDS_PER_PAGE < this.#tail; page++) {
-      this.pages.touch(page);
-    }
-    this.#head = this.#tail;
-    this.#ids = new InternedStrings();
+  /** Frees all memory. The next id gets `ordinal`. */
+  #restartAt(ordinal: number): void {
+    this.#ids = new InternedStrings(COLUMNS);
+    this.#queue = [];
+    this.#base = pageOf(ordinal) * IDS_PER_PAGE;
+    this.#freed = this.#head = this.#tail = ordinal;
   }
 
-  #grow(): void {
-    const capacity = this.#seqs.length * 2;
-    const seqs = new Float64Array(capacity);
-    const times = new Float64Array(capacity);
-    const held = new Uint32Array(capacity);
-    for (let ordinal = this.#head; ordinal < this.#tail; ordinal++) {
-      const from = ordinal % this.#seqs.length;
-      seqs[ordinal % capacity] = this.#seqs[from]!;
-      times[ordinal % capacity] = this.#timesUs[from]!;
-      held[ordinal % capacity] = this.#held[from]!;
+  #free(most: number): void {
+    for (const end = Math.min(this.#head, this.#freed + most); this.#freed < end;) {
+      const id = this.#get(this.#freed, ID);
+      // A later message may use the same id, which must then stay.
+      if (this.#ids.float(id, ORDINAL) === this.#freed) this.#ids.release(id);
+      if (++this.#freed - this.#base < IDS_PER_PAGE) continue;
+      this.#queue.shift();
+      this.#base = this.#freed;
     }
-    this.#seqs = seqs;
-    this.#timesUs = times;
-    this.#held = held;
   }
 
   /** Encodes a page: `u16 first within the page`, then `f64 seq | f64 timeUs | u16 length | id` for each id. */
@@ -171,19 +212,22 @@ export class DedupeWindow {
     if (first >= end) return undefined;
     let bytes = 2;
     for (let ordinal = first; ordinal < end; ordinal++) {
-      bytes += ENTRY_BYTES + this.#ids.lengthOf(this.#held[ordinal % this.#seqs.length]!);
+      bytes += ENTRY_BYTES + this.#ids.lengthOf(this.#get(ordinal, ID));
     }
     const value = Buffer.allocUnsafeSlow(bytes);
     let at = value.writeUInt16BE(first - page * IDS_PER_PAGE, 0);
     for (let ordinal = first; ordinal < end; ordinal++) {
-      const place = ordinal % this.#seqs.length;
-      const id = this.#held[place]!;
+      const id = this.#get(ordinal, ID);
       const start = this.#ids.startOf(id);
-      at = value.writeDoubleBE(this.#seqs[place]!, at);
-      at = value.writeDoubleBE(this.#timesUs[place]!, at);
+      at = value.writeDoubleBE(this.#get(ordinal, SEQ), at);
+      at = value.writeDoubleBE(this.#get(ordinal, TIME_US), at);
       at = value.writeUInt16BE(this.#ids.lengthOf(id), at);
-      at += this.#ids.segment(id).copy(value, at, start, start + this.#ids.lengthOf(id));
+      at = copyBytes(value, at, this.#ids.segment(id), start, start + this.#ids.lengthOf(id));
     }
     return value;
   }
+}
+
+function pageOf(ordinal: number): number {
+  return Math.floor(ordinal / IDS_PER_PAGE);
 }

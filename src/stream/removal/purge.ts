@@ -16,7 +16,9 @@ import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
 import type { OperationResult, StreamExtension, StreamOperation, SubjectFilter } from '../types.ts';
 
 /** Approximate number of live messages in the blocks that one step covers. */
-export const MESSAGES_PER_PURGE_STEP = 32_768;
+export const MESSAGES_PER_PURGE_STEP = 16_384;
+/** Most messages that one step removes, times the consumers of the stream. */
+const NOTIFICATIONS_PER_STEP = 131_072;
 
 export type Purge = Extract<StreamOperation, { readonly op: 'purge' }>;
 
@@ -74,6 +76,7 @@ export interface PurgeContext {
   propose(step: PurgeStep): Promise<OperationResult>;
   readonly pause: YieldTurn;
   readonly messagesPerStep: number;
+  readonly consumerCount: () => number;
 }
 
 /**
@@ -111,13 +114,25 @@ export async function carryOut({ filter, next, end }: PurgeRange, context: Purge
   for (let from = next; ;) {
     // Removing all messages of a stream takes a single step, whatever their number.
     const everything = filter === undefined && end > store.lastSeq;
-    const below = everything ? end : stepEnd(store, { from, end, messages: context.messagesPerStep });
+    const covered = everything ? end : stepEnd(store, { from, end, messages: context.messagesPerStep });
+    const below = filter === undefined ? covered : shortened({ filter, from, below: covered }, context);
     const result = await context.propose({ op: 'purge', filter, from, below, end });
     if (result.kind === 'error') return result;
     purged += result.purged;
     if (below >= end) return { kind: 'done', purged };
     from = below;
   }
+}
+
+/** Consumers hear of each message that a filter removes. With many of them, a step ends after fewer matches. */
+function shortened(
+  step: { readonly filter: string; readonly from: number; readonly below: number },
+  context: PurgeContext,
+): number {
+  const limit = Math.ceil(NOTIFICATIONS_PER_STEP / context.consumerCount());
+  if (limit >= context.messagesPerStep) return step.below;
+  const seqs = collectMatching(context.store, requestedFilter([step.filter]), { ...step, limit: limit + 1 });
+  return seqs[limit] ?? step.below;
 }
 
 /** End of the blocks that contain the next `messages` live messages from `from` on; at most `end`. */

@@ -1,17 +1,18 @@
 /**
  * Owns queries about the messages that match a filter. They are answered from subjects and blocks, never from records.
  */
+import type { Runtime } from '../../base/runtime.ts';
+import type { Sliced } from '../../base/slices.ts';
 import { BlockRef } from './block-table.ts';
 import type { IdSet } from './id-set.ts';
 import type { MessageStore } from './message-store.ts';
-import { sortInSlices } from './sliced-sort.ts';
-import { sortedDistinct } from './sorted-distinct.ts';
+import { SeqList } from './seq-list.ts';
+import { sortDistinct } from './sorted-distinct.ts';
 import { SubjectIdMatcher } from './subject-id-matcher.ts';
 import type { SubjectFilter } from '../types.ts';
 
 /** Sequences checked between two pauses: about a millisecond of work. */
 const SEQS_PER_TURN = 250_000;
-const SUBJECTS_PER_TURN = 4096;
 
 /** Lets other work run. Afterwards the store may have been replaced. */
 export type YieldTurn = () => Promise<void>;
@@ -28,30 +29,22 @@ export function lastSeqPerSubject(
   filter: SubjectFilter | undefined,
   limit: number,
 ): Float64Array<ArrayBuffer> {
-  const ids = store.subjects.matching(filter, limit + 1);
-  const seqs = new Float64Array(ids.length);
-  for (let i = 0; i < ids.length; i++) seqs[i] = store.positions.last(ids[i]!);
-  return sortedDistinct(seqs);
+  return Float64Array.from(store.subjects.matching(filter, limit + 1), (id) => store.positions.last(id)).sort();
 }
 
-/** Number of live messages per matching subject, sorted by subject. */
-export async function subjectCounts(
-  store: MessageStore,
-  filter: SubjectFilter,
-  pause: YieldTurn,
-): Promise<[subject: string, count: number][]> {
-  const { subjects } = store;
-  const ids = subjects.matching(filter);
-  const generations = Uint32Array.from(ids, (id) => subjects.generationOf(id));
-  const counts: [string, number][] = [];
-  for (let i = 0; i < ids.length; i++) {
-    if (i % SUBJECTS_PER_TURN === SUBJECTS_PER_TURN - 1) await pause();
-    const id = ids[i]!;
-    // The subject may have been removed meanwhile, and its id given to another one.
-    if (!subjects.isLive(id) || subjects.generationOf(id) !== generations[i]) continue;
-    counts.push([subjects.toString(id), subjects.countOf(id)]);
-  }
-  return sortInSlices(counts, ([a], [b]) => (a < b ? -1 : 1), pause);
+/** The last sequence that each matching subject has now, however many there are. */
+export function allLastSeqs(store: MessageStore, filter: SubjectFilter | undefined, runtime: Runtime): SeqList {
+  const lowest = (): number => store.subjects.lowestLast(filter, (id) => store.positions.last(id));
+  return SeqList.computed(collectLastSeqs(store, filter), lowest, runtime);
+}
+
+function* collectLastSeqs(store: MessageStore, filter: SubjectFilter | undefined): Sliced<Float64Array> {
+  const room = new Float64Array(store.subjects.mostMatching(filter));
+  let count = 0;
+  yield* store.subjects.visit(filter, (id) => (room[count++] = store.positions.last(id)));
+  const seqs = count * 2 < room.length ? room.slice(0, count) : room.subarray(0, count);
+  yield* sortDistinct(seqs);
+  return seqs;
 }
 
 /** Lowest live matching sequence at or after `from`; 0 if there is none. */

@@ -6,22 +6,50 @@
  * removed. Then it is a lower limit, and the store finds the exact value when needed. `last` marks which of the two it
  * is. Checkpoints only contain the strings (a page per 256 ids): counts and limits follow from the messages.
  *
- * A subject that loses its last message becomes dormant: it keeps its id, so that its next message costs little. If
- * there are more dormant than live subjects, each new subject removes some dormant ones, whose ids are then used again.
+ * A subject that loses its last message is removed, unless it has one of the first 1,024 ids. Then it becomes dormant: it
+ * keeps its id, so that its next message costs little. Dormant subjects give way when new ones need their ids.
  */
+import { copyBytes } from '../../base/byte-writing.ts';
+import type { Sliced } from '../../base/slices.ts';
 import { hasWildcards } from '../../base/subjects.ts';
-import { Float64Column, Uint32Column } from './columns.ts';
 import { IdSet } from './id-set.ts';
 import { InternedStrings } from './interned-strings.ts';
+import { KnownMatches, MatchingRanges, type Subjects } from './matching-ranges.ts';
 import { PageTracker } from './page-tracker.ts';
 import { SubjectPattern } from './subject-pattern.ts';
 import { GROUP_BITS, IDS_PER_GROUP, matchGroup, SubjectSummary, type SubjectGroup } from './subject-summary.ts';
 import type { SubjectFilter } from '../types.ts';
 
-/** Up to this many subjects without messages are always kept. */
-const DORMANT_MIN = 1024;
-/** Ids checked for each new subject while there are too many dormant ones. */
+/** Only subjects with ids below this number stay without messages. */
+const DORMANT_IDS = 1024;
+/** Ids checked for dormant subjects when a new subject gets a higher id. */
 const IDS_PER_BIRTH = 8;
+const SUBJECTS_PER_SLICE = 16_384;
+/** Filters whose matches are remembered, if the stream has more subjects than one slice covers. */
+const MAX_KNOWN_FILTERS = 8;
+
+/** Number of live messages. */
+const COUNT = 0;
+/**
+ * A number that changes whenever an id is given to another subject, which makes cached results for the id invalid. 0: the
+ * id is unused.
+ */
+const GENERATION = 1;
+/** No live message of the subject is below this sequence. */
+const FIRST = 0;
+/** Sequence of the subject's last live message. Negative: only a limit, above which there is no live message. */
+const LAST = 1;
+const COLUMNS = { words: 2, floats: 2 };
+
+/** A call of `SubjectIndex.visit` in progress. */
+interface Visit {
+  readonly filter: SubjectFilter | undefined;
+  readonly each: (id: number) => void;
+  /** The ids in [next, end) are still to be visited, except those in `changed`. */
+  next: number;
+  end: number;
+  readonly changed: IdSet;
+}
 
 /** Result of `SubjectIndex.around`. */
 export interface SubjectsAround {
@@ -30,27 +58,18 @@ export interface SubjectsAround {
   readonly acrossMessages: number;
 }
 
-export class SubjectIndex {
+export class SubjectIndex implements Subjects {
   readonly pages: PageTracker;
-  #strings = new InternedStrings();
-  #counts = new Uint32Column();
-  /** No live message of the subject is below this sequence. */
-  #firsts = new Float64Column();
-  /** Sequence of the subject's last live message. Negative: only a limit, above which there is no live message. */
-  #lasts = new Float64Column();
-  /**
-   * A number that changes whenever an id is given to another subject, which makes cached results for the id invalid. 0:
-   * the id is unused.
-   */
-  #generations = new Uint32Column();
+  #strings = new InternedStrings(COLUMNS);
   readonly #summary = new SubjectSummary({
     forEachOf: (group, each) => {
       this.#forEachHeld(group, each);
     },
   });
+  /** By the subjects of the filter, least recently used first. */
+  #known: Map<string, KnownMatches> | undefined;
+  #visits: Visit[] = [];
   #nextGeneration = 1;
-  /** The columns have room for ids below this number. */
-  #room = 0;
   #live = 0;
   /** Id at which the search for dormant subjects continues. */
   #sweepAt = 0;
@@ -68,78 +87,89 @@ export class SubjectIndex {
     return this.#strings.idLimit;
   }
 
+  get groups(): readonly (SubjectGroup | undefined)[] {
+    return this.#summary.groups;
+  }
+
+  get memoryBytes(): number {
+    return this.#strings.memoryBytes;
+  }
+
   /** Id of a subject with live messages; -1 if there is none. */
   find(subject: Buffer, start: number, end: number): number {
     const id = this.#strings.find(subject, start, end);
-    return id < 0 || this.#counts.get(id) === 0 ? -1 : id;
+    return id < 0 || this.countOf(id) === 0 ? -1 : id;
   }
 
   /** Returns the subject's id, a new one if necessary. The caller must then add a message to it. */
   intern(subject: Buffer, start: number, end: number): number {
     const id = this.#strings.intern(subject, start, end);
-    if (id >= this.#room) this.#makeRoom(id);
-    if (this.#generations.get(id) === 0) {
+    if (this.generationOf(id) === 0) {
       this.#bear(id, subject, start, end);
-      this.#releaseSome(id);
+      if (id >= DORMANT_IDS && this.#strings.size > this.#live + 1) this.#releaseSomeDormant();
     }
     return id;
   }
 
   added(id: number, seq: number): void {
-    const count = this.#counts.get(id);
+    if (this.#visits.length > 0) this.#beforeChange(id);
+    const count = this.countOf(id);
     if (count === 0) this.pages.touch(id >>> GROUP_BITS);
     this.#count(id, count, seq);
   }
 
-  /** Counts a removed message. A subject without messages becomes dormant. */
+  /** Counts a removed message. If it was the subject's last one, the id must not be used any more. */
   removed(id: number): void {
-    const left = this.#counts.get(id) - 1;
+    if (this.#visits.length > 0) this.#beforeChange(id);
+    const left = this.countOf(id) - 1;
     if (left === 0) {
       this.pages.touch(id >>> GROUP_BITS);
       this.#live--;
     }
-    this.#counts.set(id, left);
+    this.#strings.setWord(id, COUNT, left);
     this.#summary.removed(id);
+    if (left === 0 && id >= DORMANT_IDS) this.#release(id);
   }
 
   countOf(id: number): number {
-    return this.#counts.get(id);
+    return this.#strings.word(id, COUNT);
   }
 
   firstBound(id: number): number {
-    return this.#firsts.get(id);
+    return this.#strings.float(id, FIRST);
   }
 
   setFirst(id: number, seq: number): void {
-    this.#firsts.set(id, seq);
+    this.#strings.setFloat(id, FIRST, seq);
   }
 
   /** No live message of the subject is above this sequence. */
   lastBound(id: number): number {
-    return Math.abs(this.#lasts.get(id));
+    return Math.abs(this.#strings.float(id, LAST));
   }
 
   /** Sequence of the subject's last live message; 0 if only a limit is known. */
   exactLast(id: number): number {
-    return Math.max(0, this.#lasts.get(id));
+    return Math.max(0, this.#strings.float(id, LAST));
   }
 
   setLast(id: number, seq: number): void {
-    this.#lasts.set(id, seq);
+    this.#strings.setFloat(id, LAST, seq);
   }
 
   /** The message at `seq` is removed, while others of the subject stay. */
   lostLast(id: number, seq: number): void {
-    if (this.#lasts.get(id) === seq) this.#lasts.set(id, -seq);
+    if (this.#visits.length > 0) this.#beforeChange(id);
+    if (this.#strings.float(id, LAST) === seq) this.#strings.setFloat(id, LAST, -seq);
   }
 
   generationOf(id: number): number {
-    return this.#generations.get(id);
+    return this.#strings.word(id, GENERATION);
   }
 
   /** True if the id belongs to a subject with live messages. */
   isLive(id: number): boolean {
-    return id < this.#room && this.#counts.get(id) !== 0;
+    return this.countOf(id) !== 0;
   }
 
   segment(id: number): Buffer {
@@ -152,6 +182,12 @@ export class SubjectIndex {
 
   lengthOf(id: number): number {
     return this.#strings.lengthOf(id);
+  }
+
+  /** A view of the subject's bytes. */
+  bytesOf(id: number): Buffer {
+    const start = this.#strings.startOf(id);
+    return this.#strings.segment(id).subarray(start, start + this.#strings.lengthOf(id));
   }
 
   toString(id: number): string {
@@ -168,44 +204,75 @@ export class SubjectIndex {
    * one.
    */
   allMatch(filter: SubjectFilter): boolean {
-    const patterns = patternsOf(filter);
-    for (const group of this.#summary.groups) {
-      if (group.messages > 0 && matchGroup(group, patterns) !== 'all') return false;
+    const patterns = filter.subjects.map((subject) => new SubjectPattern(subject));
+    return this.groups.every(
+      (group) => group === undefined || group.messages === 0 || matchGroup(group, patterns) === 'all',
+    );
+  }
+
+  /**
+   * Compares a filter with all subjects and remembers the result, so that the following queries with this filter take
+   * about a tenth of the time. Does nothing unless the stream has many subjects.
+   */
+  *learn(filter: SubjectFilter): Sliced<void> {
+    if (this.#live <= SUBJECTS_PER_SLICE || !filter.subjects.some(hasWildcards) || this.#isCheap(filter)) return;
+    const known = (this.#known ??= new Map<string, KnownMatches>());
+    const key = filter.subjects.join(' ');
+    const before = known.get(key);
+    known.delete(key);
+    const fits = before !== undefined && before.newest.length >= this.groups.length;
+    // The extra room is for subjects that are added later.
+    known.set(key, fits ? before : new KnownMatches(Math.ceil(this.groups.length * 1.25)));
+    if (known.size > MAX_KNOWN_FILTERS) known.delete(known.keys().next().value!);
+    let learned = 0;
+    for (const ranges = this.#ranges(filter); ranges.next();) {
+      if (ranges.learn() && ++learned % (SUBJECTS_PER_SLICE / IDS_PER_GROUP) === 0) yield;
     }
-    return true;
+  }
+
+  /** No more subjects than this match. */
+  mostMatching(filter: SubjectFilter | undefined): number {
+    let subjects = 0;
+    for (const ranges = this.#ranges(filter); ranges.next();) subjects += ranges.subjects;
+    return subjects;
+  }
+
+  /**
+   * Calls `each` once for every subject that matches and has messages when the first slice runs. A subject that is about
+   * to change is visited early, so `each` sees all of them as they were then. After `clear`, none is visited. The caller
+   * must run all slices.
+   */
+  *visit(filter: SubjectFilter | undefined, each: (id: number) => void): Sliced<void> {
+    const visit: Visit = { filter, each, next: 0, end: this.idLimit, changed: new IdSet(this.idLimit) };
+    this.#visits.push(visit);
+    let looked = 0;
+    for (const ranges = this.#ranges(filter); visit.next < visit.end && ranges.next();) {
+      this.#visitRange(visit, ranges);
+      looked += ranges.end - ranges.start;
+      if (looked < SUBJECTS_PER_SLICE) continue;
+      looked = 0;
+      yield;
+    }
+    this.#visits = this.#visits.filter((other) => other !== visit);
   }
 
   /** Ids of matching subjects in no particular order; at most `limit` of them. */
   matching(filter: SubjectFilter | undefined, limit = Infinity): number[] {
     const ids: number[] = [];
-    if (filter !== undefined && isLiteral(filter)) {
-      for (const id of this.#idsOf(filter)) if (ids.length < limit) ids.push(id);
-      return ids;
-    }
-    this.#eachMatchingGroup(filter, (number, _group, whole) => {
-      const end = this.#endOf(number);
-      for (let id = number << GROUP_BITS; id < end && ids.length < limit; id++) {
-        if (this.#counts.get(id) !== 0 && (whole || this.matches(id, filter!))) ids.push(id);
+    for (const ranges = this.#ranges(filter); ids.length < limit && ranges.next();) {
+      for (let id = ranges.start; id < ranges.end && ids.length < limit; id++) {
+        if (this.countOf(id) !== 0 && ranges.matches(id)) ids.push(id);
       }
-      return ids.length < limit;
-    });
+    }
     return ids;
   }
 
   /** Ids of matching subjects as a set. */
   select(filter: SubjectFilter): IdSet {
-    const set = new IdSet(this.#strings.idLimit);
-    if (isLiteral(filter)) {
-      for (const id of this.#idsOf(filter)) set.add(id);
-      return set;
+    const set = new IdSet(this.idLimit);
+    for (const ranges = this.#ranges(filter); ranges.next();) {
+      for (let id = ranges.start; id < ranges.end; id++) if (this.countOf(id) !== 0 && ranges.matches(id)) set.add(id);
     }
-    this.#eachMatchingGroup(filter, (number, _group, whole) => {
-      const end = this.#endOf(number);
-      for (let id = number << GROUP_BITS; id < end; id++) {
-        if (this.#counts.get(id) !== 0 && (whole || this.matches(id, filter))) set.add(id);
-      }
-      return true;
-    });
     return set;
   }
 
@@ -215,50 +282,30 @@ export class SubjectIndex {
    * `acrossMessages`.
    */
   around(filter: SubjectFilter, from: number): SubjectsAround {
-    const across = new IdSet(this.#strings.idLimit);
-    const around = { behind: 0, across, acrossMessages: 0 };
-    const look = (id: number): void => {
-      const count = this.#counts.get(id);
-      if (this.#firsts.get(id) >= from) around.behind += count;
-      else if (this.lastBound(id) >= from) {
-        across.add(id);
-        around.acrossMessages += count;
+    const around = { behind: 0, across: new IdSet(this.idLimit), acrossMessages: 0 };
+    for (const ranges = this.#ranges(filter); ranges.next();) {
+      if (ranges.last < from) continue;
+      for (let id = ranges.start; id < ranges.end; id++) {
+        const count = this.countOf(id);
+        if (count === 0 || this.lastBound(id) < from || !ranges.matches(id)) continue;
+        if (this.firstBound(id) >= from) {
+          around.behind += count;
+        } else {
+          around.across.add(id);
+          around.acrossMessages += count;
+        }
       }
-    };
-    if (isLiteral(filter)) {
-      for (const id of this.#idsOf(filter)) look(id);
-      return around;
     }
-    this.#eachMatchingGroup(filter, (number, group, whole) => {
-      const end = this.#endOf(number);
-      if (group.last < from) return true;
-      for (let id = number << GROUP_BITS; id < end; id++) {
-        if (this.#counts.get(id) !== 0 && (whole || this.matches(id, filter))) look(id);
-      }
-      return true;
-    });
     return around;
   }
 
   /** Number of live messages of all matching subjects. */
   countMatching(filter: SubjectFilter): number {
-    let count = 0;
-    if (isLiteral(filter)) {
-      for (const id of this.#idsOf(filter)) count += this.#counts.get(id);
-      return count;
+    let messages = 0;
+    for (const ranges = this.#ranges(filter); ranges.next();) {
+      messages += ranges.isWhole ? ranges.messages : this.#countIn(ranges);
     }
-    this.#eachMatchingGroup(filter, (number, group, whole) => {
-      if (whole) {
-        count += group.messages;
-        return true;
-      }
-      const end = this.#endOf(number);
-      for (let id = number << GROUP_BITS; id < end; id++) {
-        if (this.#counts.get(id) !== 0 && this.matches(id, filter)) count += this.#counts.get(id);
-      }
-      return true;
-    });
-    return count;
+    return messages;
   }
 
   /**
@@ -266,40 +313,43 @@ export class SubjectIndex {
    * may have the highest one.
    */
   highestLast(filter: SubjectFilter, lastOf: (id: number) => number): number {
-    let highest = 0;
-    const look = (id: number): void => {
-      if (this.#counts.get(id) === 0 || this.lastBound(id) <= highest || !this.matches(id, filter)) return;
-      highest = Math.max(highest, lastOf(id));
-    };
-    if (isLiteral(filter)) {
-      for (const id of this.#idsOf(filter)) look(id);
-      return highest;
+    const candidates: { readonly start: number; readonly end: number; readonly last: number }[] = [];
+    for (const ranges = this.#ranges(filter); ranges.next();) {
+      const { start, end, last } = ranges;
+      candidates.push({ start, end, last });
     }
-    const groups: { readonly number: number; readonly last: number }[] = [];
-    this.#eachMatchingGroup(filter, (number, { last }) => {
-      groups.push({ number, last });
-      return true;
-    });
-    for (const { number, last } of groups.sort((a, b) => b.last - a.last)) {
+    let highest = 0;
+    for (const { start, end, last } of candidates.sort((a, b) => b.last - a.last)) {
       if (last <= highest) break;
-      const end = this.#endOf(number);
-      for (let id = number << GROUP_BITS; id < end; id++) look(id);
+      for (let id = start; id < end; id++) {
+        if (this.countOf(id) === 0 || this.lastBound(id) <= highest || !this.matches(id, filter)) continue;
+        highest = Math.max(highest, lastOf(id));
+      }
     }
     return highest;
   }
 
+  /** Like `highestLast`, for the lowest result. */
+  lowestLast(filter: SubjectFilter | undefined, lastOf: (id: number) => number): number {
+    let lowest = Infinity;
+    for (const ranges = this.#ranges(filter); ranges.next();) {
+      if (ranges.first >= lowest) continue;
+      for (let id = ranges.start; id < ranges.end; id++) {
+        if (this.countOf(id) === 0 || this.exactLast(id) >= lowest || !ranges.matches(id)) continue;
+        lowest = Math.min(lowest, lastOf(id));
+      }
+    }
+    return lowest === Infinity ? 0 : lowest;
+  }
+
   /** Removes all subjects. */
   clear(): void {
-    for (let id = 0; id < this.#strings.idLimit; id += IDS_PER_GROUP) this.pages.touch(id >>> GROUP_BITS);
-    this.#strings = new InternedStrings();
-    this.#counts = new Uint32Column();
-    this.#firsts = new Float64Column();
-    this.#lasts = new Float64Column();
-    this.#generations = new Uint32Column();
+    for (let id = 0; id < this.idLimit; id += IDS_PER_GROUP) this.pages.touch(id >>> GROUP_BITS);
+    for (const visit of this.#visits) visit.end = 0;
+    this.#strings = new InternedStrings(COLUMNS);
     this.#summary.clear();
+    this.#known = undefined;
     this.#live = 0;
-    this.#room = 0;
-    this.#sweepAt = 0;
   }
 
   /** Restores one page of a checkpoint; pages come in order. Returns false if the page is invalid. */
@@ -312,7 +362,6 @@ export class SubjectIndex {
       if (end > value.length) return false;
       const id = page * IDS_PER_GROUP + value.readUInt16BE(at);
       if (!this.#strings.restore(id, value, start, end)) return false;
-      if (id >= this.#room) this.#makeRoom(id);
       this.#bear(id, value, start, end);
       at = end;
     }
@@ -321,8 +370,8 @@ export class SubjectIndex {
 
   /** Adds a message during a restore, without marking its page as changed. Returns false if the id is unknown. */
   restored(id: number, seq: number): boolean {
-    if (id >= this.#room || this.#generations.get(id) === 0) return false;
-    this.#count(id, this.#counts.get(id), seq);
+    if (this.generationOf(id) === 0) return false;
+    this.#count(id, this.countOf(id), seq);
     return true;
   }
 
@@ -333,44 +382,53 @@ export class SubjectIndex {
 
   #count(id: number, count: number, seq: number): void {
     if (count === 0) {
-      this.#firsts.set(id, seq);
+      this.#strings.setFloat(id, FIRST, seq);
       this.#live++;
     }
-    this.#counts.set(id, count + 1);
-    this.#lasts.set(id, seq);
+    this.#strings.setWord(id, COUNT, count + 1);
+    this.#strings.setFloat(id, LAST, seq);
     this.#summary.added(id, seq);
   }
 
-  *#idsOf(filter: SubjectFilter): Iterable<number> {
-    for (const subject of new Set(filter.subjects)) {
-      const bytes = Buffer.from(subject);
-      const id = this.find(bytes, 0, bytes.length);
-      if (id >= 0) yield id;
-    }
+  #ranges(filter: SubjectFilter | undefined): MatchingRanges {
+    return new MatchingRanges(this, filter, filter && this.#known?.get(filter.subjects.join(' ')));
   }
 
-  /**
-   * Calls `visit` for each group that may contain matching subjects. `whole`: all subjects of the group match. Stops
-   * when `visit` returns false.
-   */
-  #eachMatchingGroup(
-    filter: SubjectFilter | undefined,
-    visit: (number: number, group: SubjectGroup, whole: boolean) => boolean,
-  ): void {
-    const patterns = filter && patternsOf(filter);
-    const { groups } = this.#summary;
-    for (let number = 0; number < groups.length; number++) {
-      const group = groups[number]!;
-      if (group.messages === 0) continue;
-      const match = patterns === undefined ? 'all' : matchGroup(group, patterns);
-      if (match !== 'none' && !visit(number, group, match === 'all')) return;
+  /** True if the summaries decide for all subjects but those of one slice. */
+  #isCheap(filter: SubjectFilter): boolean {
+    let undecided = 0;
+    for (const ranges = this.#ranges(filter); undecided <= SUBJECTS_PER_SLICE && ranges.next();) {
+      if (!ranges.isWhole) undecided += ranges.subjects;
+    }
+    return undecided <= SUBJECTS_PER_SLICE;
+  }
+
+  #countIn(range: MatchingRanges): number {
+    let messages = 0;
+    for (let id = range.start; id < range.end; id++) if (range.matches(id)) messages += this.countOf(id);
+    return messages;
+  }
+
+  #visitRange(visit: Visit, range: MatchingRanges): void {
+    const end = Math.min(range.end, visit.end);
+    for (let id = range.start; id < end; id++) {
+      if (this.countOf(id) !== 0 && !visit.changed.has(id) && range.matches(id)) visit.each(id);
+    }
+    visit.next = range.end;
+  }
+
+  #beforeChange(id: number): void {
+    for (const { filter, each, next, end, changed } of this.#visits) {
+      if (id < next || id >= end || changed.has(id)) continue;
+      changed.add(id);
+      if (this.countOf(id) !== 0 && (filter === undefined || this.matches(id, filter))) each(id);
     }
   }
 
   #forEachHeld(group: number, each: (buffer: Buffer, start: number, end: number) => void): void {
     const end = this.#endOf(group);
     for (let id = group << GROUP_BITS; id < end; id++) {
-      if (this.#generations.get(id) === 0) continue;
+      if (this.generationOf(id) === 0) continue;
       const start = this.#strings.startOf(id);
       each(this.#strings.segment(id), start, start + this.#strings.lengthOf(id));
     }
@@ -380,39 +438,28 @@ export class SubjectIndex {
     return Math.min((group + 1) << GROUP_BITS, this.#strings.idLimit);
   }
 
-  #makeRoom(id: number): void {
-    this.#room = id + 1;
-    this.#counts.reserve(id + 1);
-    this.#firsts.reserve(id + 1);
-    this.#lasts.reserve(id + 1);
-    this.#generations.reserve(id + 1);
-  }
-
   #bear(id: number, subject: Buffer, start: number, end: number): void {
-    this.#counts.set(id, 0);
-    this.#generations.set(id, this.#nextGeneration);
+    this.#strings.setWord(id, GENERATION, this.#nextGeneration);
+    this.#summary.born(id, this.#nextGeneration, subject, start, end);
     this.#nextGeneration = Math.max(1, (this.#nextGeneration + 1) >>> 0);
-    this.#summary.born(id, subject, start, end);
   }
 
   #isDormant(id: number): boolean {
-    return this.#counts.get(id) === 0 && this.#generations.get(id) !== 0;
+    return this.countOf(id) === 0 && this.generationOf(id) !== 0;
   }
 
-  /** Removes some dormant subjects if there are too many. `born`: the new subject, which has no message yet. */
-  #releaseSome(born: number): void {
-    const dormant = this.#strings.size - this.#live;
-    if (dormant <= Math.max(DORMANT_MIN, this.#live)) return;
+  #releaseSomeDormant(): void {
     for (let looked = 0; looked < IDS_PER_BIRTH; looked++) {
-      if (this.#sweepAt >= this.#strings.idLimit) this.#sweepAt = 0;
-      const id = this.#sweepAt++;
-      if (id !== born && this.#isDormant(id)) this.#release(id);
+      this.#sweepAt = (this.#sweepAt + 1) % DORMANT_IDS;
+      if (this.#isDormant(this.#sweepAt)) this.#release(this.#sweepAt);
     }
   }
 
   #release(id: number): void {
-    this.#generations.set(id, 0);
+    this.#strings.setWord(id, GENERATION, 0);
     this.#strings.release(id);
+    this.#summary.released(id);
+    if (this.#live <= SUBJECTS_PER_SLICE) this.#known = undefined;
   }
 
   /** Encodes `u16 id within the page | u16 length | bytes` for each subject with messages. */
@@ -420,26 +467,18 @@ export class SubjectIndex {
     const first = page * IDS_PER_GROUP;
     const end = Math.min(first + IDS_PER_GROUP, this.#strings.idLimit);
     let bytes = 0;
-    for (let id = first; id < end; id++) if (this.#counts.get(id) !== 0) bytes += 4 + this.#strings.lengthOf(id);
+    for (let id = first; id < end; id++) if (this.countOf(id) !== 0) bytes += 4 + this.#strings.lengthOf(id);
     if (bytes === 0) return undefined;
     const value = Buffer.allocUnsafeSlow(bytes);
     let at = 0;
     for (let id = first; id < end; id++) {
-      if (this.#counts.get(id) === 0) continue;
+      if (this.countOf(id) === 0) continue;
       const start = this.#strings.startOf(id);
       const length = this.#strings.lengthOf(id);
       at = value.writeUInt16BE(id - first, at);
       at = value.writeUInt16BE(length, at);
-      at += this.#strings.segment(id).copy(value, at, start, start + length);
+      at = copyBytes(value, at, this.#strings.segment(id), start, start + length);
     }
     return value;
   }
-}
-
-function isLiteral(filter: SubjectFilter): boolean {
-  return !filter.subjects.some(hasWildcards);
-}
-
-function patternsOf(filter: SubjectFilter): SubjectPattern[] {
-  return filter.subjects.map((subject) => new SubjectPattern(subject));
 }

@@ -30,17 +30,23 @@ export interface SummaryMembers {
 export class SubjectGroup {
   /** Number of live messages. */
   messages = 0;
-  /** No live message of the group is above this sequence. */
+  /** Number of subjects, with or without messages. */
+  subjects = 0;
+  /** No live message of the group is below `first` or above `last`. */
+  first = 0;
   last = 0;
-  generations = 0;
-  #prefix: Buffer | undefined;
+  /** Generation of the subject that was added last. */
+  newest = 0;
+  /** Subjects added since the group was summarised. */
+  births = 0;
+  #prefix: Uint8Array | undefined;
   #prefixBytes = 0;
   #leastTokens = MANY_TOKENS;
   #mostTokens = 0;
   #tokens = new Uint32Array(TOKEN_WORDS);
 
   add(buffer: Buffer, start: number, end: number): void {
-    this.generations++;
+    this.births++;
     this.#shorten(buffer, start, end);
     let tokens = 0;
     let hash = beginToken(0);
@@ -63,7 +69,7 @@ export class SubjectGroup {
   }
 
   forgetSubjects(): void {
-    this.generations = 0;
+    this.births = 0;
     this.#prefix = undefined;
     this.#leastTokens = MANY_TOKENS;
     this.#mostTokens = 0;
@@ -74,7 +80,7 @@ export class SubjectGroup {
     if (this.messages === 0 || this.#prefix === undefined) return 'none';
     if (this.#mostTokens < pattern.tokens || (!pattern.open && this.#leastTokens > pattern.tokens)) return 'none';
     const common = Math.min(this.#prefixBytes, pattern.prefix.length);
-    if (this.#prefix.compare(pattern.prefix, 0, common, 0, common) !== 0) return 'none';
+    for (let at = 0; at < common; at++) if (this.#prefix[at] !== pattern.prefix[at]) return 'none';
     for (const hash of pattern.literals) if (!this.#mayHave(hash)) return 'none';
     const all =
       pattern.onlyPrefix &&
@@ -97,7 +103,8 @@ export class SubjectGroup {
   #shorten(buffer: Buffer, start: number, end: number): void {
     if (this.#prefix === undefined) {
       this.#prefixBytes = Math.min(end - start, MAX_PREFIX_BYTES);
-      this.#prefix = Buffer.from(buffer.subarray(start, start + this.#prefixBytes));
+      // A `Buffer` of this size would keep a whole pool of 8 KiB alive.
+      this.#prefix = new Uint8Array(buffer.subarray(start, start + this.#prefixBytes));
       return;
     }
     let common = 0;
@@ -108,23 +115,26 @@ export class SubjectGroup {
 }
 
 export class SubjectSummary {
-  #groups: SubjectGroup[] = [];
+  /** A group without subjects is undefined. */
+  #groups: (SubjectGroup | undefined)[] = [];
   readonly #members: SummaryMembers;
 
   constructor(members: SummaryMembers) {
     this.#members = members;
   }
 
-  get groups(): readonly SubjectGroup[] {
+  get groups(): readonly (SubjectGroup | undefined)[] {
     return this.#groups;
   }
 
   /** The subject in buffer[start, end) was given the id `id`. */
-  born(id: number, buffer: Buffer, start: number, end: number): void {
+  born(id: number, generation: number, buffer: Buffer, start: number, end: number): void {
     const number = id >>> GROUP_BITS;
-    while (this.#groups.length <= number) this.#groups.push(new SubjectGroup());
-    const group = this.#groups[number]!;
-    if (group.generations >= BIRTHS_PER_LOOK) {
+    while (this.#groups.length < number) this.#groups.push(undefined);
+    const group = (this.#groups[number] ??= new SubjectGroup());
+    group.subjects++;
+    group.newest = generation;
+    if (group.births >= BIRTHS_PER_LOOK) {
       group.forgetSubjects();
       this.#members.forEachOf(number, (otherBuffer, otherStart, otherEnd) => {
         group.add(otherBuffer, otherStart, otherEnd);
@@ -135,12 +145,19 @@ export class SubjectSummary {
 
   added(id: number, seq: number): void {
     const group = this.#groups[id >>> GROUP_BITS]!;
-    group.messages++;
+    if (group.messages++ === 0) group.first = seq;
     group.last = seq;
   }
 
   removed(id: number): void {
     this.#groups[id >>> GROUP_BITS]!.messages--;
+  }
+
+  /** The id no longer belongs to a subject. */
+  released(id: number): void {
+    if (--this.#groups[id >>> GROUP_BITS]!.subjects > 0) return;
+    this.#groups[id >>> GROUP_BITS] = undefined;
+    while (this.#groups.length > 0 && this.#groups.at(-1) === undefined) this.#groups.pop();
   }
 
   clear(): void {

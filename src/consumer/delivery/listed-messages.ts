@@ -1,0 +1,125 @@
+/**
+ * Owns a consumer's way through the list of `last_per_subject`: the next sequence, and how many listed messages are still
+ * in the stream. The list may have millions of entries, so they are counted once, in slices, and the counts are then kept
+ * up to date page by page.
+ */
+import type { Seq } from '../../base/brand.ts';
+import { lowerBound } from '../../base/lower-bound.ts';
+import { runInSlices, type Sliced } from '../../base/slices.ts';
+import type { SeqList, StreamReader } from '../../stream/index.ts';
+
+const PAGE_BITS = 12;
+const PAGES_PER_SLICE = 8;
+
+export class ListedMessages {
+  /** Resolves when `isPrepared` is true, or after `close`. */
+  readonly prepared: Promise<void>;
+  readonly #stream: Pick<StreamReader, 'isLive'>;
+  readonly #list: SeqList;
+  /** No entry below this sequence is still to be read. */
+  #from: number;
+  /** Position of the next entry; -1 until the list is ready. */
+  #at = -1;
+  /** Live messages in each of the pages counted so far. Only valid for pages after that of `#at`. */
+  readonly #live: number[] = [];
+  #isPrepared = false;
+  #isClosed = false;
+
+  constructor(stream: Pick<StreamReader, 'isLive' | 'runtime'>, list: SeqList, from: number) {
+    this.#stream = stream;
+    this.#list = list;
+    this.#from = from;
+    this.prepared = runInSlices(this.#prepare(), stream.runtime);
+  }
+
+  /** Until this is true, `last`, `take` and `count` do all remaining preparation at once. */
+  get isPrepared(): boolean {
+    return this.#isPrepared;
+  }
+
+  /** The highest sequence of the list. */
+  get last(): number {
+    return this.#seqs().at(-1) ?? 0;
+  }
+
+  /** No entry below this sequence is still to be read; undefined if none is left. */
+  get position(): number | undefined {
+    return this.#at < 0 ? this.#from : this.#list.seqs[this.#at];
+  }
+
+  /** Returns the next sequence, whose message may be gone; undefined at the end. */
+  take(): number | undefined {
+    const seqs = this.#seqs();
+    // The count of a page is exact at least until its first entry is taken.
+    while (this.#at % (1 << PAGE_BITS) === 0 && this.#live[this.#at >>> PAGE_BITS] === 0) this.#at += 1 << PAGE_BITS;
+    return this.#at < seqs.length ? seqs[this.#at++] : undefined;
+  }
+
+  /** Undoes the last `take`. */
+  putBack(): void {
+    this.#at--;
+  }
+
+  /** Number of listed messages that are still to be read, and in the stream. */
+  count(): number {
+    while (this.#countPage());
+    const page = this.#at >>> PAGE_BITS;
+    let count = this.#countLive(this.#at, (page + 1) << PAGE_BITS);
+    for (let later = page + 1; later < this.#live.length; later++) count += this.#live[later]!;
+    return count;
+  }
+
+  /** Message `seq` leaves the stream. Returns true if it is known as still to be read. */
+  removed(seq: number): boolean {
+    if (this.#at < 0) return false;
+    const at = this.#positionOf(seq);
+    if (at < this.#at || this.#list.seqs[at] !== seq) return false;
+    if (at >>> PAGE_BITS < this.#live.length) this.#live[at >>> PAGE_BITS]!--;
+    return true;
+  }
+
+  /** Every message below `seq` left the stream. */
+  removedBelow(seq: number): void {
+    this.#from = Math.max(this.#from, seq);
+    if (this.#at >= 0) this.#at = Math.max(this.#at, this.#positionOf(seq));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  *#prepare(): Sliced<void> {
+    while (!this.#list.isReady) {
+      yield;
+      if (this.#isClosed) return;
+      this.#list.advance();
+    }
+    while (!this.#isClosed && this.#countPage()) if (this.#live.length % PAGES_PER_SLICE === 0) yield;
+    this.#isPrepared = true;
+  }
+
+  #seqs(): Float64Array {
+    if (this.#at < 0) this.#at = this.#positionOf(this.#from);
+    return this.#list.seqs;
+  }
+
+  #positionOf(seq: number): number {
+    const { seqs } = this.#list;
+    return lowerBound(seqs.length, (at) => seqs[at]! < seq);
+  }
+
+  /** Counts one more page. Returns false if all are counted. */
+  #countPage(): boolean {
+    const start = this.#live.length << PAGE_BITS;
+    if (start >= this.#seqs().length) return false;
+    this.#live.push(this.#countLive(Math.max(start, this.#at), start + (1 << PAGE_BITS)));
+    return true;
+  }
+
+  #countLive(start: number, end: number): number {
+    const { seqs } = this.#list;
+    let count = 0;
+    for (let at = start; at < end && at < seqs.length; at++) if (this.#stream.isLive(seqs[at]! as Seq)) count++;
+    return count;
+  }
+}

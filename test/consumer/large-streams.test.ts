@@ -1,0 +1,184 @@
+/** Consumers on a real stream, with lists and crowds that are too large for one slice or one step. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { TimestampUs } from '../../src/base/brand.ts';
+import { silentLogger } from '../../src/base/logger.ts';
+import { createConsumers, type ConsumerConfig, type ConsumerSet } from '../../src/consumer/index.ts';
+import { ExhaustedMessages } from '../../src/consumer/state/exhausted-messages.ts';
+import { createStream, type CreatedStream, type StreamConfig } from '../../src/stream/index.ts';
+import { plainStreamConfig } from '../harness/stream-config.ts';
+import { Random } from '../sim/random.ts';
+import { FakeGroup } from '../stream/fake-group.ts';
+import { checkpoint, encodeMessages, FakeRuntime, sortedPages, START_US } from '../stream/stream-fixture.ts';
+import { consumerConfig } from './configs.ts';
+import { FakeOutlet } from './fake-outlet.ts';
+import { place } from './scenario.ts';
+
+const KEYS = 36_000;
+
+class Leader {
+  readonly group = new FakeGroup();
+  readonly runtime = new FakeRuntime();
+  readonly outlet = new FakeOutlet();
+  readonly stream: CreatedStream;
+  consumers!: ConsumerSet;
+
+  constructor(config: Partial<StreamConfig> = {}) {
+    const { group, runtime, outlet } = this;
+    const common = { runtime, logger: silentLogger };
+    this.stream = createStream({
+      ...common,
+      account: 'A',
+      config: plainStreamConfig(config),
+      revision: 1,
+      createdUs: START_US as TimestampUs,
+      group,
+      createExtension: (host) => (this.consumers = createConsumers(host, { ...common, outlet })),
+    });
+    group.attach(this.stream.machine);
+  }
+
+  /** Stores a message for each of the keys [from, to). */
+  put(from: number, to: number): void {
+    const messages = encodeMessages(Array.from({ length: to - from }, (_, i) => ({ subject: `k.${from + i}` })));
+    this.stream.instance.submit({ messages, count: to - from, settle: () => undefined });
+    this.group.run();
+  }
+
+  /** Commits entries and lets time pass until `isDone`. */
+  async until(isDone: () => boolean): Promise<void> {
+    for (let turns = 0; !isDone(); turns++) {
+      assert.ok(turns < 5000);
+      this.group.run();
+      this.runtime.advance(1);
+      await nextTurn();
+    }
+  }
+
+  async settled<T>(promise: Promise<T>): Promise<T> {
+    let isDone = false;
+    const watched = promise.finally(() => (isDone = true));
+    await this.until(() => isDone);
+    return watched;
+  }
+
+  create(config: Partial<ConsumerConfig>): ReturnType<ConsumerSet['create']> {
+    return this.consumers.create(consumerConfig(config), '');
+  }
+
+  async pull(name: string, batch: number): Promise<ReturnType<typeof place>[]> {
+    this.outlet.take();
+    this.consumers.pull(name, { reply: 'inbox', headers: Buffer.alloc(0), body: Buffer.from(`{"batch":${batch}}`) });
+    await this.until(() => this.outlet.sent.length >= batch);
+    return this.outlet
+      .take()
+      .filter(({ kind }) => kind === 'message')
+      .map(place);
+  }
+}
+
+test('a watcher of many keys starts at the moment of its creation, counts right, and frees its list once it is read', async () => {
+  const leader = new Leader({ maxMsgsPerSubject: 1 });
+  const { machine, instance } = leader.stream;
+  leader.put(0, KEYS);
+  leader.put(0, 10);
+  const created = leader.create({ deliverPolicy: 'last_per_subject', ackPolicy: 'none' });
+  leader.group.run();
+  // The list is not complete yet, and neither is it when the checkpoint begins.
+  leader.put(KEYS - 5000, KEYS + 3);
+  const pages = new Map<string, Buffer>();
+  checkpoint(machine, pages);
+  const info = await leader.settled(created);
+  assert.ok(info.ok);
+  assert.equal(info.value.numPending, KEYS + 3);
+  assert.deepEqual((await leader.pull('C', 1))[0], { attempts: 1, seq: 11, consumerSeq: 1, pending: KEYS + 2 });
+
+  const restored = new Leader({ maxMsgsPerSubject: 1 });
+  await restored.settled(
+    restored.stream.machine.restore({ appliedIndex: instance.appliedIndex, pages: sortedPages(pages) }),
+  );
+  assert.equal(restored.consumers.info('C')?.numPending, KEYS + 3);
+
+  leader.put(20_000, 20_100);
+  await leader.settled(instance.execute({ op: 'purge', filter: undefined, seq: KEYS - 5001, keep: undefined }));
+  const { messages } = instance.state();
+  assert.equal(leader.consumers.info('C')?.numPending, messages);
+  const read = await leader.pull('C', 13);
+  const replaced = Array.from({ length: 10 }, (_, i) => KEYS + 1 + i);
+  assert.deepEqual(
+    read.map(({ seq }) => seq),
+    [KEYS - 5001, KEYS - 5000, ...replaced, KEYS + 11],
+  );
+  assert.equal(read.at(-1)?.pending, messages - 13);
+
+  const listPages = (): number => [...pages.keys()].filter((key) => key.length === 10).length;
+  assert.equal(listPages(), 3);
+  leader.runtime.advance(10_000);
+  leader.group.run();
+  checkpoint(machine, pages);
+  assert.equal(listPages(), 0);
+});
+
+test('with many consumers, a purge takes smaller steps, and each consumer hears of the messages that concern it', async () => {
+  const leader = new Leader();
+  const names = Array.from({ length: 200 }, (_, i) => `c${i}`);
+  leader.put(0, 2000);
+  const filterOf = (i: number): string[] => (i % 2 === 0 ? ['k.*'] : [`k.${i}`]);
+  await leader.settled(Promise.all(names.map((name, i) => leader.create({ name, filterSubjects: filterOf(i) }))));
+  await leader.pull('c0', 5);
+  await leader.settled(leader.create({ name: 'c0', filterSubjects: ['other'] }));
+  const state = (name: string): unknown[] => {
+    const info = leader.consumers.info(name);
+    return [info?.numPending, info?.numAckPending];
+  };
+  assert.deepEqual(['c0', 'c1', 'c2', 'c199'].map(state), [
+    [0, 5],
+    [1, 0],
+    [2000, 0],
+    [1, 0],
+  ]);
+  const before = leader.group.entries.size;
+  const purge = leader.stream.instance.execute({ op: 'purge', filter: 'k.*', seq: 1901, keep: undefined });
+  assert.deepEqual(await leader.settled(purge), { kind: 'done', purged: 1900 });
+  assert.ok(leader.group.entries.size - before >= 3);
+  assert.deepEqual(['c0', 'c1', 'c2', 'c199'].map(state), [
+    [0, 0],
+    [0, 0],
+    [100, 0],
+    [0, 0],
+  ]);
+});
+
+test('more pending messages than one search covers are all redelivered or given up', async () => {
+  const leader = new Leader();
+  leader.put(0, KEYS);
+  await leader.settled(leader.create({ maxAckPending: -1, maxDeliver: 1, ackWaitMs: 60_000 }));
+  await leader.pull('C', KEYS);
+  assert.equal(leader.consumers.info('C')?.numAckPending, KEYS);
+  leader.runtime.advance(61_000);
+  assert.equal(leader.consumers.info('C')?.numAckPending, 0);
+});
+
+test('exhausted messages agree with a plain map, also in the order in which they are released', () => {
+  const random = new Random(3);
+  const exhausted = new ExhaustedMessages();
+  const model = new Map<number, number>();
+  for (let step = 100; step < 3000; step++) {
+    const seq = step - random.integer(0, 40);
+    exhausted.set(seq, 2);
+    model.set(seq, 2);
+    const acked = step - random.integer(0, 100);
+    assert.equal(exhausted.delete(acked), model.delete(acked));
+    if (random.chance(0.05)) {
+      const released: number[] = [];
+      exhausted.deleteThrough(acked, (done) => released.push(done));
+      assert.deepEqual(
+        released,
+        [...model.keys()].filter((each) => each <= acked),
+      );
+      for (const done of released) model.delete(done);
+    }
+    assert.equal(exhausted.lowest, Math.min(...model.keys()));
+  }
+});

@@ -1,0 +1,126 @@
+/** Work on more subjects than one slice covers, while the stream changes between the slices. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runAtOnce, type Sliced } from '../../src/base/slices.ts';
+import { SubjectMatcher } from '../../src/base/subjects.ts';
+import { SubjectIndex } from '../../src/stream/store/subject-index.ts';
+import { subjectCounts } from '../../src/stream/store/subject-listing.ts';
+import type { SubjectFilter } from '../../src/stream/index.ts';
+import { Random } from '../sim/random.ts';
+
+const SUBJECTS = 40_000;
+const subjectOf = (number: number): string => `k.${(number * 7919) % SUBJECTS}.${number % 4 === 0 ? 'b' : 'a'}`;
+
+/** An index with one message for each subject, and its sequence in `lasts`. */
+class Keys {
+  readonly index = new SubjectIndex(0x30);
+  readonly lasts = new Map<string, number>();
+  #seq = 0;
+
+  constructor() {
+    for (let number = 0; number < SUBJECTS; number++) this.put(subjectOf(number));
+  }
+
+  put(subject: string): void {
+    const id = this.index.intern(Buffer.from(subject), 0, subject.length);
+    this.index.added(id, ++this.#seq);
+    if (this.lasts.has(subject)) this.index.removed(id);
+    this.lasts.set(subject, this.#seq);
+  }
+
+  remove(subject: string): void {
+    if (this.lasts.delete(subject)) this.index.removed(this.index.find(Buffer.from(subject), 0, subject.length));
+  }
+}
+
+/** Runs `work`, and `between` after each slice but the last. */
+function interleaved<T>(work: Sliced<T>, between: () => void): T {
+  for (let step = work.next(); ; step = work.next()) {
+    if (step.done === true) return step.value;
+    between();
+  }
+}
+
+test('a visit sees each subject as it was at the start, whatever changes between the slices', () => {
+  const keys = new Keys();
+  const random = new Random(1);
+  const filter = new SubjectMatcher(['k.*.a']);
+  const expected = [...keys.lasts].filter(([subject]) => subject.endsWith('a'));
+  assert.equal(
+    keys.index.lowestLast(filter, (id) => keys.index.exactLast(id)),
+    2,
+  );
+  const seen: [string, number][] = [];
+  let pauses = 0;
+  const visit = keys.index.visit(filter, (id) => seen.push([keys.index.toString(id), keys.index.exactLast(id)]));
+  interleaved(visit, () => {
+    pauses++;
+    for (let i = 0; i < 2000; i++) {
+      keys.put(subjectOf(random.integer(0, SUBJECTS)));
+      keys.remove(subjectOf(random.integer(0, SUBJECTS)));
+      keys.put(`k.new${pauses}-${i}.a`);
+    }
+  });
+  assert.ok(pauses >= 2);
+  assert.equal(seen.sort(([, a], [, b]) => a - b).join(), expected.join());
+});
+
+test('pages of subjects are sorted, and leave out none that stays while others come and go', () => {
+  const keys = new Keys();
+  const filter = new SubjectMatcher(['k.*.a']);
+  const all = [...keys.lasts.keys()].filter((subject) => subject.endsWith('a')).sort();
+  for (const offset of [0, 12_345, 29_000, 30_000]) {
+    const { total, page } = runAtOnce(subjectCounts(keys.index, filter, { offset, limit: 3000 }));
+    assert.equal(total, 30_000);
+    assert.equal(
+      [...page].join(),
+      all
+        .slice(offset, offset + 3000)
+        .map((subject) => [subject, 1])
+        .join(),
+    );
+  }
+  let gone = 0;
+  const { page } = interleaved(subjectCounts(keys.index, filter, { offset: 0, limit: Infinity }), () => {
+    for (let i = 0; i < 100; i++) {
+      keys.remove(subjectOf((gone += 7)));
+      keys.put(`other.${gone}`);
+    }
+  });
+  assert.ok(gone > 0);
+  assert.equal(
+    Array.from(page, ([subject]) => subject).join(),
+    all.filter((subject) => keys.lasts.has(subject)).join(),
+  );
+});
+
+test('a learned filter is compared only with the subjects near new ones, and stays right', () => {
+  const keys = new Keys();
+  const matcher = new SubjectMatcher(['*.*.b']);
+  let compared = 0;
+  const filter: SubjectFilter = {
+    subjects: matcher.subjects,
+    matches: (subject, start, end) => ++compared > 0 && matcher.matches(subject, start, end),
+  };
+  runAtOnce(keys.index.learn(filter));
+  compared = 0;
+  assert.deepEqual([keys.index.countMatching(filter), keys.index.select(filter).size, compared], [10_000, 10_000, 0]);
+  keys.remove(subjectOf(5001));
+  keys.put('k.takes-that-id.b');
+  assert.deepEqual([keys.index.countMatching(filter), compared], [10_001, 256]);
+});
+
+test('the index gives its memory back when subjects go, wherever the remaining ones are', () => {
+  const keys = new Keys();
+  const full = keys.index.memoryBytes;
+  assert.ok(full < SUBJECTS * 75, `${full / SUBJECTS} bytes for each subject`);
+  for (let number = 0; number < SUBJECTS - 100; number++) keys.remove(subjectOf(number));
+  assert.ok(keys.index.memoryBytes < full / 15, `${keys.index.memoryBytes} of ${full} bytes`);
+  assert.equal(
+    keys.index
+      .matching(undefined)
+      .map((id) => keys.index.toString(id))
+      .join(),
+    [...keys.lasts.keys()].join(),
+  );
+});
