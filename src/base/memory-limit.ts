@@ -1,5 +1,10 @@
 /** Owns how much memory this process may use. */
 import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+
+const MIB = 1024 * 1024;
+/** With less memory than this, caches are smaller in proportion. */
+const FULL_CACHES_BYTES = 1536 * MIB;
 
 /**
  * The lowest of the machine's memory, the limit of this process's cgroup, and `MILLRACE_MEMORY_LIMIT`. The launcher
@@ -9,4 +14,10 @@ export function memoryLimitBytes(): number {
   // Without a limit, `constrainedMemory` gives 0, undefined or a number near 2^64, depending on the system.
   const limits = [totalmem(), process.constrainedMemory(), Number(process.env['MILLRACE_MEMORY_LIMIT'])];
   return Math.min(...limits.filter((bytes) => bytes > 0));
+}
+
+/** Size of a cache that has `mebibytes` where memory is plentiful. The heap's limit stands for half of the memory. */
+export function cacheBytes(mebibytes: number): number {
+  const memoryBytes = Math.min(memoryLimitBytes(), 2 * getHeapStatistics().heap_size_limit);
+  return Math.floor(mebibytes * MIB * Math.min(1, memoryBytes / FULL_CACHES_BYTES));
 }

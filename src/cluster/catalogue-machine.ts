@@ -78,13 +78,6 @@ export class CatalogueMachine implements StateMachine {
   #frozen: (readonly [GroupId, StreamAssignment | undefined])[] = [];
   #frozenHead: Head | undefined;
   #written = 0;
-  /**
-   * Applied entries that are not reported as dead yet. The first `#frozenEntries` of them are in the checkpoint being
-   * written.
-   */
-  #entries: LogIndex[] = [];
-  #frozenEntries = 0;
-  #dead: LogIndex[] = [];
 
   constructor(state: CatalogueState, listener: MetaListener) {
     this.#shown = state;
@@ -101,7 +94,6 @@ export class CatalogueMachine implements StateMachine {
     for (const entry of entries) {
       this.#digest = crc32c(entry.body, this.#digest);
       const results = decodeRecords(entry.body).map((record) => this.#state.apply(record));
-      this.#entries.push(entry.index);
       this.#lastEntry = entry.index;
       this.#showIfAhead();
       this.#listener.applied(entry, results);
@@ -132,7 +124,6 @@ export class CatalogueMachine implements StateMachine {
     this.#frozen = [...this.#changed].map((group) => [group, this.#state.streamOfGroup(group)]);
     this.#changed = new Set();
     this.#written = 0;
-    this.#frozenEntries = this.#entries.length;
     this.#frozenHead = {
       version: FORMAT_VERSION,
       nextGroup: this.#state.nextGroup,
@@ -163,17 +154,9 @@ export class CatalogueMachine implements StateMachine {
   }
 
   endCheckpoint(durable: boolean): void {
-    if (durable) this.#dead.push(...this.#entries.splice(0, this.#frozenEntries));
-    else for (const [group] of this.#frozen) this.#changed.add(group);
+    if (!durable) for (const [group] of this.#frozen) this.#changed.add(group);
     this.#frozen = [];
     this.#frozenHead = undefined;
-    this.#frozenEntries = 0;
-  }
-
-  takeDeadEntries(): LogIndex[] {
-    const dead = this.#dead;
-    this.#dead = [];
-    return dead;
   }
 
   async restore(checkpoint: {
@@ -201,8 +184,6 @@ export class CatalogueMachine implements StateMachine {
     if (head !== undefined) this.#state.replace({ ...head, assignments });
     this.#showIfAhead();
     this.#changed.clear();
-    this.#entries = [];
-    this.#frozenEntries = 0;
   }
 
   close(): void {

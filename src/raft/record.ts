@@ -46,13 +46,14 @@ const AT_ORIGINAL = 36;
 export type RecordDefect = 'length' | 'checksum' | 'version' | 'kind' | 'group' | 'index' | 'term';
 
 /**
- * Allocates a record with room for `bodyBytes` after the header. The caller must fill the whole body. The memory is not
- * from Node's pool: records stay in caches and memory streams, where each would keep 8 KiB of the pool alive.
+ * Allocates a record with room for `bodyBytes` after the header. The caller must fill the whole body. Unless it is
+ * `pooled`, the memory is not from Node's pool: a record that is kept would keep 8 KiB of the pool alive.
  */
-export function allocateRecord(bodyBytes: number): Buffer {
-  const record = Buffer.allocUnsafeSlow(RECORD_HEADER_BYTES + bodyBytes);
-  record.fill(0, 0, RECORD_HEADER_BYTES);
-  return record;
+export function allocateRecord(bodyBytes: number, memory: 'own' | 'pooled' = 'own'): Buffer {
+  const bytes = RECORD_HEADER_BYTES + bodyBytes;
+  return memory === 'pooled'
+    ? Buffer.allocUnsafe(bytes)
+    : Buffer.allocUnsafeSlow(bytes).fill(0, 0, RECORD_HEADER_BYTES);
 }
 
 /** Returns `view`, or a copy if keeping the view would keep much more memory alive than the record needs. */
@@ -73,17 +74,19 @@ export function sealRecord(
     readonly term: Term;
     /** `chainChecksum` of the previous entry. */
     readonly previousChecksum: number;
+    /** For a compacted body: `chainChecksum` of the entry as it was replicated. */
+    readonly originalChecksum?: number | undefined;
   },
 ): Entry {
   record.writeUInt32BE(header.previousChecksum, AT_PREVIOUS);
   record[AT_VERSION] = FORMAT_VERSION;
   record[AT_KIND] = KIND_CODES[header.kind];
-  record.writeUInt16BE(0, AT_FLAGS);
+  record.writeUInt16BE(header.originalChecksum === undefined ? 0 : FLAG_COMPACTED, AT_FLAGS);
   record.writeUInt32BE(header.group, AT_GROUP);
   writeSafeInteger(record, header.index, AT_INDEX);
   writeSafeInteger(record, header.term, AT_TERM);
   record.writeUInt32BE(record.length - RECORD_HEADER_BYTES, AT_BODY_LENGTH);
-  record.writeUInt32BE(0, AT_ORIGINAL);
+  record.writeUInt32BE(header.originalChecksum ?? 0, AT_ORIGINAL);
   record.writeUInt32BE(crc32c(record.subarray(AT_PREVIOUS)), 0);
   return {
     index: header.index,
@@ -133,26 +136,16 @@ export function chainChecksum(record: Buffer): number {
   return record.readUInt32BE(isCompacted(record) ? AT_ORIGINAL : 0);
 }
 
-/** True if `record` directly follows the entry with the chain checksum `previousChecksum`. */
-export function chains(record: Buffer, previousChecksum: number): boolean {
-  return record.readUInt32BE(AT_PREVIOUS) === previousChecksum;
+/** `chainChecksum` of the entry before this one. */
+export function previousChecksum(record: Buffer): number {
+  return record.readUInt32BE(AT_PREVIOUS);
+}
+
+/** True if `record` directly follows the entry with the chain checksum `checksum`. */
+export function chains(record: Buffer, checksum: number): boolean {
+  return previousChecksum(record) === checksum;
 }
 
 export function isCompacted(record: Buffer): boolean {
   return (record.readUInt16BE(AT_FLAGS) & FLAG_COMPACTED) !== 0;
-}
-
-/**
- * Returns a record that replaces the one of `entry`, with a smaller `body` (copied) that means the same to the state
- * machine.
- */
-export function compactedRecord(entry: Entry, body: Buffer): Buffer {
-  const record = allocateRecord(body.length);
-  entry.record.copy(record, 0, 0, RECORD_HEADER_BYTES);
-  body.copy(record, RECORD_HEADER_BYTES);
-  record.writeUInt16BE(FLAG_COMPACTED, AT_FLAGS);
-  record.writeUInt32BE(body.length, AT_BODY_LENGTH);
-  record.writeUInt32BE(chainChecksum(entry.record), AT_ORIGINAL);
-  record.writeUInt32BE(crc32c(record.subarray(AT_PREVIOUS)), 0);
-  return record;
 }

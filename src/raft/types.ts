@@ -2,31 +2,11 @@
  * Owns the types that raft shares with its users: entries, the state machine's contract, and the interface of groups
  * and their host. The algorithm is in core/; timers, disk and network belong to the host.
  */
-import type { Brand, NodeId } from '../base/brand.ts';
+import type { NodeId } from '../base/brand.ts';
+import type { Entry, GroupId, LogIndex, Term } from './entry.ts';
+import type { KeptRecords } from './kept-records.ts';
 
-export type Term = Brand<number, 'Term'>;
-/** A position in a group's log; 1 is the first entry. */
-export type LogIndex = Brand<number, 'LogIndex'>;
-/** Number of a group, assigned by the catalogue and never reused. 1 is the meta group. */
-export type GroupId = Brand<number, 'GroupId'>;
-
-export const META_GROUP = 1 as GroupId;
-
-/** `normal` entries belong to the state machine, all others to Raft itself. */
-export type EntryKind = 'normal' | 'empty' | 'membership';
-
-/**
- * One entry of a group's log. `record` is the same buffer that is stored, sent to peers, and read back: a header of
- * `RECORD_HEADER_BYTES` (see record.ts), followed by the body. It must not be changed after it was proposed.
- */
-export interface Entry {
-  readonly index: LogIndex;
-  readonly term: Term;
-  readonly kind: EntryKind;
-  readonly record: Buffer;
-  /** The part of `record` after the header. */
-  readonly body: Buffer;
-}
+export * from './entry.ts';
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader' | 'learner';
 
@@ -74,6 +54,32 @@ export interface PeerStatus {
 export interface PageSink {
   put(key: Buffer, value: Buffer): void;
   delete(key: Buffer): void;
+}
+
+/** Pages whose keys begin with this byte or a higher one hold no data of users, and may be many and large. */
+export const BULK_PAGES = 0x80;
+
+/**
+ * Reads a page of the last durable checkpoint, synchronously; undefined if it has no such page. For a page that has
+ * changed since, the result is not defined while the next checkpoint is being written.
+ * @throws {StorageError} if the page is damaged, which also stops the node
+ */
+export type PageReader = (key: Buffer) => Buffer | undefined;
+
+export type Pages = AsyncIterable<readonly [Buffer, Buffer]>;
+
+/** The pages that a state machine had before store format 4. `restore` must still accept them. */
+export interface FormerFormat {
+  /** First bytes of the keys of pages that are no longer written. The next checkpoint replaces them all. */
+  readonly retiredPages: { readonly first: number; readonly last: number };
+  /** Converts the pages of a checkpoint, which come in key order, for a replica that only knows the former format. */
+  convert(pages: Pages): Pages;
+}
+
+/** Entries that are stored together, and their size. */
+export interface PackSpan {
+  readonly last: LogIndex;
+  readonly bytes: number;
 }
 
 /** Changes of a memory group's pages that survive the loss of all memory. */
@@ -144,21 +150,17 @@ export interface StateMachine {
   writePages(sink: PageSink, maxBytes: number): boolean;
   /** The last checkpoint is durable, or (false) was abandoned: its pages then count as changed again. */
   endCheckpoint(durable: boolean): void;
-  /**
-   * Returns the entries whose records contain nothing that the state machine still needs, at or below the index of the
-   * checkpoint that has just become durable. Each is reported once. The host deletes them when no follower may need
-   * them either.
-   */
-  takeDeadEntries(): LogIndex[];
+
+  /** Undefined if a checkpoint makes all entries before it unnecessary. A restore may replace the object. */
+  readonly records?: KeptRecords | undefined;
+  /** Undefined if the pages have never changed their format. */
+  readonly formerFormat?: FormerFormat | undefined;
 
   /**
    * Replaces the whole state by that of a checkpoint, whose `pages` come in key order. Later entries follow through
    * `apply`.
    */
-  restore(checkpoint: {
-    readonly appliedIndex: LogIndex;
-    readonly pages: AsyncIterable<readonly [Buffer, Buffer]>;
-  }): Promise<void>;
+  restore(checkpoint: { readonly appliedIndex: LogIndex; readonly pages: Pages }): Promise<void>;
 
   /**
    * For memory groups. Returns the changes since the last call of those pages that survive a loss of all memory;
@@ -208,22 +210,19 @@ export interface GroupHandle {
   hasLease(): boolean;
 
   /**
-   * Reads the record of an entry that is still needed (not reported as dead), from memory or disk, and verifies it.
+   * Reads the record of an entry that is still needed (see `KeptRecords`), from memory or disk, and verifies it.
    * @throws {StorageError} STORAGE_CORRUPT if the checksum is wrong; a repair from a peer has then started.
    */
   readRecord(index: LogIndex): Promise<Buffer>;
   /** Like `readRecord`, but only from memory. */
   cachedRecord(index: LogIndex): Buffer | undefined;
+  /** The pack with the entry, if there is one: reading any of its records brings the others into memory. */
+  packOf(index: LogIndex): PackSpan | undefined;
   /**
-   * Index of the last entry that is no longer part of the log: no restart applies it again, and no follower receives it
-   * as an entry. It increases after each checkpoint.
+   * Returns a reader for the checkpoints of the current state. Get a new one in `restore`: the old one still reads the
+   * old state's pages, until the restore has ended.
    */
-  readonly compactableThrough: LogIndex;
-  /**
-   * Replaces the stored body of an entry at or below `compactableThrough` by one without its dead parts. The new body
-   * must mean the same to its readers. Written with the next batch on this node only.
-   */
-  compactRecord(index: LogIndex, body: Buffer): void;
+  pageReader(): PageReader;
 
   /**
    * For memory groups: true if this replica, or the whole group, started again after all members had lost their memory.
@@ -325,6 +324,16 @@ export interface GroupOptions {
   readonly machine: StateMachineFactory;
 }
 
+/** What the groups of a node take. */
+export interface StoreUsage {
+  /** Size of the batch log and its index on disk. */
+  readonly fileBytes: number;
+  /** The part of `fileBytes` that waits to be freed. An estimate. */
+  readonly garbageBytes: number;
+  /** Memory for finding records. */
+  readonly indexBytes: number;
+}
+
 /** All groups of this node. They share one timer, one disk write per turn, and one frame per peer and turn. */
 export interface RaftHost {
   readonly node: NodeId;
@@ -343,6 +352,7 @@ export interface RaftHost {
   groups(): Iterable<GroupHandle>;
   /** True if any data of the group is stored on this node, whether the group is open or not. */
   isStored(id: GroupId): boolean;
+  usage(): StoreUsage;
   /** Groups stored on this node that are not open. They are kept and reported, and only deleted on request. */
   storedGroups(): Promise<readonly GroupId[]>;
   /** Deletes the group and all its data on this node. Only after the catalogue's decision is committed and applied. */

@@ -5,11 +5,13 @@
 import type { LastingPages } from '../raft/index.ts';
 import { CONFIG_PAGE, EXTENSION_PAGES, HEAD_PAGE, headOf } from './stream-pages.ts';
 import { ReplicatedState } from './replicated-state.ts';
+import { BlockCache } from './store/block-cache.ts';
 import type { StreamExtension } from './types.ts';
 
 /** For a state without messages. */
 const NO_EVENTS = {
-  listener: { removed: () => undefined, blockEmptied: () => undefined, blockThinned: () => undefined },
+  listener: { removed: () => undefined },
+  home: { cache: new BlockCache(0), readPage: () => Buffer.alloc(0) },
   clock: { timeAfterUs: (sinceUs: number) => sinceUs },
 };
 
@@ -43,7 +45,7 @@ export class LastingState {
     const empty = new ReplicatedState(config, { revision: configRevision, ...NO_EVENTS });
     empty.clockUs = clockUs;
     const pages: (readonly [Buffer, Buffer | undefined])[] = [
-      [Buffer.of(HEAD_PAGE), Buffer.from(JSON.stringify(headOf(empty, [])))],
+      [Buffer.of(HEAD_PAGE), Buffer.from(JSON.stringify(headOf(empty)))],
       [Buffer.of(CONFIG_PAGE), Buffer.from(JSON.stringify(config))],
     ];
     for (const [key, value] of consumers?.pages ?? []) {

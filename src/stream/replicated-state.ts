@@ -7,6 +7,8 @@ import type { LogIndex } from '../raft/index.ts';
 import { DedupeWindow } from './publish/dedupe-window.ts';
 import { ExpiryIndex, type AgeClock } from './expiry/expiry-index.ts';
 import { MessageStore, type RemovalListener } from './store/message-store.ts';
+import type { BlockHome } from './store/block.ts';
+import { Erasures } from './removal/erasures.ts';
 import { OpenPurges } from './removal/open-purges.ts';
 import { StreamDigest } from './stream-digest.ts';
 import { ScheduleIndex } from './schedules/schedule-index.ts';
@@ -19,6 +21,9 @@ export interface Sweep {
   readonly until: number;
 }
 
+/** The longest history of a bucket. */
+const MAX_LINKED_PER_SUBJECT = 64;
+
 export class ReplicatedState {
   readonly store: MessageStore;
   readonly dedupe = new DedupeWindow();
@@ -26,6 +31,7 @@ export class ReplicatedState {
   readonly expiries: ExpiryIndex;
   readonly sources = new SourcePositions();
   readonly purges = new OpenPurges();
+  readonly erasures = new Erasures();
   readonly digest = new StreamDigest();
   configRevision: number;
   /** Distinguishes this stream from earlier ones of the same name; empty for the first one. */
@@ -40,11 +46,7 @@ export class ReplicatedState {
   /** `Nats-Msg-Id` of the last stored message, in the first `lastMsgIdBytes` bytes. */
   lastMsgId = Buffer.alloc(64);
   lastMsgIdBytes = 0;
-  /** Entries that became dead since the last checkpoint: no replica needs their records. */
-  deadEntries: LogIndex[] = [];
   sweep: Sweep | undefined;
-  /** First sequences of blocks whose records contain deleted messages that must be erased. */
-  readonly erasures = new Set<number>();
   #config: StreamConfig;
 
   constructor(
@@ -52,11 +54,12 @@ export class ReplicatedState {
     options: {
       readonly revision: number;
       readonly listener: RemovalListener;
+      readonly home: BlockHome;
       /** Only used to find expired messages; the state doesn't depend on it. */
       readonly clock: AgeClock;
     },
   ) {
-    this.store = new MessageStore(options.listener);
+    this.store = new MessageStore(options.listener, options.home);
     this.expiries = new ExpiryIndex(this.store, options.clock);
     this.configRevision = options.revision;
     this.#config = config;
@@ -70,8 +73,8 @@ export class ReplicatedState {
 
   set config(config: StreamConfig) {
     this.#config = config;
-    // With at most one message per subject, links from each message to the next one of its subject are unnecessary.
-    this.store.linkSubjects(config.maxMsgsPerSubject > 1);
+    // With one message per subject there is nothing to link. With many, a search is short enough, and takes no memory.
+    this.store.linkSubjects(config.maxMsgsPerSubject > 1 && config.maxMsgsPerSubject <= MAX_LINKED_PER_SUBJECT);
   }
 
   /**
@@ -101,7 +104,6 @@ export class ReplicatedState {
     this.schedules.cancelBelow(Infinity);
     this.dedupe.forgetBelow(Infinity);
     this.purges.restore([]);
-    this.erasures.clear();
     this.sweep = undefined;
     this.lastMsgIdBytes = 0;
   }
@@ -127,7 +129,7 @@ export class ReplicatedState {
       messages: store.messages,
       bytes: store.bytes,
       firstSeq: (neverUsed ? 0 : store.firstSeq) as Seq,
-      firstTimestampUs: (store.messages === 0 ? 0 : store.timestampOf(store.firstSeq)) as TimestampUs,
+      firstTimestampUs: store.firstTimestampUs,
       lastSeq: store.lastSeq as Seq,
       lastTimestampUs: store.lastTimestampUs,
       numSubjects: store.subjects.size,

@@ -2,16 +2,16 @@
  * Owns a stream's checkpoint: its pages, and how the state is restored from them.
  *
  * The first byte of a key names the structure. Structures are ordered as a restore needs them: head (0x20),
- * configuration (0x21), subjects, blocks, sides, removals, message ids, schedules, and finally the extension's own
- * pages (0x40).
+ * configuration (0x21), subjects, message ids, schedules, erasures, the extension's own pages (0x40), and finally the
+ * removals and the blocks.
  */
 import type { TimestampUs } from '../base/brand.ts';
 import { StorageError } from '../base/errors.ts';
-import type { LogIndex, PageSink } from '../raft/index.ts';
+import type { PageSink } from '../raft/index.ts';
 import { DEDUPE_PAGES } from './publish/dedupe-window.ts';
 import type { OpenPurge } from './removal/open-purges.ts';
-import { DEAD_PAGES, ROW_PAGES, SIDE_PAGES, SUBJECT_PAGES } from './store/message-store.ts';
-import { recount, restoreSide } from './store/store-restore.ts';
+import { ERASURE_PAGES } from './removal/erasures.ts';
+import { StoreRestore } from './store/store-restore.ts';
 import { pageNumber, type PageTracker, type WriteBudget } from './store/page-tracker.ts';
 import type { ReplicatedState, Sweep } from './replicated-state.ts';
 import { SCHEDULE_PAGES } from './schedules/schedule-index.ts';
@@ -35,7 +35,6 @@ interface StreamHead {
   readonly clockUs: number;
   readonly lastMsgId: string;
   readonly dedupeHead: number;
-  readonly erasures: readonly number[];
   /** Missing in checkpoints of versions without sources. */
   readonly sources?: ReturnType<SourcePositions['entries']>;
   readonly sweep?: Sweep | undefined;
@@ -44,13 +43,14 @@ interface StreamHead {
   readonly origin?: string;
   readonly purges?: readonly OpenPurge[];
   /**
-   * Entries that are dead as of this checkpoint. They are reported again after a restart, in case their deletion was
-   * interrupted.
+   * Versions before store format 4 need these lists, and get them empty. Their own `erasures` has the first sequence of
+   * each entry that they had yet to rewrite.
    */
+  readonly erasures: readonly number[];
   readonly deadEntries: readonly number[];
 }
 
-export function headOf(state: ReplicatedState, deadEntries: readonly LogIndex[]): StreamHead {
+export function headOf(state: ReplicatedState): StreamHead {
   const { store } = state;
   return {
     configRevision: state.configRevision,
@@ -63,13 +63,13 @@ export function headOf(state: ReplicatedState, deadEntries: readonly LogIndex[])
     clockUs: state.clockUs,
     lastMsgId: state.lastMsgId.toString('base64', 0, state.lastMsgIdBytes),
     dedupeHead: state.dedupe.head,
-    erasures: [...state.erasures],
     sources: state.sources.entries(),
     sweep: state.sweep,
     life: state.life,
     origin: state.origin,
     purges: state.purges.entries(),
-    deadEntries,
+    erasures: [],
+    deadEntries: [],
   };
 }
 
@@ -80,10 +80,6 @@ export class StreamPages {
   #head: Buffer | undefined;
   #config: Buffer | undefined;
   #storedRevision = -1;
-  /** Entries that become dead with the current checkpoint. */
-  #newlyDead: LogIndex[] = [];
-  /** Entries that are dead as of a durable checkpoint, and not yet reported. */
-  #dead: LogIndex[] = [];
   #frozenRevision = -1;
 
   constructor(state: ReplicatedState, extension: () => StreamExtension) {
@@ -92,9 +88,9 @@ export class StreamPages {
     const { table, subjects } = state.store;
     this.#trackers = [
       subjects.pages,
-      table.rowPages,
-      table.sidePages,
-      table.deadPages,
+      table.blockPages,
+      table.removalPages,
+      state.erasures.pages,
       state.dedupe.pages,
       state.schedules.pages,
     ];
@@ -102,9 +98,7 @@ export class StreamPages {
 
   begin(): void {
     const state = this.#state;
-    this.#newlyDead = state.deadEntries;
-    state.deadEntries = [];
-    this.#head = Buffer.from(JSON.stringify(headOf(state, [...this.#dead, ...this.#newlyDead])));
+    this.#head = Buffer.from(JSON.stringify(headOf(state)));
     this.#frozenRevision = state.configRevision;
     this.#config =
       this.#storedRevision === state.configRevision ? undefined : Buffer.from(JSON.stringify(state.config));
@@ -129,24 +123,14 @@ export class StreamPages {
   }
 
   end(durable: boolean): void {
-    const state = this.#state;
+    if (durable) {
+      this.#state.store.table.checkpointed();
+      this.#storedRevision = this.#frozenRevision;
+    }
     for (const tracker of this.#trackers) tracker.end(durable);
     this.#extension().endCheckpoint(durable);
-    if (durable) {
-      this.#storedRevision = this.#frozenRevision;
-      this.#dead = this.#dead.concat(this.#newlyDead);
-    } else {
-      state.deadEntries = this.#newlyDead.concat(state.deadEntries);
-    }
-    this.#newlyDead = [];
     this.#head = undefined;
     this.#config = undefined;
-  }
-
-  takeDeadEntries(): LogIndex[] {
-    const dead = this.#dead;
-    this.#dead = [];
-    return dead;
   }
 
   /**
@@ -158,7 +142,7 @@ export class StreamPages {
     pages: AsyncIterable<readonly [Buffer, Buffer]>,
     pause: () => Promise<void>,
   ): Promise<readonly (readonly [Buffer, Buffer])[]> {
-    const removals = new Map<number, Uint8Array>();
+    const storeRestore = new StoreRestore(this.#state.store, pause);
     const extensionPages: (readonly [Buffer, Buffer])[] = [];
     let head: StreamHead | undefined;
     let none = true;
@@ -166,12 +150,14 @@ export class StreamPages {
       none = false;
       if (key[0] === HEAD_PAGE) head = this.#restoreHead(value);
       else if (key[0] === EXTENSION_PAGES) extensionPages.push([Buffer.from(key.subarray(1)), value]);
-      else if (!this.#restorePage(key, value, removals)) throw corrupt(key);
+      else if (!this.#restorePage(key, value, storeRestore)) throw corrupt(key);
+      const paused = storeRestore.pauseIfDue();
+      if (paused !== undefined) await paused;
     }
     if (none) return [];
     if (head === undefined) throw new StorageError('STORAGE_CORRUPT', 'a stream checkpoint without its head');
     const { store, dedupe } = this.#state;
-    if (!(await recount(store, removals, pause))) {
+    if (!(await storeRestore.finish())) {
       throw new StorageError('STORAGE_CORRUPT', 'the pages of a stream checkpoint do not fit together');
     }
     if (store.messages !== head.messages || store.bytes !== head.bytes) {
@@ -182,7 +168,8 @@ export class StreamPages {
       );
     }
     dedupe.restoreHead(head.dedupeHead);
-    await this.#state.expiries.rebuild(pause);
+    this.#state.expiries.rebuild();
+    this.#adoptErasures(head.erasures);
     this.#storedRevision = head.configRevision;
     return extensionPages;
   }
@@ -203,14 +190,20 @@ export class StreamPages {
     state.life = head.life ?? '';
     state.origin = head.origin ?? '';
     state.purges.restore(head.purges ?? []);
-    for (const blockSeq of head.erasures) state.erasures.add(blockSeq);
-    this.#dead = head.deadEntries as LogIndex[];
     return head;
   }
 
+  #adoptErasures(firstSeqs: readonly number[]): void {
+    const { store, erasures, appliedIndex } = this.#state;
+    for (const seq of firstSeqs) {
+      const entry = store.entryOf(store.nextLive(seq));
+      if (entry !== undefined) erasures.add(appliedIndex, entry);
+    }
+  }
+
   /** Restores one page. Returns false if its key is unknown. */
-  #restorePage(key: Buffer, value: Buffer, removals: Map<number, Uint8Array>): boolean {
-    const { store, dedupe, schedules } = this.#state;
+  #restorePage(key: Buffer, value: Buffer, storeRestore: StoreRestore): boolean {
+    const { erasures, dedupe, schedules } = this.#state;
     if (key[0] === CONFIG_PAGE) {
       this.#state.config = JSON.parse(value.toString()) as StreamConfig;
       return true;
@@ -218,22 +211,16 @@ export class StreamPages {
     const page = pageNumber(key);
     if (page === undefined) return false;
     switch (key[0]) {
-      case SUBJECT_PAGES:
-        return store.subjects.restorePage(page, value);
-      case ROW_PAGES:
-        return store.table.restoreRows(page, value);
-      case SIDE_PAGES:
-        return restoreSide(store, page, value);
-      case DEAD_PAGES:
-        removals.set(page, new Uint8Array(value));
-        return true;
+      case ERASURE_PAGES:
+        return erasures.restorePage(value);
       case DEDUPE_PAGES:
         return dedupe.restorePage(page, value);
       case SCHEDULE_PAGES:
         return schedules.restorePage(page, value);
       case undefined:
-      default:
         return false;
+      default:
+        return storeRestore.take(key[0], page, value);
     }
   }
 }

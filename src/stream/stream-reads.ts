@@ -5,9 +5,8 @@ import { runInSlices } from '../base/slices.ts';
 import type { GroupHandle, GroupStatus, LogIndex } from '../raft/index.ts';
 import { BlockCursor, type CursorSource } from './records/block-cursor.ts';
 import type { RecordLoader } from './records/record-loader.ts';
-import { recordOrdinal, RecordWalker } from './records/record-walker.ts';
+import { RecordWalker } from './records/record-walker.ts';
 import type { StreamRoles } from './stream-roles.ts';
-import { BlockRef } from './store/block-table.ts';
 import type { MessageStore } from './store/message-store.ts';
 import type { SeqList } from './store/seq-list.ts';
 import { allLastSeqs, lastSeqOf, lastSeqPerSubject, nextSeqOf } from './store/store-queries.ts';
@@ -41,7 +40,6 @@ export class StreamReads implements StreamReader, CursorSource {
   protected readonly roles: StreamRoles;
   readonly #extension: () => StreamExtension;
   readonly #walker = new RecordWalker();
-  readonly #ref = new BlockRef();
 
   constructor(roles: StreamRoles, options: ReadOptions) {
     this.roles = roles;
@@ -83,17 +81,16 @@ export class StreamReads implements StreamReader, CursorSource {
   }
 
   read(seq: Seq, into: StoredMessage, onReady: () => void): 'message' | 'gone' | 'wait' | 'lost' {
-    const ref = this.#ref;
-    if (!this.store.table.find(seq, ref)) return 'gone';
-    const { chunk, row } = ref;
-    const ordinal = seq - chunk.firstSeq[row]!;
-    if (!chunk.isLive(row, ordinal)) return 'gone';
-    const index = chunk.entryIndex[row]! as LogIndex;
+    const block = this.store.table.from(seq);
+    const slot = block?.slotOf(seq) ?? -1;
+    if (block === undefined || slot < 0) return 'gone';
+    const { entries, positions, times } = block.columns;
+    const index = entries[slot]! as LogIndex;
     const record = this.loader.get(index, onReady);
     if (record === 'wait' || record === 'lost') return record;
-    if (!this.#walker.read(record, index, recordOrdinal(chunk, row, ordinal), into)) return 'lost';
+    if (!this.#walker.read(record, index, positions[slot]!, into)) return 'lost';
     into.seq = seq;
-    into.timestampUs = chunk.timeAt(row, ordinal) as TimestampUs;
+    into.timestampUs = times[slot]! as TimestampUs;
     return 'message';
   }
 

@@ -1,10 +1,9 @@
 /**
- * Owns this node's copy of a stream: applies log entries to it in order, and keeps its records small. A restore from a
- * checkpoint creates a new instance.
+ * Owns this node's copy of a stream: applies log entries to it in order. A restore from a checkpoint
+ * creates a new instance.
  */
 import type { Seq } from '../base/brand.ts';
 import { InvariantError } from '../base/errors.ts';
-import type { Logger } from '../base/logger.ts';
 import { yieldToEventLoop, type Runtime } from '../base/runtime.ts';
 import type { Entry, GroupHandle, LogIndex } from '../raft/index.ts';
 import { BatchApplier } from './entries/batch-applier.ts';
@@ -29,18 +28,13 @@ import { OperationApplier, type LoggedOperation } from './entries/operation-appl
 import type { AgeClock } from './expiry/expiry-index.ts';
 import type { BatchResult } from './publish/proposer.ts';
 import type { PublishReplies } from './publish/publish-replies.ts';
-import { BlockCompactor } from './records/block-compactor.ts';
 import type { RecordLoader } from './records/record-loader.ts';
+import { StreamRecords } from './records/stream-records.ts';
 import { ReplicatedState } from './replicated-state.ts';
-import type { RemovalListener } from './store/message-store.ts';
+import type { BlockHome } from './store/block.ts';
+import { BLOCK_PAGES, type RemovalListener } from './store/message-store.ts';
+import { pageKey } from './store/page-tracker.ts';
 import type { StoredWatcher, StreamConfig, StreamExtension, SubmissionException } from './types.ts';
-
-/** Entries whose records remain as parts of the stream. */
-const HOLDS_MESSAGES: ReadonlySet<number> = new Set([
-  ENTRY_PLACED_BATCH,
-  ENTRY_PLACED_BATCH_WITH_IDS,
-  ENTRY_PRODUCED_BATCH,
-]);
 
 export interface StreamReplicaOptions {
   readonly config: StreamConfig;
@@ -48,7 +42,6 @@ export interface StreamReplicaOptions {
   readonly group: GroupHandle;
   readonly loader: RecordLoader;
   readonly runtime: Runtime;
-  readonly logger: Logger;
   readonly clock: AgeClock;
   readonly replies: PublishReplies;
   readonly extension: () => StreamExtension;
@@ -61,8 +54,8 @@ export class StreamReplica {
   readonly state: ReplicatedState;
   readonly pages: StreamPages;
   readonly lasting: LastingState;
+  readonly records: StreamRecords;
   readonly #runtime: Runtime;
-  readonly #compactor: BlockCompactor;
   readonly #batches: BatchApplier;
   readonly #operations: OperationApplier;
   readonly #extension: () => StreamExtension;
@@ -73,27 +66,24 @@ export class StreamReplica {
     this.#extension = extension;
     this.#runtime = options.runtime;
     this.#watcher = options.watcher;
-    const compact = (blockSeq: number): void => {
-      this.#compactor.enqueue(blockSeq);
-    };
     const listener: RemovalListener = {
       removed: (seq, subject, start, end) => {
         this.state.schedules.cancel(seq);
         extension().messageRemoved(seq as Seq, subject, start, end);
       },
-      blockEmptied: (entryIndex) => {
-        this.state.deadEntries.push(entryIndex);
-      },
-      blockThinned: compact,
     };
-    this.state = new ReplicatedState(options.config, { revision, listener, clock });
-    this.#compactor = new BlockCompactor({ ...options, state: this.state });
+    const readPage = options.group.pageReader();
+    const home: BlockHome = {
+      cache: options.loader.budget.blocks,
+      readPage: (id) => readPage(pageKey(BLOCK_PAGES, id))!,
+    };
+    this.state = new ReplicatedState(options.config, { revision, listener, clock, home });
+    this.records = new StreamRecords(this.state, readPage);
     this.#batches = new BatchApplier(this.state, options.replies, extension);
     this.#operations = new OperationApplier({
       state: this.state,
       extension,
       configChanged: options.configChanged,
-      eraseLater: compact,
     });
     this.pages = new StreamPages(this.state, extension);
     this.lasting = new LastingState(this.state, extension);
@@ -143,7 +133,6 @@ export class StreamReplica {
         this.#extension().applyProgress(entryPayload(body), context);
         break;
     }
-    if (!HOLDS_MESSAGES.has(kind)) state.deadEntries.push(entry.index);
     this.#finish();
     return result;
   }
@@ -159,18 +148,23 @@ export class StreamReplica {
     this.state.appliedIndex = checkpoint.appliedIndex;
     const extensionPages = await this.pages.restore(checkpoint.pages, () => yieldToEventLoop(this.#runtime));
     this.lasting.replaced();
-    for (const blockSeq of this.state.erasures) this.#compactor.enqueue(blockSeq);
+    this.records.restored();
     return extensionPages;
+  }
+
+  beginCheckpoint(): void {
+    this.pages.begin();
+    this.records.beginCheckpoint();
   }
 
   endCheckpoint(durable: boolean): void {
     this.pages.end(durable);
-    if (durable) this.#compactor.checkpointed();
+    if (durable) this.records.checkpointed();
   }
 
   /** The copy is no longer changed, but can still be read. */
   close(): void {
-    this.#compactor.close();
+    this.state.store.table.leaveCache();
   }
 
   #finish(): void {

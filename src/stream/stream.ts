@@ -5,12 +5,21 @@
 import type { NodeId, TimestampUs } from '../base/brand.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type { Entry, GroupHandle, GroupStatus, LastingPages, LogIndex, PageSink, StateMachine } from '../raft/index.ts';
+import type {
+  Entry,
+  GroupHandle,
+  GroupStatus,
+  KeptRecords,
+  LastingPages,
+  PageSink,
+  StateMachine,
+} from '../raft/index.ts';
 import { AppliedWaiters } from './applied-waiters.ts';
 import type { AbandonReason } from './batches/atomic-intake.ts';
 import { BatchBudget } from './batches/batch-limits.ts';
 import { entryTimestamp } from './entries/entry-format.ts';
 import { ExtensionPort } from './extension-port.ts';
+import { FORMER_CHECKPOINT } from './former-checkpoint.ts';
 import { PublishReplies } from './publish/publish-replies.ts';
 import type { StoreGate } from './publish/store-gate.ts';
 import { ReadBudget } from './records/read-budget.ts';
@@ -73,6 +82,7 @@ export function createStream(options: StreamOptions): CreatedStream {
 
 class Stream implements StateMachine {
   readonly access: StreamAccess;
+  readonly formerFormat = FORMER_CHECKPOINT;
   readonly #group: GroupHandle;
   readonly #events: StreamEvents;
   readonly #gate: StoreGate | undefined;
@@ -102,7 +112,6 @@ class Stream implements StateMachine {
       watcher: options.watcher,
       group,
       runtime,
-      logger,
       loader,
       clock,
       replies,
@@ -201,7 +210,7 @@ class Stream implements StateMachine {
   }
 
   beginCheckpoint(): void {
-    this.#roles.replica.pages.begin();
+    this.#roles.replica.beginCheckpoint();
   }
 
   writePages(sink: PageSink, maxBytes: number): boolean {
@@ -212,8 +221,8 @@ class Stream implements StateMachine {
     this.#roles.replica.endCheckpoint(durable);
   }
 
-  takeDeadEntries(): LogIndex[] {
-    return this.#roles.replica.pages.takeDeadEntries();
+  get records(): KeptRecords {
+    return this.#roles.replica.records;
   }
 
   takeLastingPages(): LastingPages | undefined {

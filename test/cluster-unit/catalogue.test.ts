@@ -336,20 +336,19 @@ test('replicas of the catalogue stay equal, however entries are batched, and aft
   }
 });
 
-test('a log entry is reported as no longer needed once, after a durable checkpoint', () => {
+test('the catalogue keeps no records, and writes the pages of an abandoned checkpoint again', () => {
   const { machine: replica } = machine();
   const entries = HISTORY.map((records, i) => entryOf(i + 1, records));
   replica.apply(entries.slice(0, 2));
   replica.beginCheckpoint();
   replica.apply(entries.slice(2, 3));
   replica.endCheckpoint(false);
-  assert.deepEqual(replica.takeDeadEntries(), []);
   const sink = new Pages();
   replica.beginCheckpoint();
   while (!replica.writePages(sink, 1000)) continue;
   replica.endCheckpoint(true);
   assert.equal(sink.pages.size, 3, 'pages of the checkpoint that was given up are written again');
-  assert.deepEqual([replica.takeDeadEntries(), replica.takeDeadEntries()], [[1, 2, 3], []]);
+  assert.equal('records' in replica, false, 'its group deletes every entry that has left the log');
 });
 
 test('listeners are called once for each change, in order, also for changes that a checkpoint contains', async () => {

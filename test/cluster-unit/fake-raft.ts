@@ -166,6 +166,10 @@ export class FakeHost implements RaftHost {
     return this.stored.includes(id);
   }
 
+  usage(): ReturnType<RaftHost['usage']> {
+    return { fileBytes: 0, garbageBytes: 0, indexBytes: 0 };
+  }
+
   storedGroups(): Promise<readonly GroupId[]> {
     return Promise.resolve(this.stored);
   }
@@ -236,12 +240,12 @@ class FakeHandle implements GroupHandle {
     return undefined;
   }
 
-  get compactableThrough(): LogIndex {
-    return 0 as LogIndex;
+  packOf(): undefined {
+    return undefined;
   }
 
-  compactRecord(): void {
-    assert.fail('the catalogue compacts nothing');
+  pageReader(): never {
+    assert.fail('the catalogue reads no pages');
   }
 
   lastingWritten(): Promise<void> {

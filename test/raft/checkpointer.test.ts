@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Checkpointer, DEFAULT_CHECKPOINT_POLICY } from '../../src/raft/group/checkpoints/checkpointer.ts';
+import { Checkpointer } from '../../src/raft/group/checkpoints/checkpointer.ts';
 import type { SnapshotPoint } from '../../src/raft/core/input.ts';
 import type { GroupStorage } from '../../src/raft/storage/group-storage.ts';
 import type { DiskBatch } from '../../src/raft/storage/key-value-disk.ts';
@@ -11,18 +11,15 @@ const nothing = (): void => undefined;
 
 test('the pages of a checkpoint count as readable once its root is on disk', async () => {
   const checkpoints = { begin: nothing, writeInto: nothing, complete: nothing, writtenBytes: 0, hasGarbage: false };
-  const dead = { ranges: () => [], isEmpty: true, hasUpTo: () => false };
   const batch = { put: nothing, delete: nothing } as unknown as DiskBatch;
-  const storage = { checkpoints, dead, dataBatch: () => batch, markDead: nothing } as unknown as GroupStorage;
+  const storage = { checkpoints, dataBatch: () => batch } as unknown as GroupStorage;
   const machine = {
     beginCheckpoint: nothing,
     endCheckpoint: nothing,
     digest: () => 0,
     writePages: () => true,
-    takeDeadEntries: () => [],
   } as unknown as StateMachine;
-  const context = { runtime: new ManualRuntime(), checkpointPolicy: DEFAULT_CHECKPOINT_POLICY };
-  const checkpointer = new Checkpointer(storage, machine, context);
+  const checkpointer = new Checkpointer(storage, machine, new ManualRuntime());
 
   checkpointer.begin({ index: 5 as LogIndex } as SnapshotPoint);
   await checkpointer.rootIsReadable(); // The one before is.

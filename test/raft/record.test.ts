@@ -4,13 +4,13 @@ import {
   allocateRecord,
   chainChecksum,
   chains,
-  compactedRecord,
   isCompacted,
   openRecord,
   RECORD_HEADER_BYTES,
   sealRecord,
 } from '../../src/raft/record.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../../src/raft/types.ts';
+import { compacted } from './compacted-record.ts';
 
 const group = 7 as GroupId;
 
@@ -58,9 +58,9 @@ test('the chain of checksums stays intact when a record in it is compacted', () 
   assert.ok(chains(second.record, chainChecksum(first.record)));
   assert.ok(!chains(second.record, 1));
 
-  const once = openRecord(compactedRecord(first, Buffer.from('first')));
+  const once = openRecord(compacted(group, first, 'first').record);
   assert.ok(typeof once !== 'string');
-  const twice = openRecord(compactedRecord(once, Buffer.from('1')), { group, index: first.index });
+  const twice = openRecord(compacted(group, once, '1').record, { group, index: first.index });
   assert.ok(typeof twice !== 'string');
   assert.ok(isCompacted(twice.record) && !isCompacted(first.record));
   assert.equal(twice.body.toString(), '1');

@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import {
   decodeOffer,
-  decodeRanges,
+  decodeAnswer,
   encodeOffer,
-  encodeRanges,
+  encodeAnswer,
 } from '../../src/raft/group/checkpoints/snapshot-offer.ts';
 import { makeMembership } from '../../src/raft/core/membership.ts';
 import type { InstallSnapshot } from '../../src/raft/messages.ts';
@@ -24,11 +24,15 @@ test('a snapshot transfer begins with an offer that describes the checkpoint and
     [2, 5],
     [9, 40],
   ]);
-  const offer = decodeOffer(messageWith(encodeOffer({ point, digest: 0xffff_ffff, entries })));
+  const offer = decodeOffer(messageWith(encodeOffer({ point, digest: 0xffff_ffff, entries, knowsFormat4: true })));
   assert.deepEqual(offer?.point, point);
   assert.equal(offer.digest, 0xffff_ffff);
   assert.deepEqual(offer.entries.ranges(), entries.ranges());
-  assert.deepEqual(decodeRanges(encodeRanges(entries))?.ranges(), entries.ranges());
+  for (const knowsFormat4 of [false, true]) {
+    const answer = decodeAnswer(encodeAnswer({ missing: entries, knowsFormat4 }));
+    assert.deepEqual([answer?.missing.ranges(), answer?.knowsFormat4], [entries.ranges(), knowsFormat4]);
+  }
+  assert.equal(String(encodeAnswer({ missing: entries, knowsFormat4: false })), '[[2,5],[9,40]]');
 });
 
 test('a malformed offer or answer is refused', () => {
@@ -36,6 +40,6 @@ test('a malformed offer or answer is refused', () => {
     assert.equal(decodeOffer(messageWith(Buffer.from(text))), undefined, text);
   }
   for (const text of ['', 'null', '{}', '[[0,1]]', '[[1]]', '[["1",2]]']) {
-    assert.equal(decodeRanges(Buffer.from(text)), undefined, text);
+    assert.equal(decodeAnswer(Buffer.from(text)), undefined, text);
   }
 });

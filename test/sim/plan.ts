@@ -106,8 +106,8 @@ function drawPlan(random: Random, durationMs: number): Plan {
     firstLeader: random.pick(nodes),
   }));
   const checkpoints = random.pick([
-    { afterEntries: 10, trailingEntries: 2 },
-    { afterEntries: 60, trailingEntries: 10 },
+    { afterEntries: 10, trailingEntries: 2, packBytes: 2048 },
+    { afterEntries: 60, trailingEntries: 10, packBytes: 8192 },
     {},
   ]);
   const faults = FAULTS.filter(() => random.chance(0.5));

@@ -31,6 +31,10 @@ class DiskWrapper implements KeyValueDisk {
     return this.disk.get(key);
   }
 
+  getNow(key: Buffer): Buffer | undefined {
+    return this.disk.getNow(key);
+  }
+
   entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
     return this.disk.entries(range);
   }

@@ -38,6 +38,10 @@ export class ProcessDisk implements KeyValueDisk {
     return this.#disk.get(key);
   }
 
+  getNow(key: Buffer): Buffer | undefined {
+    return this.#disk.getNow(key);
+  }
+
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
     await this.#alive();
     for await (const entry of this.#disk.entries(range)) {

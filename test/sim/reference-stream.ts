@@ -58,6 +58,9 @@ export class ReferenceStream implements Origin {
   consumers: ReferenceConsumers;
   /** All messages that were ever stored, by sequence. */
   readonly stored = new Map<number, Omit<ShownMessage, 'seq'>>();
+  readonly #erased: string[] = [];
+  /** How often each payload is in the log. */
+  readonly #copies = new Map<string, number>();
   readonly #sent = new Map<string, SentMessage>();
   readonly #publishes: PublishChecker;
   readonly #complain: Complain;
@@ -180,7 +183,7 @@ export class ReferenceStream implements Origin {
     if (!this.#taken.sourced(shown, this.model.firstSeq)) return;
     const { subject, headers, payload, timestampUs } = shown;
     const outcome = this.model.source({ subject, headers: parseHeaders(headers), payload }, timestampUs);
-    if (outcome.kind === 'stored') this.stored.set(outcome.seq, shown);
+    if (outcome.kind === 'stored') this.#noteStored(outcome.seq, shown);
   }
 
   /** Applies messages that a mirror has copied. `clockUs` is defined if it remembers message ids. */
@@ -202,8 +205,17 @@ export class ReferenceStream implements Origin {
       this.#taken.mirrored(seq, model.lastSeq, shown);
       const { subject, headers, payload, timestampUs } = shown;
       model.place(seq, { subject, headers: parseHeaders(headers), payload }, timestampUs, clockUs);
-      this.stored.set(seq, shown);
+      this.#noteStored(seq, shown);
     }
+  }
+
+  #noteStored(seq: number, shown: Omit<ShownMessage, 'seq'>): void {
+    this.stored.set(seq, { ...shown, timestampUs: this.model.times.get(seq)! });
+  }
+
+  /** Payloads of erased messages that the log has only once: a client may also have sent a copy that was refused. */
+  get erased(): string[] {
+    return this.#erased.filter((payload) => payload !== '' && this.#copies.get(payload) === 1);
   }
 
   /** A mirror has skipped the next messages of its origin, up to `seq`. */
@@ -221,6 +233,7 @@ export class ReferenceStream implements Origin {
       headers: body.toString('utf8', view.headersStart, view.payloadStart),
       payload: body.toString('utf8', view.payloadStart, view.end),
     };
+    this.#copies.set(shown.payload, (this.#copies.get(shown.payload) ?? 0) + 1);
     return { shown, isTaken: isSourced(view) };
   }
 
@@ -229,7 +242,7 @@ export class ReferenceStream implements Origin {
     const sent = messages.map((shown) => this.#sentAs(shown));
     if (!sent.every((message) => message !== undefined)) return;
     this.model.publishAtomic(sent, this.#clockUs).forEach((outcome, at) => {
-      if (outcome.kind === 'stored') this.stored.set(outcome.seq, messages[at]!);
+      if (outcome.kind === 'stored') this.#noteStored(outcome.seq, messages[at]!);
       this.#publishes.committed(sent[at]!.id, outcome);
     });
   }
@@ -262,11 +275,12 @@ export class ReferenceStream implements Origin {
         headers: body.toString('utf8', view.headersStart, view.payloadStart),
         payload: body.toString('utf8', view.payloadStart, view.end),
       };
+      this.#copies.set(shown.payload, Infinity);
       const reason = producedReason(body, layout, ordinal);
       this.#checkProduced(shown, reason);
       const { subject, headers, payload } = shown;
       const seq = this.model.produce({ subject, headers: parseHeaders(headers), payload }, reason, this.#clockUs);
-      if (seq > 0) this.stored.set(seq, shown);
+      if (seq > 0) this.#noteStored(seq, shown);
     }
   }
 
@@ -300,7 +314,7 @@ export class ReferenceStream implements Origin {
     const sent = this.#sentAs(shown);
     if (sent === undefined) return;
     const outcome = this.model.publish(sent, shown.timestampUs);
-    if (outcome.kind === 'stored') this.stored.set(outcome.seq, shown);
+    if (outcome.kind === 'stored') this.#noteStored(outcome.seq, shown);
     this.#publishes.committed(sent.id, outcome);
   }
 
@@ -343,6 +357,7 @@ export class ReferenceStream implements Origin {
         this.#complain('a mirror starts again, and its origin is the one that it was');
         return;
       case 'deleteMessage':
+        if (operation.erase) this.#erased.push(model.messages.get(operation.seq)?.payload ?? '');
         model.delete(operation.seq);
         return;
       case 'expire':

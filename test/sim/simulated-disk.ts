@@ -132,6 +132,10 @@ class Mounted implements KeyValueDisk {
 
   async get(key: Buffer): Promise<Buffer | undefined> {
     await Promise.resolve();
+    return this.getNow(key);
+  }
+
+  getNow(key: Buffer): Buffer | undefined {
     const value = this.#open.visible().get(key.toString('hex'));
     return value === undefined ? undefined : Buffer.from(value);
   }

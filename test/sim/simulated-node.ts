@@ -19,7 +19,7 @@ import {
 } from '../../src/raft/index.ts';
 import { isNodeFrame } from '../../src/raft/wire/node-frame.ts';
 import { StreamSourcing, type UpstreamPort } from '../../src/sourcing/index.ts';
-import { createStream, type StreamConfig, type StreamInstance } from '../../src/stream/index.ts';
+import { createStream, ReadBudget, type StreamConfig, type StreamInstance } from '../../src/stream/index.ts';
 import { exceptionsInFields } from '../harness/logged-exceptions.ts';
 import type { AccountNetwork } from './account-network.ts';
 import { CataloguePart, type CataloguePartOptions } from './catalogue-part.ts';
@@ -35,6 +35,7 @@ import { WatchedMachine, type MachineWatch } from './watched-machine.ts';
 
 /** Messages removed by one entry of a purge. Small, so that most purges need several entries. */
 const PURGE_STEP = 7;
+const BLOCK_CACHE_BYTES = 16 * 1024;
 const CREATED_US = 1_700_000_000_000_000 as TimestampUs;
 /** Time after which the other nodes see that the connection to a dead process is reset. */
 const RESET_MS = 1;
@@ -350,6 +351,8 @@ export class SimulatedNode {
       runtime,
       logger,
       purgeStep: PURGE_STEP,
+      // Small blocks, of a different size on each node, and a cache that holds few of them.
+      reads: new ReadBudget({ blockSlots: 8 * Number(this.id.slice(1)), blockBytes: BLOCK_CACHE_BYTES }),
       events: {
         statusChanged: (status) => {
           if (life.isOver()) return;

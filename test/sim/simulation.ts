@@ -3,6 +3,7 @@ import type { NodeId, Seq } from '../../src/base/brand.ts';
 import type { StoredMessage, StreamInstance } from '../../src/stream/index.ts';
 import { AccountNetwork } from './account-network.ts';
 import { PromiseChecker, type ShownMessage } from './checkers.ts';
+import { findErased } from './erasure-checker.ts';
 import { EventLog } from './event-log.ts';
 import { FaultInjector } from './fault-injector.ts';
 import { SimulatedNetwork } from './network.ts';
@@ -275,7 +276,8 @@ class Simulation {
         this.#log.complain(`reading failed: ${String(error)}`);
       },
     );
-    if (!(await this.#until('everything can be read', () => isChecked, SETTLE_LIMIT_MS))) return;
+    if (!(await this.#until('everything can be read, and nothing erased is left', () => isChecked, SETTLE_LIMIT_MS)))
+      return;
     for (const workload of this.#workloads) workload.checkConsumers();
     for (const workload of this.#workloads) workload.checkClock();
     if (!this.#failed && this.#random.chance(EMPTIED_PART)) await this.#emptyOneWhileIdle();
@@ -368,7 +370,8 @@ class Simulation {
   }
 
   /**
-   * Reads and checks all messages of a replica. Repeats it if the stream has changed, or if a record is being repaired.
+   * Reads and checks all messages of a replica. Repeats it if the stream has changed, if a record is being repaired,
+   * or if the disk still has an erased message.
    */
   async #checkReplica(workload: Workload, node: SimulatedNode): Promise<void> {
     for (;;) {
@@ -378,7 +381,7 @@ class Simulation {
       const shown = await this.#readAll(instance);
       if (shown !== undefined && isCurrent && lastApplied === workload.logChecker.lastApplied) {
         workload.checkContent(node.id, shown);
-        return;
+        if ((await findErased(node.disk, workload.group, workload.reference.erased)).length === 0) return;
       }
       await new Promise<void>((resolve) => this.#time.schedule(DRAIN_INTERVAL_MS, resolve));
     }

@@ -31,6 +31,8 @@ export class StreamModel {
   readonly messages = new Map<number, Stored>();
   lastSeq: number;
   lastTimestampUs = 0;
+  /** Time of every message that ever had a sequence. */
+  readonly times = new Map<number, number>();
   /** Time of the last message of each active schedule. 0: none yet. */
   readonly schedules = new Map<number, number>();
   #lastMsgId = '';
@@ -149,7 +151,9 @@ export class StreamModel {
   /** Stores a message. `headers`: those that have an effect. */
   #keep(message: ModelMessage, timestampUs: number, headers = message.headers ?? {}): number {
     const seq = ++this.lastSeq;
-    this.lastTimestampUs = timestampUs;
+    // Each message has a time of its own, except in a mirror, which keeps those of its origin.
+    this.lastTimestampUs = this.config.mirror ? timestampUs : Math.max(timestampUs, this.lastTimestampUs + 1);
+    this.times.set(seq, this.lastTimestampUs);
     const { subject, payload = '' } = message;
     const id = headers['Nats-Msg-Id'] ?? '';
     this.#lastMsgId = id;
@@ -162,7 +166,7 @@ export class StreamModel {
         subject,
         payload,
         bytes: this.#size(message),
-        timestampUs,
+        timestampUs: this.lastTimestampUs,
         ttl: ttlOf(headers),
         headers,
       });

@@ -62,8 +62,12 @@ export class WatchedMachine implements StateMachine {
     this.#inner.endCheckpoint(durable);
   }
 
-  takeDeadEntries(): LogIndex[] {
-    return this.#inner.takeDeadEntries();
+  get records(): StateMachine['records'] {
+    return this.#inner.records;
+  }
+
+  get formerFormat(): StateMachine['formerFormat'] {
+    return this.#inner.formerFormat;
   }
 
   takeLastingPages(): LastingPages | undefined {

@@ -5,10 +5,12 @@
 import { crc32c } from '../../src/base/checksum.ts';
 import {
   allocateRecord,
+  IndexRanges,
   RECORD_HEADER_BYTES,
   type Entry,
   type GroupHandle,
   type GroupStatus,
+  type KeptRecords,
   type LastingPages,
   type LogIndex,
   type PageSink,
@@ -39,13 +41,15 @@ export class CountingMachine implements StateMachine {
   /** A restore does not end before this promise resolves. */
   restoreGate: Promise<void> = Promise.resolve();
   #restoring = false;
-  /** Entries to be reported as no longer needed with the next checkpoint. */
-  dead: LogIndex[] = [];
+  /** Entries whose records are no longer needed. Tests add to it. */
+  readonly dead = new Set<LogIndex>();
+  /** Index of each body's entry; 0 for a body from the lasting pages. */
+  #bodyIndexes: LogIndex[] = [];
   #digest = 0;
   #durablePages = 0;
   /** The number of bodies in the lasting pages that were returned last. */
   #lasting = 0;
-  #frozen: { readonly pages: Map<number, string>; readonly digest: number } | undefined;
+  #frozen: { readonly pages: Map<number, string>; readonly digest: number; readonly indexes: string } | undefined;
 
   constructor(group: GroupHandle) {
     this.group = group;
@@ -56,6 +60,7 @@ export class CountingMachine implements StateMachine {
     for (const entry of entries) {
       this.bodies.push(entry.body.toString('utf8'));
       this.indexes.push(entry.index);
+      this.#bodyIndexes.push(entry.index);
       this.#digest = crc32c(entry.body, this.#digest);
     }
   }
@@ -82,18 +87,19 @@ export class CountingMachine implements StateMachine {
     for (let page = this.#durablePages; page * BODIES_PER_PAGE < this.bodies.length; page++) {
       pages.set(page, JSON.stringify(this.bodies.slice(page * BODIES_PER_PAGE, (page + 1) * BODIES_PER_PAGE)));
     }
-    this.#frozen = { pages, digest: this.#digest };
+    this.#frozen = { pages, digest: this.#digest, indexes: JSON.stringify(this.#bodyIndexes) };
   }
 
   writePages(sink: PageSink, maxBytes: number): boolean {
     let bytes = 0;
-    const { pages, digest } = this.#frozen!;
+    const { pages, digest, indexes } = this.#frozen!;
     for (const [page, text] of pages) {
       if (bytes >= maxBytes) return false;
       sink.put(keyOf(page), Buffer.from(text, 'utf8'));
       pages.delete(page);
       bytes += text.length;
     }
+    sink.put(Buffer.from('indexes'), Buffer.from(indexes));
     sink.put(Buffer.from('digest'), Buffer.from(String(digest), 'utf8'));
     return true;
   }
@@ -104,9 +110,18 @@ export class CountingMachine implements StateMachine {
     this.#durablePages = Math.max(0, Math.floor(this.bodies.length / BODIES_PER_PAGE) - 1);
   }
 
-  takeDeadEntries(): LogIndex[] {
-    return this.dead.splice(0);
-  }
+  readonly records: KeptRecords = {
+    releasedBytes: 0,
+    erasures: [],
+    takeReleased: () => IndexRanges.from([...this.dead].map((index) => [index, index])),
+    needed: () => ({
+      through: Infinity,
+      entries: this.#bodyIndexes
+        .map((index, at) => ({ index, bytes: this.bodies[at]!.length, shouldCompress: false }))
+        .filter(({ index }) => index > 0 && !this.dead.has(index)),
+      trim: ({ body }) => body,
+    }),
+  };
 
   takeLastingPages(): LastingPages | undefined {
     const bodies = this.bodies.filter((body) => body.startsWith(LASTING));
@@ -127,16 +142,19 @@ export class CountingMachine implements StateMachine {
     readonly pages: AsyncIterable<readonly [Buffer, Buffer]>;
   }): Promise<void> {
     const bodies: string[] = [];
+    let indexes: LogIndex[] | undefined;
     this.#restoring = true;
     this.#digest = 0;
     for await (const [key, value] of checkpoint.pages) {
       if (key.toString('latin1') === 'digest') this.#digest = Number(value.toString('utf8'));
+      else if (key.toString('latin1') === 'indexes') indexes = JSON.parse(String(value)) as LogIndex[];
       else bodies.push(...(JSON.parse(value.toString('utf8')) as string[]));
     }
     await this.restoreGate;
     this.#restoring = false;
     this.bodies = bodies;
     this.indexes = [];
+    this.#bodyIndexes = indexes ?? bodies.map(() => 0 as LogIndex);
     this.#durablePages = 0;
     this.#lasting = 0;
     this.restored++;

@@ -20,7 +20,7 @@ import {
   type NodeStorage,
 } from '../../src/raft/index.ts';
 import { EncryptedDisk } from '../../src/raft/storage/encrypted-disk.ts';
-import { entryKey, hardStateKey, isEntryKey } from '../../src/raft/storage/keys.ts';
+import { entryKey, hardStateKey, holdsRecords } from '../../src/raft/storage/keys.ts';
 import { LoggedDisk } from '../../src/raft/storage/logged-disk.ts';
 import { newStoreKey } from '../../src/raft/storage/store-lock.ts';
 import { ValueCipher } from '../../src/raft/storage/value-cipher.ts';
@@ -179,12 +179,12 @@ test('an unencrypted store is encrypted completely when it is opened with a key'
     await again.close();
   }));
 
-test('a store without a key has the same format as before encryption was introduced', () =>
+test('the identity of a store without a key says nothing of encryption', () =>
   withDirectory(async (directory) => {
     await (await open(directory)).close();
     const identity = JSON.parse(await readFile(join(directory, 'identity.json'), 'utf8')) as object;
     assert.deepEqual(Object.keys(identity), ['format', 'cluster', 'node', 'databaseId', 'checksum']);
-    assert.equal((identity as { format: number }).format, 2);
+    assert.equal((identity as { format: number }).format, 4);
   }));
 
 test('two copies of an encrypted store can both be written to', () =>
@@ -208,7 +208,7 @@ test('a power failure while a store is being encrypted loses no data, and leaves
     const random = new Random(seed);
     const files = new FaultyFiles();
     const database = new FaultyDatabase();
-    const parts = { databaseMark: 77, mayBeLarge: isEntryKey, segmentBytes: 96 * 1024 };
+    const parts = { databaseMark: 77, mayBeLarge: holdsRecords, segmentBytes: 96 * 1024 };
     const plain = await LoggedDisk.open({ ...parts, files: files.mount(), database: database.mount() });
     const expected = new Map<string, string>();
     for (let count = 0; count < 60; count++) {

@@ -176,6 +176,8 @@ export class FaultyDatabase {
         await alive();
         return memory.get(key);
       },
+      getNow: (key) => memory.getNow(key),
+      size: () => Promise.resolve(0),
       getMany: async (keys) => {
         await alive();
         return Promise.all(keys.map((key) => memory.get(key)));

@@ -593,7 +593,7 @@ test('unneeded entries are deleted once a checkpoint covers them and no follower
   await cluster.start(node);
   for (let at = 0; at < 40; at++) {
     await cluster.publish(`m${at}`);
-    if (at % 2 === 0) node.machine!.dead.push(node.machine!.indexes.at(-1)!);
+    if (at % 2 === 0) node.machine!.dead.add(node.machine!.indexes.at(-1)!);
   }
   const dead = node.machine!.indexes[10]!;
   const alive = node.machine!.indexes[11]!;

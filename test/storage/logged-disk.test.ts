@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { crc32c } from '../../src/base/checksum.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
-import { entryKey, hardStateKey, isEntryKey } from '../../src/raft/storage/keys.ts';
+import { entryKey, hardStateKey, holdsRecords } from '../../src/raft/storage/keys.ts';
 import { LoggedDisk } from '../../src/raft/storage/logged-disk.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { Random } from '../sim/random.ts';
@@ -25,7 +25,13 @@ class Place {
   open(): Promise<LoggedDisk> {
     const database = this.database.mount();
     const files = this.files.mount();
-    return LoggedDisk.open({ files, database, databaseMark: 77, mayBeLarge: isEntryKey, segmentBytes: SEGMENT_BYTES });
+    return LoggedDisk.open({
+      files,
+      database,
+      databaseMark: 77,
+      mayBeLarge: holdsRecords,
+      segmentBytes: SEGMENT_BYTES,
+    });
   }
 
   crash(chance: () => number): void {
@@ -208,7 +214,7 @@ test('the log of another database is not taken for ours', async () => {
   await disk.close();
   const files = place.files.mount();
   const database = new FaultyDatabase().mount();
-  const other = await LoggedDisk.open({ files, database, databaseMark: 78, mayBeLarge: isEntryKey });
+  const other = await LoggedDisk.open({ files, database, databaseMark: 78, mayBeLarge: holdsRecords });
   assert.equal((await contentOf(other)).size, 0);
   await other.close();
 });
@@ -226,7 +232,7 @@ test('a segment that could not be made ahead is made when a batch needs it', asy
     files,
     database,
     databaseMark: 77,
-    mayBeLarge: isEntryKey,
+    mayBeLarge: holdsRecords,
     segmentBytes: SEGMENT_BYTES,
   });
   for (let index = 1; index <= 12; index++) {

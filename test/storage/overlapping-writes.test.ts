@@ -4,7 +4,7 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { BLOCK_BYTES } from '../../src/raft/storage/batch-record.ts';
-import { entryKey, GROUPS_RANGE, indexOfEntryKey, isEntryKey } from '../../src/raft/storage/keys.ts';
+import { entryKey, GROUPS_RANGE, indexOfEntryKey, holdsRecords } from '../../src/raft/storage/keys.ts';
 import { LoggedDisk } from '../../src/raft/storage/logged-disk.ts';
 import { Random } from '../sim/random.ts';
 import { FaultyDatabase, FaultyFiles } from './faulty-files.ts';
@@ -38,7 +38,7 @@ class Store {
   /** Starts a process, and returns the numbers that it finds. */
   async start(): Promise<number[]> {
     const parts = { files: this.files.mount(), database: this.database.mount(), segmentBytes: this.#segmentBytes };
-    this.#disk = await LoggedDisk.open({ ...parts, databaseMark: 77, mayBeLarge: isEntryKey });
+    this.#disk = await LoggedDisk.open({ ...parts, databaseMark: 77, mayBeLarge: holdsRecords });
     return this.numbers();
   }
 

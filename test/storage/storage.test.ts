@@ -9,7 +9,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { NodeStorage, openNodeStorage, type KeyValueDisk } from '../../src/raft/index.ts';
 import { EncryptedDisk } from '../../src/raft/storage/encrypted-disk.ts';
-import { isEntryKey, journalKey } from '../../src/raft/storage/keys.ts';
+import { holdsRecords, journalKey } from '../../src/raft/storage/keys.ts';
 import { LevelDisk } from '../../src/raft/storage/level-disk.ts';
 import { createLogDirectory, DirectoryFiles } from '../../src/raft/storage/segment-files.ts';
 import { LoggedDisk } from '../../src/raft/storage/logged-disk.ts';
@@ -32,7 +32,7 @@ async function placeOnLog(cover: (disk: LoggedDisk) => KeyValueDisk): Promise<Pl
   return {
     open: async () => {
       const database = await LevelDisk.open(join(directory, 'db'), { create: disk === undefined });
-      disk = await LoggedDisk.open({ files, database, databaseMark: 1, mayBeLarge: isEntryKey });
+      disk = await LoggedDisk.open({ files, database, databaseMark: 1, mayBeLarge: holdsRecords });
       return cover(disk);
     },
     dispose: async () => {

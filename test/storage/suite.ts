@@ -7,11 +7,13 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import { NodeStorage, type GroupId, type KeyValueDisk, type LogIndex, type Term } from '../../src/raft/index.ts';
 import { makeMembership } from '../../src/raft/core/membership.ts';
 import { allocateRecord, chainChecksum, openRecord, sealRecord } from '../../src/raft/record.ts';
-import { GroupStorage } from '../../src/raft/storage/group-storage.ts';
+import { GroupStorage, type RecordCaches } from '../../src/raft/storage/group-storage.ts';
 import { groupRange } from '../../src/raft/storage/keys.ts';
+import { PackCache } from '../../src/raft/storage/packs/pack-cache.ts';
 import { RecordCache } from '../../src/raft/storage/record-cache.ts';
 import { recoverGroup, type RecoveredGroup } from '../../src/raft/storage/recovery.ts';
 import type { Entry } from '../../src/raft/types.ts';
+import { compacted } from '../raft/compacted-record.ts';
 
 const GROUP = 9 as GroupId;
 const OTHER_GROUP = 10 as GroupId;
@@ -55,8 +57,12 @@ export function entriesOf(texts: readonly string[], from = 1, previousChecksum =
   });
 }
 
+export function noCaches(): RecordCaches {
+  return { records: new RecordCache(0), packs: new PackCache(0) };
+}
+
 function groupOn(storage: NodeStorage): GroupStorage {
-  return new GroupStorage(storage, GROUP, 'file', new RecordCache(0));
+  return new GroupStorage(storage, GROUP, 'file', noCaches());
 }
 
 async function store(storage: NodeStorage, group: GroupStorage, entries: readonly Entry[]): Promise<void> {
@@ -101,7 +107,7 @@ async function checkpoint(
   }
   if (options.complete) {
     const index = (options.index ?? 1) as LogIndex;
-    const state = { index, term: 1 as Term, checksum: options.checksum ?? 7, membership: ALONE, digest: 1, dead: [] };
+    const state = { index, term: 1 as Term, checksum: options.checksum ?? 7, membership: ALONE, digest: 1 };
     checkpoints.complete(batch, state);
   }
   await storage.commit(batch);
@@ -177,6 +183,25 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
     await storage.close();
   });
 
+  for (const isFirst of [false, true]) {
+    const which = isFirst ? 'a first checkpoint' : 'a later checkpoint';
+    on(`${which} that a crash interrupted takes no page from the next one, and adds none`, async (place) => {
+      let storage = await openStorage(await place.open(), true);
+      const group = await create(storage, THREE);
+      if (!isFirst) await checkpoint(storage, group, { a: '1' });
+      await checkpoint(storage, group, { a: '2', b: '2' }, { complete: false });
+      await storage.close();
+      storage = await openStorage(await place.open(), false);
+      const again = groupOn(storage);
+      if ((await recoverGroup(again, { bootstrap: THREE, logger: silentLogger }))!.hasCheckpoint) await pagesOf(again);
+      await checkpoint(storage, again, { a: '3' });
+      const last = groupOn(storage);
+      await last.checkpoints.readRoot();
+      assert.deepEqual(await pagesOf(last), { a: '3' });
+      await storage.close();
+    });
+  }
+
   on('a checkpoint is valid only when its root is written', async (place) => {
     let storage = await openStorage(await place.open(), true);
     const group = await create(storage);
@@ -220,7 +245,7 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
       const entries = entriesOf(['long body', 'another', 'c']);
       const compact = async (entry: Entry): Promise<void> => {
         const batch = storage.begin();
-        group.putCompacted(batch, entry, Buffer.from('short'));
+        group.putEntry(batch, compacted(GROUP, entry, 'short'));
         await storage.commit(batch);
       };
       await store(storage, group, entries);
@@ -266,7 +291,7 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
   on('destroying a group does not affect other groups', async (place) => {
     const storage = await openStorage(await place.open(), true);
     await store(storage, await create(storage), entriesOf(['a']));
-    const neighbour = new GroupStorage(storage, OTHER_GROUP, 'file', new RecordCache(0));
+    const neighbour = new GroupStorage(storage, OTHER_GROUP, 'file', noCaches());
     const batch = storage.begin();
     neighbour.putInfo(batch, { name: 'neighbour', storage: 'file', membership: ALONE });
     await storage.commit(batch);

@@ -3,8 +3,17 @@
  * and applied.
  */
 import type { NodeId } from '../../src/base/brand.ts';
-import { sealRecord } from '../../src/raft/record.ts';
-import type { Entry, GroupHandle, GroupId, GroupStatus, LogIndex, StateMachine, Term } from '../../src/raft/index.ts';
+import { RECORD_HEADER_BYTES, sealRecord } from '../../src/raft/record.ts';
+import type {
+  Entry,
+  GroupHandle,
+  GroupId,
+  GroupStatus,
+  LogIndex,
+  PageReader,
+  StateMachine,
+  Term,
+} from '../../src/raft/index.ts';
 
 const GROUP = 7 as GroupId;
 
@@ -23,9 +32,8 @@ export class FakeGroup implements GroupHandle {
   /** An entry of this size may be proposed beside a pending one. */
   overlapBytes = Infinity;
   startedAfterMemoryLoss = false;
-  compactions = 0;
-  /** Entries after this index may be applied again after a restart, so they can't be compacted. */
-  compactableThrough = Infinity as LogIndex;
+  /** The pages of the current state's last durable checkpoint, by key as latin1. */
+  #pages = new Map<string, Buffer>();
   #machine: StateMachine | undefined;
   #status: GroupStatus;
   #nextIndex = 1;
@@ -48,6 +56,7 @@ export class FakeGroup implements GroupHandle {
 
   attach(machine: StateMachine): void {
     this.#machine = machine;
+    this.#keepPagesOf(machine);
     machine.statusChanged(this.#status);
   }
 
@@ -132,11 +141,61 @@ export class FakeGroup implements GroupHandle {
     return this.entries.get(index)?.record;
   }
 
-  compactRecord(index: LogIndex, body: Buffer): void {
-    const entry = this.entries.get(index)!;
-    const record = Buffer.concat([entry.record.subarray(0, entry.record.length - entry.body.length), body]);
-    this.entries.set(index, { ...entry, record, body: record.subarray(record.length - body.length) });
-    this.compactions++;
+  packOf(): undefined {
+    return undefined;
+  }
+
+  pageReader(): PageReader {
+    const pages = this.#pages;
+    return (key) => pages.get(key.toString('latin1'));
+  }
+
+  /** Trims and deletes the records of all applied entries as far as the last checkpoint allows, as a group does. */
+  tidy(): void {
+    const { records } = this.#machine!;
+    for (const [index, entry] of this.entries) {
+      const answer = records!.needed(index);
+      if (!answer.entries.some((needed) => needed.index === index)) {
+        this.entries.delete(index);
+        continue;
+      }
+      const record = Buffer.concat([entry.record.subarray(0, RECORD_HEADER_BYTES), answer.trim(entry)]);
+      this.entries.set(index, { ...entry, record, body: record.subarray(RECORD_HEADER_BYTES) });
+    }
+  }
+
+  /** Tests take checkpoints and restore them by calling the machine. This notes the pages as they pass. */
+  #keepPagesOf(machine: StateMachine): void {
+    const writePages = machine.writePages.bind(machine);
+    const endCheckpoint = machine.endCheckpoint.bind(machine);
+    const restore = machine.restore.bind(machine);
+    const written = new Map<string, Buffer | undefined>();
+    machine.writePages = (sink, maxBytes) => {
+      const change = (key: Buffer, value?: Buffer): void => {
+        written.set(key.toString('latin1'), value && Buffer.from(value));
+        if (value === undefined) sink.delete(key);
+        else sink.put(key, value);
+      };
+      return writePages({ put: change, delete: change }, maxBytes);
+    };
+    machine.endCheckpoint = (durable) => {
+      for (const [key, value] of durable ? written : []) {
+        if (value === undefined) this.#pages.delete(key);
+        else this.#pages.set(key, value);
+      }
+      written.clear();
+      endCheckpoint(durable);
+    };
+    machine.restore = ({ appliedIndex, pages }) => {
+      const kept = (this.#pages = new Map());
+      async function* noted(): typeof pages {
+        for await (const page of pages) {
+          kept.set(page[0].toString('latin1'), page[1]);
+          yield page;
+        }
+      }
+      return restore({ appliedIndex, pages: noted() });
+    };
   }
 
   lastingWritten(): Promise<void> {

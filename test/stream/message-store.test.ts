@@ -1,27 +1,23 @@
-/** Tests the message store at a size at which its table has many chunks. */
+/** Tests the message store at a size at which its table has many blocks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import type { LogIndex, PageSink } from '../../src/raft/index.ts';
-import {
-  DEAD_PAGES,
-  MessageStore,
-  ROW_PAGES,
-  SIDE_PAGES,
-  SUBJECT_PAGES,
-} from '../../src/stream/store/message-store.ts';
-import { recount, restoreSide } from '../../src/stream/store/store-restore.ts';
-import { pageNumber } from '../../src/stream/store/page-tracker.ts';
+import { BLOCK_SLOTS, BlockCache } from '../../src/stream/store/block-cache.ts';
+import { BLOCK_PAGES, MessageStore, REMOVAL_PAGES } from '../../src/stream/store/message-store.ts';
+import { StoreRestore } from '../../src/stream/store/store-restore.ts';
+import { pageKey, pageNumber } from '../../src/stream/store/page-tracker.ts';
 import { collectMatching, countFrom } from '../../src/stream/store/store-queries.ts';
 import { subjectFilter } from '../../src/stream/index.ts';
 import { Random } from '../sim/random.ts';
 
-/** A store, and the messages that it should contain. Each log entry is a block of one or a few messages. */
+const CACHE_BYTES = 1024 * 1024;
+
+/** A store, and the messages that it should contain. Each log entry has one or a few messages. */
 class StoreRun {
-  readonly emptied: number[] = [];
-  readonly store = newStore(this.emptied);
-  readonly held = new Map<number, string>();
   readonly pages = new Map<string, Buffer>();
+  readonly store = newStore(this.pages);
+  readonly held = new Map<number, string>();
   #index = 0;
 
   add(subjects: readonly string[]): void {
@@ -44,46 +40,38 @@ class StoreRun {
   /** Takes a checkpoint, and runs `change` after it has begun. */
   checkpoint(change: () => void): void {
     const { table, subjects } = this.store;
-    const trackers = [subjects.pages, table.rowPages, table.sidePages, table.deadPages];
+    const trackers = [subjects.pages, table.blockPages, table.removalPages];
     for (const tracker of trackers) tracker.freeze();
     change();
     const sink: PageSink = {
       put: (key, value) => this.pages.set(key.toString('hex'), value),
       delete: (key) => {
-        assert.ok(this.pages.delete(key.toString('hex')), 'only stored pages are deleted');
+        assert.ok(this.pages.delete(key.toString('hex')) || key[0] === REMOVAL_PAGES, 'only stored pages are deleted');
       },
     };
-    for (const tracker of trackers) {
-      assert.ok(tracker.write(sink, { left: Infinity }));
-      tracker.end(true);
-    }
+    for (const tracker of trackers) assert.ok(tracker.write(sink, { left: Infinity }));
+    table.checkpointed();
+    for (const tracker of trackers) tracker.end(true);
   }
 
   async restored(): Promise<MessageStore> {
-    const store = newStore([]);
+    const store = newStore(new Map(this.pages));
     const { lastSeq, lastTimestampUs, removalHash } = this.store;
     store.restoreEnd({ lastSeq, lastTimestampUs, removalHash });
-    const dead = new Map<number, Uint8Array>();
+    const restore = new StoreRestore(store, () => Promise.resolve());
     for (const hex of [...this.pages.keys()].sort()) {
       const key = Buffer.from(hex, 'hex');
-      const value = this.pages.get(hex)!;
-      const page = pageNumber(key)!;
-      if (key[0] === SUBJECT_PAGES) assert.ok(store.subjects.restorePage(page, value));
-      if (key[0] === ROW_PAGES) assert.ok(store.table.restoreRows(page, value));
-      if (key[0] === SIDE_PAGES) assert.ok(restoreSide(store, page, value));
-      if (key[0] === DEAD_PAGES) dead.set(page, value);
+      assert.ok(restore.take(key[0]!, pageNumber(key)!, this.pages.get(hex)!));
     }
-    assert.ok(await recount(store, dead, () => Promise.resolve()));
+    assert.ok(await restore.finish());
     return store;
   }
 }
 
-function newStore(emptied: number[]): MessageStore {
-  return new MessageStore({
-    removed: () => undefined,
-    blockEmptied: (index) => emptied.push(index),
-    blockThinned: () => undefined,
-  });
+/** Its cache holds a few blocks, so that others are read from `pages`. */
+function newStore(pages: ReadonlyMap<string, Buffer>): MessageStore {
+  const readPage = (id: number): Buffer => pages.get(pageKey(BLOCK_PAGES, id).toString('hex'))!;
+  return new MessageStore({ removed: () => undefined }, { cache: new BlockCache(CACHE_BYTES), readPage });
 }
 
 /** Checks that every message is found by its subject: as the first, as the last, and as the next after any other. */
@@ -104,9 +92,8 @@ function assertHolds(store: MessageStore, held: ReadonlyMap<number, string>): vo
   const all = { from: 0, below: Infinity, limit: Infinity };
   assert.deepEqual(collectMatching(store, undefined, all), [...held.keys()]);
   assert.equal(store.messages, held.size);
-  const rows = store.table.chunks.reduce((sum, { size, deadRows }) => sum + size - deadRows, 0);
-  const live = store.table.chunks.reduce((sum, { liveMessages }) => sum + liveMessages, 0);
-  assert.ok(rows <= held.size);
+  const live = store.table.blocks.reduce((sum, block) => sum + block.live, 0);
+  assert.ok(store.table.blocks.every((block) => block.live > 0));
   assert.equal(live, held.size);
 }
 
@@ -114,9 +101,9 @@ test('a store of many small blocks is restored correctly after random removals a
   const random = new Random(5);
   const run = new StoreRun();
   for (let round = 0; round < 12; round++) {
-    for (let i = 0; i < 300; i++) {
+    for (let i = 0; i < 1_000; i++) {
       const count = random.chance(0.7) ? 1 : random.integer(2, 6);
-      run.add(Array.from({ length: count }, () => `s.${random.integer(0, 400)}`));
+      run.add(Array.from({ length: count }, () => `s.${random.integer(0, 1_200)}`));
     }
     const thin = (share: number): void => {
       for (const seq of [...run.held.keys()]) if (random.chance(share)) run.remove(seq);
@@ -131,7 +118,7 @@ test('a store of many small blocks is restored correctly after random removals a
     assertHolds(await run.restored(), frozen);
   }
   for (const seq of [...run.held.keys()]) run.remove(seq);
-  assert.equal(run.store.table.chunks.length, 0);
+  assert.equal(run.store.table.blocks.length, 0);
   assert.equal(run.store.subjects.size, 0);
   run.checkpoint(() => undefined);
   assert.equal(run.pages.size, 0);
@@ -154,19 +141,20 @@ test('the table of blocks shrinks when blocks become empty, wherever they were',
   const run = new StoreRun();
   for (let i = 0; i < 20_000; i++) run.add([`s.${i % 50}`]);
   for (let seq = 1; seq <= 20_000; seq++) if (seq % 100 !== 0) run.store.remove(seq, true);
-  run.store.table.tidy();
-  const rows = run.store.table.chunks.reduce((sum, chunk) => sum + chunk.rows, 0);
+  for (let entry = 0; entry < 3; entry++) run.store.table.tidy();
+  const slots = run.store.table.blocks.slice(1, -1).reduce((sum, block) => sum + block.slots, 0);
   assert.equal(run.store.messages, 200);
-  assert.ok(rows < 2_000, `${rows} rows for 200 blocks`);
+  assert.ok(slots <= 200, `${slots} slots for 200 messages`);
+  assert.ok(run.store.table.blocks.length < 8);
 });
 
-test('a block whose row moved to another page is saved with that page', async () => {
+test('a message that moved to another block is saved with that block', async () => {
   const run = new StoreRun();
-  for (let i = 0; i < 512; i++) run.add(['a']);
-  for (let seq = 1; seq <= 200; seq++) run.remove(seq);
+  for (let i = 0; i <= 2 * BLOCK_SLOTS; i++) run.add(['a']);
+  for (let seq = 1; seq <= BLOCK_SLOTS - 100; seq++) run.remove(seq);
   run.checkpoint(() => undefined);
-  for (let seq = 257; seq <= 450; seq++) run.remove(seq);
-  assert.equal(run.store.table.chunks.length, 1);
+  for (let seq = BLOCK_SLOTS + 1; seq <= 2 * BLOCK_SLOTS - 100; seq++) run.remove(seq);
+  assert.equal(run.store.table.blocks.length, 2);
   run.checkpoint(() => undefined);
   assertHolds(await run.restored(), run.held);
 });
@@ -176,7 +164,7 @@ test('removing one message rewrites a single small page of the checkpoint', () =
   for (let i = 0; i < 2_000; i++) run.add(['a', 'b', 'c', 'd']);
   run.checkpoint(() => undefined);
   const before = new Map(run.pages);
-  run.store.remove(4_001, true);
+  run.store.remove(2 * BLOCK_SLOTS + 1, true);
   run.checkpoint(() => undefined);
   const changed = [...run.pages].filter(([key, value]) => before.get(key) !== value);
   assert.deepEqual(
@@ -188,7 +176,7 @@ test('removing one message rewrites a single small page of the checkpoint', () =
 test('counting the messages from a position on gives the same result as visiting them one by one', () => {
   const random = new Random(9);
   const run = new StoreRun();
-  for (let i = 0; i < 1_000; i++)
+  for (let i = 0; i < 4_000; i++)
     run.add(Array.from({ length: random.integer(1, 4) }, () => `k.${random.integer(0, 9)}`));
   for (const seq of [...run.held.keys()]) if (random.chance(0.3)) run.remove(seq);
   for (const filter of [undefined, subjectFilter(['k.3']), subjectFilter(['k.1', 'k.2']), subjectFilter(['*.7'])]) {
@@ -200,12 +188,12 @@ test('counting the messages from a position on gives the same result as visiting
   }
 });
 
-test('a removed message is reported as removed, even if the row of its block had moved before', () => {
+test('a removed message is reported as removed, even if its block was found before', () => {
   const run = new StoreRun();
   const { store } = run;
   const gone = 8;
   for (let seq = 1; seq <= gone; seq++) run.add(['s']);
-  // `isLive` remembers in which row it found the message. More blocks make the table move that row.
+  // The table remembers in which block it found the message.
   assert.ok(store.isLive(gone));
   for (let seq = 1; seq <= gone; seq++) run.add(['s']);
   for (const seq of [...run.held.keys()]) run.remove(seq);

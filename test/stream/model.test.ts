@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { setImmediate as immediate } from 'node:timers/promises';
 import type { Seq } from '../../src/base/brand.ts';
 import { SubjectMatcher } from '../../src/base/subjects.ts';
-import type { StreamConfig, StreamOperation } from '../../src/stream/index.ts';
+import { ReadBudget, type StreamConfig, type StreamOperation } from '../../src/stream/index.ts';
 import { ENTRY_OPERATION, entryKind, entryPayload } from '../../src/stream/entries/entry-format.ts';
 import type { LoggedOperation } from '../../src/stream/entries/operation-applier.ts';
 import { Random } from '../sim/random.ts';
@@ -67,7 +67,9 @@ class Run {
     this.#config = randomConfig(this.#random);
     this.model = new StreamModel(this.#config);
     const purgeStep = this.#random.pick([undefined, 1, 7]);
-    this.leader = openFixture(this.#config, undefined, undefined, undefined, purgeStep);
+    // Without a cache, the leader reads a block from its page whenever it has used another one in between.
+    const reads = new ReadBudget({ blockBytes: 0, blockSlots: this.#random.pick([4, 16, 64]) });
+    this.leader = openFixture(this.#config, undefined, undefined, undefined, purgeStep, reads);
     this.follower = openFixture(this.#config);
     this.#wantSome(this.leader);
     this.#wantSome(this.follower);
@@ -205,7 +207,6 @@ class Run {
       if (more-- > 0) this.publish();
     };
     checkpoint(leader.machine, pages, { between, stepBytes: random.pick([1, 500]), durable });
-    leader.machine.takeDeadEntries();
     if (!durable) return;
     const restored = openFixture(this.#config);
     this.#wantSome(restored);

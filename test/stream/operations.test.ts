@@ -121,7 +121,9 @@ test('a secure delete removes the payload from the record, and the messages next
   ]);
   fixture.group.run();
   await run(fixture, { op: 'deleteMessage', seq: 2, erase: true });
-  fixture.runtime.advance(1_000);
+  assert.deepEqual(fixture.machine.records!.erasures, [{ at: 2, first: 1, last: 1 }]);
+  checkpoint(fixture.machine, new Map());
+  fixture.group.tidy();
   const [entry] = fixture.group.entries.values();
   assert.equal(entry!.record.includes('secret'), false);
   assert.deepEqual(readAll(fixture.stream), ['1 a keep-me', '3 a too']);
@@ -129,18 +131,18 @@ test('a secure delete removes the payload from the record, and the messages next
 
 test("a secure delete rewrites the record only after a checkpoint, when the record can't be applied again", async () => {
   const fixture = openFixture();
-  fixture.group.compactableThrough = 0 as LogIndex;
   fixture.submit([
     { subject: 'a', payload: 'keep-me' },
     { subject: 'a', payload: 'secret' },
   ]);
   fixture.group.run();
-  await run(fixture, { op: 'deleteMessage', seq: 2, erase: true });
-  fixture.runtime.advance(1_000);
-  assert.equal(fixture.group.compactions, 0);
   checkpoint(fixture.machine, new Map());
-  fixture.group.compactableThrough = 2 as LogIndex;
-  fixture.runtime.advance(1_000);
+  await run(fixture, { op: 'deleteMessage', seq: 2, erase: true });
+  checkpoint(fixture.machine, new Map(), { durable: false });
+  fixture.group.tidy();
+  assert.ok([...fixture.group.entries.values()][0]!.record.includes('secret'));
+  checkpoint(fixture.machine, new Map());
+  fixture.group.tidy();
   const [entry] = fixture.group.entries.values();
   assert.equal(entry!.record.includes('secret'), false);
   assert.deepEqual(readAll(fixture.stream), ['1 a keep-me']);
@@ -158,8 +160,8 @@ test('a record with mostly removed messages is rewritten without them, and witho
   fixture.submit(batch);
   fixture.group.run();
   for (let i = 0; i < 18; i++) fixture.publish(`s.${i}`, {}, 'new');
-  fixture.runtime.advance(1_000);
-  assert.ok(fixture.group.compactions > 0);
+  checkpoint(fixture.machine, new Map());
+  fixture.group.tidy();
   const [entry] = fixture.group.entries.values();
   assert.ok(entry!.record.length < 10_000);
   assert.deepEqual(readAll(fixture.stream).slice(0, 2), [`18 s.18 ${payload}`, `19 s.19 ${payload}`]);
@@ -257,15 +259,18 @@ test('a node that does not lead refuses operations', async () => {
   );
 });
 
-test('log entries without live messages are reported once, and only after a durable checkpoint', async () => {
+test('log entries without live messages are released once, and only after a durable checkpoint', async () => {
   const fixture = six();
-  await purge(fixture, { seq: 3 });
-  assert.deepEqual(fixture.machine.takeDeadEntries(), []);
-  checkpoint(fixture.machine, new Map(), { durable: false });
-  assert.deepEqual(fixture.machine.takeDeadEntries(), []);
+  const records = fixture.machine.records!;
+  const needed = (): number[] => records.needed(1 as LogIndex).entries.map(({ index }) => index);
   checkpoint(fixture.machine, new Map());
-  assert.deepEqual(fixture.machine.takeDeadEntries().sort(), [1, 2, 7]);
-  assert.deepEqual(fixture.machine.takeDeadEntries(), []);
+  await purge(fixture, { seq: 3 });
+  assert.ok(records.releasedBytes > 0);
+  checkpoint(fixture.machine, new Map(), { durable: false });
+  assert.deepEqual([records.takeReleased().ranges(), needed()], [[], [1, 2, 3, 4, 5, 6]]);
+  checkpoint(fixture.machine, new Map());
+  assert.deepEqual([records.takeReleased().ranges(), needed()], [[[1, Infinity]], [3, 4, 5, 6]]);
+  assert.deepEqual([records.takeReleased().ranges(), records.releasedBytes], [[], 0]);
 });
 
 test('a time is mapped to the first message at or after it, and a new stream reports its first and last sequence', () => {

@@ -117,7 +117,7 @@ test('setting the clock back does not set back the time of the stream', () => {
   const before = stream.state().lastTimestampUs;
   runtime.turnBack(60_000);
   publish('a');
-  assert.equal(stream.state().lastTimestampUs, before);
+  assert.equal(stream.state().lastTimestampUs, before + 1);
 });
 
 test('header names are case-sensitive, leading spaces in values are ignored, and empty values count as absent', () => {

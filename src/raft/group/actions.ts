@@ -30,6 +30,8 @@ export type Action =
   | { readonly kind: 'snapshotReceived'; readonly from: NodeId; readonly snapshot: SnapshotPoint }
   /** Fetches an entry from a peer that has an intact copy. */
   | { readonly kind: 'fetchRecord'; readonly index: LogIndex }
+  /** Like `fetchRecord`, for entries that the tidying of records has found missing or damaged. */
+  | { readonly kind: 'fetchRecords'; readonly indexes: readonly LogIndex[] }
   /** Reports a read that failed for another reason than damaged data. */
   | { readonly kind: 'reportRead'; readonly error: unknown }
   /** This replica's state differs from the majority's since the entry at `index`. */

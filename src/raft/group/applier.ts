@@ -3,6 +3,7 @@
  * after each slice. Slices end at fixed positions, so that replicas have digests of the same indexes to compare.
  */
 import { InvariantError } from '../../base/errors.ts';
+import { LogSizes } from './log-sizes.ts';
 import { DigestRing } from './repair/digest-ring.ts';
 import type { Entry, LogIndex, StateMachine } from '../types.ts';
 
@@ -29,10 +30,12 @@ export class Applier {
   entriesSinceCheckpoint = 0;
   /** Time that the state machine spent on these entries. */
   msSinceCheckpoint = 0;
+  sizes: LogSizes;
 
   constructor(machine: StateMachine, lastApplied: LogIndex) {
     this.#machine = machine;
     this.#lastApplied = lastApplied;
+    this.sizes = new LogSizes(lastApplied);
   }
 
   get lastApplied(): LogIndex {
@@ -47,9 +50,7 @@ export class Applier {
     for (const entry of entries) this.#queue.push(entry);
   }
 
-  /** Applies one slice. Returns the entries in it that belong to Raft itself, such as changes of membership. */
-  applySlice(): Entry[] {
-    const own: Entry[] = [];
+  applySlice(): void {
     const normal: Entry[] = [];
     let bytes = 0;
     let last = this.#lastApplied;
@@ -58,7 +59,7 @@ export class Applier {
       if (entry.index !== last + 1) throw new InvariantError(`entry ${entry.index} is to be applied after ${last}`);
       last = entry.index;
       bytes += entry.record.length;
-      (entry.kind === 'normal' ? normal : own).push(entry);
+      if (entry.kind === 'normal') normal.push(entry);
       if (last % DIGEST_EVERY === 0) break;
     }
     if (this.#head === this.#queue.length) {
@@ -66,12 +67,12 @@ export class Applier {
       this.#head = 0;
     }
     if (normal.length > 0) this.#machine.apply(normal);
-    this.#lastApplied = last;
     this.bytesSinceCheckpoint += bytes;
-    this.entriesSinceCheckpoint += own.length + normal.length;
+    this.entriesSinceCheckpoint += last - this.#lastApplied;
+    this.#lastApplied = last;
+    this.sizes.applied(last, bytes);
     this.#digests.add(last, this.#machine.digest());
     this.#wakeWaiters();
-    return own;
   }
 
   /** True if the latest digest is worth sending: other replicas have one at the same position. */
@@ -125,6 +126,7 @@ export class Applier {
     this.#queue = this.#queue.slice(this.#head).filter((entry) => entry.index > index);
     this.#head = 0;
     this.#lastApplied = index;
+    this.sizes = new LogSizes(index);
     this.#digests.clear();
     this.#expected = undefined;
     this.checkpointed();
@@ -138,6 +140,7 @@ export class Applier {
   }
 
   checkpointed(): void {
+    this.sizes.applied(this.#lastApplied, 0);
     this.bytesSinceCheckpoint = 0;
     this.entriesSinceCheckpoint = 0;
     this.msSinceCheckpoint = 0;

@@ -3,7 +3,7 @@
  * leadership and changes of members.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { invariant, isCorruption, UnavailableError } from '../../base/errors.ts';
+import { isCorruption, StorageError, UnavailableError } from '../../base/errors.ts';
 import type { Action } from './actions.ts';
 import type { Applier } from './applier.ts';
 import type { Effects } from '../core/effects.ts';
@@ -13,9 +13,17 @@ import type { GroupView } from './group-view.ts';
 import type { NodeView } from './node-view.ts';
 import { OpenRequests } from './open-requests.ts';
 import { ProposalMeter } from './proposal-meter.ts';
-import { compactStored } from './record-access.ts';
 import type { GroupStorage } from '../storage/group-storage.ts';
-import type { Entry, GroupHandle, GroupId, GroupStatus, LogIndex, StateMachine } from '../types.ts';
+import type {
+  Entry,
+  GroupHandle,
+  GroupId,
+  GroupStatus,
+  LogIndex,
+  PackSpan,
+  PageReader,
+  StateMachine,
+} from '../types.ts';
 
 /** The group behind a handle. */
 export interface HandledGroup extends GroupView {
@@ -29,6 +37,7 @@ export interface HandledGroup extends GroupView {
   readonly lastingWritten: Promise<void>;
   /** False while the state is being rebuilt, and after the group was closed. */
   readonly takesInputs: boolean;
+  readonly isInUse: boolean;
   step(input: Input): void;
   perform(action: Action): void;
 }
@@ -118,13 +127,25 @@ export class Handle implements GroupHandle {
     }
   }
 
-  get compactableThrough(): LogIndex {
-    return this.#group.core.snapshotIndex;
+  packOf(index: LogIndex): PackSpan | undefined {
+    return this.#group.storage.cold.packs.at(index);
   }
 
-  compactRecord(index: LogIndex, body: Buffer): void {
-    invariant(index <= this.compactableThrough, `group ${this.id}: entry ${index} may be applied again`);
-    this.#group.perform({ kind: 'run', actions: compactStored(this.#group.storage, index, body) });
+  pageReader(): PageReader {
+    const { storage } = this.#group;
+    const { read, isCurrent } = storage.checkpoints.reader();
+    return (key) => {
+      try {
+        return read(key);
+      } catch (error) {
+        if (!this.#group.isInUse || !isCurrent()) {
+          throw new UnavailableError('closed', `group ${this.id}: its state was deleted or replaced`);
+        }
+        // The caller can't wait for a repair. The next start finds the damage, and has the state sent by the leader.
+        if (error instanceof StorageError) storage.node.giveUp(error);
+        throw error;
+      }
+    };
   }
 
   async readBarrier(): Promise<void> {

@@ -17,8 +17,8 @@ export interface GroupHost<G> extends NodeView {
   sendFrame(to: NodeId, frame: NodeFrame, link: 'control' | 'bulk'): void;
   /** True if enough voters have confirmed that this node remembers everything it promised. */
   mayVote(voterSets: readonly (readonly NodeId[])[]): boolean;
-  /** Fetches an entry from a peer that has an intact copy. */
-  repairRecord(group: G, index: LogIndex): void;
+  /** Fetches entries from a peer that has intact copies. */
+  repairRecords(group: G, indexes: readonly LogIndex[]): void;
   /** Reports a read that failed for another reason than damaged data. */
   readFailed(error: unknown): void;
   /** Stops the group on this node. Other groups continue. */

@@ -24,6 +24,7 @@ import type { AppendEntries, PeerMessage } from '../messages.ts';
 import { loadEntries } from './record-access.ts';
 import { GroupRepair } from './repair/group-repair.ts';
 import { StatusReporter } from './status-reporter.ts';
+import { GroupUpkeep, type UpkeptGroup } from './upkeep/group-upkeep.ts';
 import type { GroupStorage } from '../storage/group-storage.ts';
 import { stateToStartOver, type RecoveredGroup } from '../storage/recovery.ts';
 import type { WriteBatch } from '../storage/write-batch.ts';
@@ -35,13 +36,14 @@ const WINDOW_BYTES = 1024 * 1024;
 /** Range of random repair numbers, wide enough to avoid repeats. */
 const REPAIR_NUMBERS = 2 ** 48;
 
-export class Group implements HandledGroup {
+export class Group implements HandledGroup, UpkeptGroup {
   readonly id: GroupId;
   readonly name: string;
   readonly storage: GroupStorage;
   readonly members: GroupMembers;
   readonly machine: StateMachine;
   readonly handle: Handle;
+  readonly upkeep: GroupUpkeep;
   readonly #host: GroupHost<Group>;
   readonly #logger: Logger;
   #core: RaftCore;
@@ -87,6 +89,7 @@ export class Group implements HandledGroup {
     this.#checkpoints = checkpoints;
     this.#repair = new GroupRepair(host, { storage, applier, checkpoints, logger });
     this.#disk = new GroupDisk(storage, this.#effects, checkpoints.checkpointer);
+    this.upkeep = new GroupUpkeep(host, this, { applier, checkpoints });
     this.#urgency = new MessageUrgency(machine);
     this.#clock = new GroupClock(host);
     this.#status = new StatusReporter(host, { machine, sender: checkpoints.sender, logger, contact: this.#contact });
@@ -115,9 +118,8 @@ export class Group implements HandledGroup {
     this.#startCore(recovered && silentSinceMs);
   }
 
-  async #recover({ staged, hasCheckpoint, state }: RecoveredGroup): Promise<void> {
-    const { receiver, lasting } = this.#checkpoints;
-    receiver.recovered(staged);
+  async #recover({ hasCheckpoint, state }: RecoveredGroup): Promise<void> {
+    const { lasting } = this.#checkpoints;
     // The former leader of a memory group has lost its log, and may not be able to campaign.
     if (this.storage.storage === 'file') this.#clock.recovered(state.hardState.votedFor);
     if (lasting !== undefined) {
@@ -149,7 +151,9 @@ export class Group implements HandledGroup {
     this.#rebuilding = true;
     this.#contact.forget();
     this.#effects.clear();
+    this.upkeep.startAgain();
     const { storage } = this;
+    storage.cold.packs.void();
     const { repairing } = storage;
     try {
       const lasting = withPages ? await storage.beginFromLasting(this.#core.membership) : undefined;
@@ -432,7 +436,11 @@ export class Group implements HandledGroup {
         if (!this.#installs()) this.#checkpoints.receiver.giveUp();
         return;
       case 'fetchRecord':
-        host.repairRecord(this, action.index);
+        host.repairRecords(this, [action.index]);
+        this.upkeep.recheck(action.index);
+        return;
+      case 'fetchRecords':
+        host.repairRecords(this, action.indexes);
         return;
       case 'reportRead':
         host.readFailed(action.error);
@@ -470,11 +478,10 @@ export class Group implements HandledGroup {
     if (!this.hasToApply) return false;
     const { runtime } = this.#host;
     const applier = this.#applier;
-    const { checkpointer, lasting } = this.#checkpoints;
+    const { lasting } = this.#checkpoints;
     const startMs = runtime.monotonicMs();
-    const own = applier.applySlice();
+    applier.applySlice();
     applier.msSinceCheckpoint += runtime.monotonicMs() - startMs;
-    for (const entry of own) checkpointer.applied(entry.index);
     if (lasting !== undefined) this.#performAll(lasting.keepPages(this));
     const differsAt = applier.compareExpected();
     if (differsAt !== undefined) this.#doubt(differsAt);
@@ -485,6 +492,7 @@ export class Group implements HandledGroup {
     if (this.machine.expectsReads?.() === false) this.#evictApplied();
     this.#status.applied(this.#core, applier.lastApplied);
     this.#performAll(this.#checkpoints.beginIfDue(this));
+    this.upkeep.applied();
     return this.hasToApply;
   }
 
@@ -517,6 +525,7 @@ export class Group implements HandledGroup {
   collect(batch: WriteBatch): GroupWrite {
     return this.#disk.collect(batch, (received) => {
       this.#checkpoints.install(batch, received);
+      this.upkeep.startAgain();
     });
   }
 
@@ -528,10 +537,7 @@ export class Group implements HandledGroup {
       this.step({ kind: 'persisted', index: write.index, term: write.term, hardState: write.hardState });
     }
     this.#sendPromises(write.send);
-    if (write.checkpointComplete) {
-      const forgotten = this.#checkpoints.checkpointer.durable();
-      if (forgotten > this.#core.snapshotIndex) this.step({ kind: 'compact', index: forgotten });
-    }
+    if (write.checkpointComplete) this.upkeep.checkpointed(this.#checkpoints.checkpointer.durable());
     if (write.install !== undefined) {
       void this.#run(this.#checkpoints.restoreReceived(write.install.snapshot.index, this));
     }
@@ -547,7 +553,7 @@ export class Group implements HandledGroup {
   async checkpoint(): Promise<void> {
     const { checkpointer } = this.#checkpoints;
     await checkpointer.whenIdle();
-    if (this.#checkpoints.canCheckpoint && this.#applier.entriesSinceCheckpoint > 0) this.beginCheckpoint();
+    if (this.takesInputs && this.#checkpoints.canCheckpoint && this.#checkpoints.isOutdated) this.beginCheckpoint();
     await checkpointer.whenIdle();
   }
 
@@ -557,6 +563,8 @@ export class Group implements HandledGroup {
     this.#closed = true;
     this.handle.close();
     this.#checkpoints.sender.stop();
+    this.#checkpoints.checkpointer.close();
+    this.upkeep.close();
     this.machine.close();
     this.storage.close();
   }

@@ -4,6 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { CheckpointPolicy } from './checkpoints/checkpointer.ts';
 import type { HostMetrics } from '../host-metrics.ts';
+import type { TidyLanes } from './upkeep/tidy-lanes.ts';
 import type { Timing } from '../timing.ts';
 
 export interface NodeView {
@@ -13,6 +14,7 @@ export interface NodeView {
   readonly timing: Timing;
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
+  readonly tidyLanes: TidyLanes;
   /** Number of groups open on this node. */
   readonly groupCount: number;
 

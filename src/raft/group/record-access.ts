@@ -1,12 +1,8 @@
-/**
- * Owns access to a group's stored records beyond simple reads: entries for a core that no longer has them in memory,
- * and compaction of records that are partly dead.
- */
+/** Owns loading stored entries for a core that no longer has them in memory. */
 import type { Action } from './actions.ts';
 import type { LoadRequest } from '../core/effects.ts';
-import { openRecord } from '../record.ts';
 import type { GroupStorage } from '../storage/group-storage.ts';
-import type { Entry, LogIndex } from '../types.ts';
+import type { Entry } from '../types.ts';
 
 /** Loads entries for a core. `isReplay`: this node itself will apply them. */
 export async function* loadEntries(
@@ -25,23 +21,4 @@ export async function* loadEntries(
   }
   if (entries.length === 0) yield { kind: 'fetchRecord', index: from };
   yield { kind: 'step', input: { kind: 'loaded', to, entries } };
-}
-
-/** Replaces the body of a stored record by one that means the same to its readers. */
-export async function* compactStored(storage: GroupStorage, index: LogIndex, body: Buffer): AsyncGenerator<Action> {
-  let record: Buffer;
-  try {
-    record = await storage.readRecord(index);
-  } catch {
-    yield { kind: 'fetchRecord', index };
-    return;
-  }
-  const entry = openRecord(record, { group: storage.group, index });
-  if (typeof entry === 'string') return;
-  yield {
-    kind: 'write',
-    change: (batch) => {
-      storage.putCompacted(batch, entry, body);
-    },
-  };
 }

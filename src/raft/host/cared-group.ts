@@ -5,7 +5,7 @@
 import { yieldToEventLoop } from '../../base/runtime.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
-import { openRecord } from '../record.ts';
+import { IndexRanges } from '../storage/index-ranges.ts';
 import type { GroupCare, LogIndex, RecordCheck, StateDigest } from '../types.ts';
 
 /** Bytes verified between two turns of the event loop: about a millisecond of checksums. */
@@ -35,21 +35,20 @@ export class CaredGroup implements GroupCare {
   }
 
   async checkRecords(from: LogIndex, maxBytes: number): Promise<RecordCheck> {
-    const { id, storage, core, members } = this.#group;
-    const { commitIndex } = core;
+    const { storage, core } = this.#group;
     const damaged: LogIndex[] = [];
     let [records, bytes, sinceBreak] = [0, 0, 0];
-    for await (const [index, record] of storage.recordsFrom(from)) {
-      // Uncommitted entries may be replaced while they are read.
-      if (index > commitIndex || !this.#group.isInUse) break;
+    // Uncommitted entries may be replaced while they are read.
+    for await (const found of storage.cold.scan(IndexRanges.from([[from, core.commitIndex]]))) {
+      if (!this.#group.isInUse) break;
+      const [index, size] = typeof found === 'number' ? [found, 0] : [found.index, found.record.length];
       if (bytes >= maxBytes) return { next: index, records, bytes, damaged };
-      if (storage.dead.has(index)) continue;
       records += 1;
-      bytes += record.length;
-      sinceBreak += record.length;
-      if (typeof openRecord(record, { group: id, index }) === 'string') {
+      bytes += size;
+      sinceBreak += size;
+      if (typeof found === 'number') {
         damaged.push(index);
-        if (!members.isAlone) this.#host.repairRecord(this.#group, index);
+        if (!this.#group.members.isAlone) this.#group.perform({ kind: 'fetchRecord', index });
       }
       if (sinceBreak < SLICE_BYTES) continue;
       sinceBreak = 0;

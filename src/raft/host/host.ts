@@ -6,12 +6,15 @@ import type { NodeId } from '../../base/brand.ts';
 import { renewedIfEmpty } from '../../base/collections.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
+import { cacheBytes } from '../../base/memory-limit.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { Amnesia } from './amnesia.ts';
 import { CaredGroup } from './cared-group.ts';
 import { BatchWriter } from './batch-writer.ts';
 import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/checkpoints/checkpointer.ts';
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
+import { worthReleasing } from '../group/upkeep/log-budget.ts';
+import { TidyLanes } from '../group/upkeep/tidy-lanes.ts';
 import { makeMembership } from '../core/membership.ts';
 import { FirstElections } from './first-elections.ts';
 import { FrameIntake } from './frame-intake.ts';
@@ -26,15 +29,27 @@ import { RecordRepair } from './record-repair.ts';
 import { GroupStorage } from '../storage/group-storage.ts';
 import { INITIAL_HARD_STATE } from '../storage/hard-state.ts';
 import type { NodeStorage } from '../storage/node-storage.ts';
+import { PackCache } from '../storage/packs/pack-cache.ts';
 import { RecordCache } from '../storage/record-cache.ts';
 import { recoverGroup } from '../storage/recovery.ts';
 import { TickTimer } from './tick-timer.ts';
 import { DEFAULT_TIMING, TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
-import type { GroupCare, GroupHandle, GroupId, GroupOptions, LogIndex, RaftHost, RaftTransport } from '../types.ts';
+import type {
+  GroupCare,
+  GroupHandle,
+  GroupId,
+  GroupOptions,
+  LogIndex,
+  RaftHost,
+  RaftTransport,
+  StoreUsage,
+} from '../types.ts';
 import { UnopenedGroups } from './unopened-groups.ts';
 
 /** Memory for recent records of all groups, so that consumers at the end of a stream need no disk access. */
-const RECORD_CACHE_BYTES = 48 * 1024 * 1024;
+const RECORD_CACHE_BYTES = cacheBytes(48);
+/** Memory for the packs that were read last. It must hold what all readers have loaded ahead. */
+const PACK_CACHE_BYTES = cacheBytes(24);
 /** Applying entries stops after this time per turn, so that sockets get their share. */
 const APPLY_BUDGET_MS = 4;
 /** A candidate waits for votes for this fraction (1/3) of the time for which a leader may be silent. */
@@ -74,12 +89,13 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly timing: Timing;
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
+  readonly tidyLanes = new TidyLanes();
   readonly #options: RaftHostOptions;
   readonly #storage: NodeStorage;
   readonly #transport: RaftTransport;
   readonly #groups = new Map<GroupId, Group>();
   readonly #opening = new Set<GroupId>();
-  readonly #cache = new RecordCache(RECORD_CACHE_BYTES);
+  readonly #caches = { records: new RecordCache(RECORD_CACHE_BYTES), packs: new PackCache(PACK_CACHE_BYTES) };
   readonly #outbox: MessageOutbox;
   readonly #peers: Peers;
   readonly #repair: RecordRepair;
@@ -189,7 +205,7 @@ class Host implements RaftHost, GroupHost<Group> {
   }
 
   async #open(options: GroupOptions): Promise<GroupHandle> {
-    const storage = new GroupStorage(this.#storage, options.id, options.storage, this.#cache);
+    const storage = new GroupStorage(this.#storage, options.id, options.storage, this.#caches);
     const { voters, learners, firstLeader } = options.bootstrap;
     const membership = makeMembership({ voters, learners });
     const recovered = await recoverGroup(storage, {
@@ -242,6 +258,15 @@ class Host implements RaftHost, GroupHost<Group> {
 
   isStored(id: GroupId): boolean {
     return this.#storage.hasGroup(id);
+  }
+
+  usage(): StoreUsage {
+    const usage = { fileBytes: 0, garbageBytes: 0, indexBytes: 0, ...this.#storage.disk.usage?.() };
+    for (const { storage, machine } of this.#groups.values()) {
+      usage.indexBytes += storage.cold.packs.residentBytes;
+      if (storage.storage === 'file') usage.garbageBytes += machine.records?.releasedBytes ?? 0;
+    }
+    return usage;
   }
 
   storedGroups(): Promise<readonly GroupId[]> {
@@ -344,8 +369,8 @@ class Host implements RaftHost, GroupHost<Group> {
     return this.#timer.tickIn(delayMs);
   }
 
-  repairRecord(group: Group, index: LogIndex): void {
-    this.#repair.wanted(group, index);
+  repairRecords(group: Group, indexes: readonly LogIndex[]): void {
+    this.#repair.wanted(group, indexes);
   }
 
   readFailed(error: unknown): void {
@@ -488,6 +513,9 @@ class Host implements RaftHost, GroupHost<Group> {
     for (const group of this.#groups.values()) group.evictOldEntries();
     const { replayMsPerNode } = this.checkpointPolicy;
     for (const group of worthCheckpointing(this.#groups.values(), replayMsPerNode)) group.beginCheckpoint();
+    const upkeeps = [...this.#groups.values()].map(({ upkeep }) => upkeep);
+    for (const upkeep of upkeeps) upkeep.review();
+    for (const [upkeep, how] of worthReleasing(upkeeps)) upkeep.release(how);
   }
 
   // --- Peers ---

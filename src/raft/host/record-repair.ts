@@ -2,13 +2,13 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
-import { openRecord } from '../record.ts';
+import { isCompacted, openRecord } from '../record.ts';
 import type { LogIndex } from '../types.ts';
 
 /** Shortest interval between two requests for the same entry. */
 const ASK_AGAIN_MS = 1000;
 /** Most entries requested at the same time. Others are requested when they are read again. */
-const MAX_OPEN = 1024;
+const MAX_OPEN = 16_384;
 
 export class RecordRepair {
   readonly #host: GroupHost<Group>;
@@ -19,19 +19,27 @@ export class RecordRepair {
     this.#host = host;
   }
 
-  /** Requests an entry from all other members; those that have it answer. */
-  wanted(group: Group, index: LogIndex): void {
+  /** Requests entries from all other members; those that have them answer. */
+  wanted(group: Group, indexes: readonly LogIndex[]): void {
+    const requested = indexes.filter((index) => this.#request(group, index));
+    if (requested.length === 0) return;
+    const fields = { group: group.id, name: group.name, index: requested[0], entries: requested.length };
+    this.#host.logger.error(fields, 'record.damaged');
+  }
+
+  /** Returns false if the entry was just requested, or is not committed. */
+  #request(group: Group, index: LogIndex): boolean {
     const key = `${group.id}:${index}`;
     const now = this.#host.runtime.monotonicMs();
     const asked = this.#open.get(key);
-    if ((asked !== undefined && now - asked < ASK_AGAIN_MS) || index > group.core.commitIndex) return;
+    if ((asked !== undefined && now - asked < ASK_AGAIN_MS) || index > group.core.commitIndex) return false;
     if (asked === undefined && this.#open.size >= MAX_OPEN) this.#open.clear();
     this.#open.set(key, now);
-    this.#host.logger.error({ group: group.id, name: group.name, index }, 'record.damaged');
     for (const node of group.members.all) {
       if (node === this.#host.node) continue;
       this.#host.sendFrame(node, { kind: 'recordWanted', group: group.id, index }, 'bulk');
     }
+    return true;
   }
 
   /** Answers a peer that lacks an entry. Only committed entries are the same on both nodes. */
@@ -45,7 +53,9 @@ export class RecordRepair {
   async received(group: Group, index: LogIndex, record: Buffer): Promise<void> {
     if (!this.#open.has(`${group.id}:${index}`)) return;
     const entry = openRecord(record, { group: group.id, index });
-    if (typeof entry === 'string' || !(await group.storage.fitsBefore(record, index))) {
+    // An entry that is still in the log may be applied again, which needs all of it.
+    const isTooShort = typeof entry !== 'string' && isCompacted(record) && index > group.core.snapshotIndex;
+    if (typeof entry === 'string' || isTooShort || !(await group.storage.fitsBefore(record, index))) {
       this.#host.logger.warn({ group: group.id, index }, 'record.refused');
       return;
     }
@@ -57,6 +67,7 @@ export class RecordRepair {
       () => {
         this.#host.metrics.recordRepaired();
         this.#host.logger.info({ group: group.id, index }, 'record.repaired');
+        group.upkeep.recheck(index);
       },
     );
   }

@@ -11,6 +11,7 @@ import {
   BLOCK_BYTES,
   decodeChanges,
   encodeBatch,
+  placeOf,
   readBatchHeader,
   takeDurableNumber,
   type EncodedBatch,
@@ -23,6 +24,7 @@ import type { SegmentFile, SegmentFiles } from './segment-files.ts';
 
 const SCAN_WINDOW_BYTES = 1024 * 1024;
 const GLANCE_WINDOW_BYTES = 32 * 1024;
+const SEGMENTS_REMEMBERED = 3;
 
 export interface LogPosition {
   readonly segment: number;
@@ -42,6 +44,13 @@ export interface LoggedBatch {
   readonly changes: readonly LoggedChange[];
 }
 
+/** A value that stays in the log. */
+export interface LoggedValue {
+  /** As latin1: a small buffer would keep a part of Node's pool alive. */
+  readonly key: string;
+  readonly place: Place;
+}
+
 interface OpenFile {
   readonly file: Promise<SegmentFile | undefined>;
   users: number;
@@ -58,8 +67,9 @@ export class BatchLog {
   readonly #ends = new Map<number, number>();
   /** New segments get higher numbers, even if this one was removed: replaying the log may begin after it. */
   #highest = 0;
-  /** Segments that this process wrote without any value that stays in the log. */
-  readonly #withoutValues = new Set<number>();
+  /** The large values of the last few segments that this process wrote. Most segments are cleaned soon, or never. */
+  readonly #values = new Map<number, LoggedValue[]>();
+  #mustRoll = false;
   /** Files open for reading, in the order of their last use. */
   readonly #open = new Map<number, OpenFile>();
   #active: ActiveSegment | undefined;
@@ -106,9 +116,26 @@ export class BatchLog {
     return [...this.#ends.keys()].filter((segment) => segment !== this.#active?.segment);
   }
 
-  /** False if the index certainly refers to no place in the segment. */
-  mayHaveValues(segment: number): boolean {
-    return !this.#withoutValues.has(segment);
+  /** All segments, oldest first. */
+  segments(): number[] {
+    return [...this.#ends.keys()];
+  }
+
+  /** Undefined before the first batch. */
+  get activeSegment(): number | undefined {
+    return this.#active?.segment;
+  }
+
+  /** Makes the next batch begin a new segment. */
+  endSegment(): void {
+    this.#mustRoll = true;
+  }
+
+  /** The large values in a closed segment, in order, whether or not a key still refers to them. */
+  async *valuesOf(segment: number): AsyncIterable<LoggedValue> {
+    const remembered = this.#values.get(segment);
+    if (remembered !== undefined) yield* remembered;
+    else for await (const batch of this.batches(segment, 0, true)) yield* valuesIn(batch);
   }
 
   bytesOf(segment: number): number {
@@ -137,7 +164,6 @@ export class BatchLog {
     if (!this.#fits(batch)) await this.#roll();
     const active = this.#active!;
     const { segment, end: offset } = active;
-    if (batch.hasValues) this.#withoutValues.delete(segment);
     if (sync) this.#syncingNumber = number;
     try {
       await active.append(batch, sync);
@@ -149,11 +175,13 @@ export class BatchLog {
     this.#writtenNumber = number;
     if (sync) this.#durableNumber = number;
     if (end > this.#segmentBytes / 2) this.#makeNext();
-    return { number, durableNumber, segment, offset, end, changes: batch.changes };
+    const logged = { number, durableNumber, segment, offset, end, changes: batch.changes };
+    if (batch.hasValues) for (const value of valuesIn(logged)) this.#values.get(segment)?.push(value);
+    return logged;
   }
 
   #fits({ bytes }: EncodedBatch): boolean {
-    return this.#active !== undefined && this.#active.end + bytes <= this.#segmentBytes;
+    return this.#active !== undefined && !this.#mustRoll && this.#active.end + bytes <= this.#segmentBytes;
   }
 
   /** Resolves when all appends so far have ended. Their callers learn of failures. */
@@ -191,7 +219,9 @@ export class BatchLog {
     this.#next = undefined;
     this.#highest = active.segment;
     this.#ends.set(active.segment, 0);
-    this.#withoutValues.add(active.segment);
+    this.#values.set(active.segment, []);
+    this.#values.delete(active.segment - SEGMENTS_REMEMBERED);
+    this.#mustRoll = false;
     this.#active = active;
     if (full !== undefined) {
       this.#keepOpen(full.segment, { file: Promise.resolve(full.file), users: 0, unwanted: false });
@@ -206,7 +236,7 @@ export class BatchLog {
   }
 
   /**
-   * Reads the valid batches of a closed segment from `offset` on, and skips damaged ones. `glance`: doesn't read or
+   * Reads the valid batches of a segment from `offset` on, and skips damaged ones. `glance`: doesn't read or
    * verify the values.
    */
   async *batches(segment: number, offset: number, glance = false): AsyncIterable<LoggedBatch> {
@@ -243,7 +273,7 @@ export class BatchLog {
     const open = this.#open.get(segment);
     this.#open.delete(segment);
     this.#ends.delete(segment);
-    this.#withoutValues.delete(segment);
+    this.#values.delete(segment);
     if (open !== undefined) await release(open);
     await this.#files.remove(segment);
   }
@@ -282,6 +312,13 @@ export class BatchLog {
     const [oldest, unused] = this.#open.entries().next().value!;
     this.#open.delete(oldest);
     void release(unused);
+  }
+}
+
+function* valuesIn(batch: LoggedBatch): Iterable<LoggedValue> {
+  for (const change of batch.changes) {
+    if (change.kind !== 'bulk' && change.kind !== 'move') continue;
+    yield { key: change.key.toString('latin1'), place: placeOf(change, batch) };
   }
 }
 

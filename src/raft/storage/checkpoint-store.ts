@@ -8,9 +8,9 @@ import { StorageError } from '../../base/errors.ts';
 import { decodeMembership, encodeMembership } from '../core/membership.ts';
 import type { SnapshotPoint } from '../core/input.ts';
 import { writeSafeInteger } from '../safe-integer.ts';
-import type { GroupId, PageSink } from '../types.ts';
-import { latestRootKey, pageKey, pagesRange, partsOfPageKey, rootKey } from './keys.ts';
-import type { DiskBatch, KeyValueDisk } from './key-value-disk.ts';
+import type { FormerFormat, GroupId, PageReader, Pages, PageSink } from '../types.ts';
+import { latestRootKey, pageKey, pagesFrom, pagesRange, partsOfPageKey, rootKey } from './keys.ts';
+import { glanceAt, type DiskBatch, type KeyRange, type KeyValueDisk } from './key-value-disk.ts';
 import { checksumOfValue, openJson, openValue, sealJson, sealValue } from './sealed-value.ts';
 
 const TOMBSTONE = 0;
@@ -25,20 +25,29 @@ export interface CheckpointRoot extends SnapshotPoint {
   readonly baseSequence: number;
   /** Digest of the state machine at `index`. */
   readonly digest: number;
-  /** Dead entries that are not deleted yet. */
-  readonly dead: readonly (readonly [number, number])[];
+  /** Pages of the former format up to this version are garbage. Missing if this group never had any. */
+  readonly retiredThrough?: number | undefined;
   readonly pages: number;
   readonly pagesChecksum: number;
 }
 
 /** Data of a completed checkpoint that the caller knows. */
-export type CheckpointState = Pick<CheckpointRoot, 'index' | 'term' | 'checksum' | 'membership' | 'digest' | 'dead'>;
+export type CheckpointState = Pick<CheckpointRoot, 'index' | 'term' | 'checksum' | 'membership' | 'digest'>;
 
 /** Identifies a page in one checkpoint. */
 export interface PageVersion {
-  readonly page: Buffer;
+  /** Its key as latin1. */
+  readonly page: string;
   readonly version: number;
 }
+
+/** Stored pages of the former format that are no longer needed. */
+export interface RetiredGarbage {
+  readonly range: KeyRange;
+  readonly isGarbage: (key: Buffer) => boolean;
+}
+
+type RetiredPages = FormerFormat['retiredPages'];
 
 interface LivePage {
   readonly version: number;
@@ -49,16 +58,21 @@ export class CheckpointStore implements PageSink {
   readonly #group: GroupId;
   readonly #disk: KeyValueDisk;
   #root: CheckpointRoot | undefined;
-  /** Live pages, by key as latin1. */
+  /** Live pages, by key as latin1, without retired ones. A state that replaces the current one gets a new map. */
   #live = new Map<string, LivePage>();
+  #retired: RetiredPages | undefined;
+  #hasRetiredPages = false;
+  #hasRetiredGarbage = false;
   /** Pages of the checkpoint being written; undefined if deleted. */
   #changed = new Map<string, LivePage | undefined>();
   #sequence = 0;
   #base = 0;
+  #replacesState = false;
   #batch: DiskBatch | undefined;
   #writtenBytes = 0;
-  /** Keys of old versions, which can be deleted later. */
-  #garbage: Buffer[] = [];
+  /** Old versions, which can be deleted later: in this order, or a deleted page could reappear. */
+  #garbage: PageVersion[] = [];
+  #collected = 0;
   /** Keys of pages that belong to no valid checkpoint. They must be deleted before the next root is written. */
   #orphans: Buffer[] = [];
 
@@ -84,55 +98,121 @@ export class CheckpointStore implements PageSink {
     return root;
   }
 
+  /** True if the checkpoint has pages of the former format. They can't be read singly, until the next one replaces them. */
+  get hasRetiredPages(): boolean {
+    return this.#hasRetiredPages;
+  }
+
+  get hasRetiredGarbage(): boolean {
+    return this.#hasRetiredGarbage;
+  }
+
   /**
-   * Reads and verifies the live pages, in key order. Read them to the end before the first checkpoint.
+   * Reads and verifies the live pages, in key order. Read them to the end before the first checkpoint. There may be
+   * millions of `retired` pages, so they are only counted.
    * @throws {StorageError} STORAGE_CORRUPT, at the latest at the end
    */
-  async *load(): AsyncIterable<readonly [Buffer, Buffer]> {
-    const root = this.#root;
+  async *load(retired?: RetiredPages): Pages {
+    const totals = { pages: 0, checksum: 0 };
     this.#live.clear();
+    this.#retired = retired;
+    this.#hasRetiredPages = false;
+    for await (const { page, version, key, value } of this.#latestVersions()) {
+      const content = openValue(key, value);
+      if (content === undefined) throw this.#corrupt('a checkpoint page is damaged');
+      if (content[0] === TOMBSTONE) {
+        this.#found(page, version);
+        continue;
+      }
+      const checksum = checksumOfValue(value);
+      totals.pages++;
+      totals.checksum = (totals.checksum ^ checksum) >>> 0;
+      if (this.#isRetired(page)) this.#hasRetiredPages = true;
+      else this.#live.set(page.toString('latin1'), { version, checksum });
+      yield [page, content.subarray(1)];
+    }
+    const root = this.#root;
+    if (root !== undefined && (totals.pages !== root.pages || totals.checksum !== root.pagesChecksum)) {
+      throw this.#corrupt(`the checkpoint has ${totals.pages} of ${root.pages} pages, or an old one`);
+    }
+  }
+
+  /** The latest version of each page in the checkpoint. Notes all other versions as garbage. */
+  async *#latestVersions(): AsyncIterable<{ page: Buffer; version: number; key: Buffer; value: Buffer }> {
+    const root = this.#root;
     let candidate: { page: Buffer; version: number; key: Buffer; value: Buffer } | undefined;
     for await (const [key, value] of this.#disk.entries(pagesRange(this.#group))) {
       const parts = partsOfPageKey(key);
       if (parts === undefined || root === undefined || parts.version > root.sequence) {
         this.#orphans.push(key);
+        this.#skipVersion(key);
         continue;
       }
-      if (parts.version < root.baseSequence) {
-        this.#garbage.push(key);
+      const { page, version } = parts;
+      if (version < root.baseSequence || (version <= (root.retiredThrough ?? 0) && this.#isRetired(page))) {
+        this.#found(page, version);
         continue;
       }
-      if (candidate !== undefined) {
-        if (candidate.page.equals(parts.page)) {
-          this.#garbage.push(candidate.key);
-        } else {
-          const content = this.#openPage(candidate);
-          if (content !== undefined) yield [candidate.page, content];
-        }
-      }
-      candidate = { ...parts, key, value };
+      if (candidate?.page.equals(page) === true) this.#found(page, candidate.version);
+      else if (candidate !== undefined) yield candidate;
+      candidate = { page, version, key, value };
     }
-    if (candidate !== undefined) {
-      const content = this.#openPage(candidate);
-      if (content !== undefined) yield [candidate.page, content];
-    }
-    this.#checkComplete();
+    if (candidate !== undefined) yield candidate;
+  }
+
+  /** Call it instead of `load` if there is no valid root. Pages that are left then count for no later checkpoint. */
+  async skipLeftovers(): Promise<void> {
+    for await (const [key] of glanceAt(this.#disk, pagesRange(this.#group))) this.#skipVersion(key);
+  }
+
+  /** The version of an unfinished checkpoint is not used again: its pages would be mixed with the new ones. */
+  #skipVersion(key: Buffer): void {
+    this.#sequence = Math.max(this.#sequence, partsOfPageKey(key)?.version ?? 0);
+  }
+
+  /** Notes a stored version that is not live. */
+  #found(page: Buffer, version: number): void {
+    if (this.#isRetired(page)) this.#hasRetiredGarbage = true;
+    else this.#discard(page.toString('latin1'), version);
+  }
+
+  #isRetired(page: Buffer): boolean {
+    return this.#retired !== undefined && page[0]! >= this.#retired.first && page[0]! <= this.#retired.last;
+  }
+
+  /** Returns the retired pages that the caller must delete, once. The current root must be durable. */
+  takeRetiredGarbage(): RetiredGarbage | undefined {
+    if (!this.#hasRetiredGarbage || this.#retired === undefined || this.#root === undefined) return undefined;
+    this.#hasRetiredGarbage = false;
+    const through = Math.max(this.#root.retiredThrough ?? 0, this.#root.baseSequence - 1);
+    return {
+      range: { from: pagesFrom(this.#group, this.#retired.first), to: pagesFrom(this.#group, this.#retired.last + 1) },
+      isGarbage: (key) => (partsOfPageKey(key)?.version ?? Infinity) <= through,
+    };
   }
 
   /** Content of a live page in the current checkpoint. @throws {StorageError} STORAGE_CORRUPT */
-  async readPage(page: Buffer, version: number): Promise<Buffer> {
-    const key = pageKey(this.#group, page, version);
-    const value = await this.#disk.get(key);
-    const content = value === undefined ? undefined : openValue(key, value);
-    if (content?.[0] !== PAGE) throw this.#corrupt('a checkpoint page is missing or damaged');
-    return content.subarray(1);
+  async readPage({ page, version }: PageVersion): Promise<readonly [Buffer, Buffer]> {
+    const bytes = Buffer.from(page, 'latin1');
+    const key = pageKey(this.#group, bytes, version);
+    return [bytes, this.#contentOf(key, await this.#disk.get(key))];
+  }
+
+  /** See `GroupHandle.pageReader`. It throws STORAGE_CORRUPT. `isCurrent` says whether the state is still in use. */
+  reader(): { readonly read: PageReader; readonly isCurrent: () => boolean } {
+    const live = this.#live;
+    const read: PageReader = (page) => {
+      const version = live.get(page.toString('latin1'))?.version;
+      if (version === undefined) return undefined;
+      const key = pageKey(this.#group, page, version);
+      return this.#contentOf(key, this.#disk.getNow(key));
+    };
+    return { read, isCurrent: () => live === this.#live };
   }
 
   /** Returns a copy of the list of live pages, in key order. Later checkpoints don't change it. */
   livePages(): PageVersion[] {
-    return [...this.#live]
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([page, { version }]) => ({ page: Buffer.from(page, 'latin1'), version }));
+    return [...this.#live.keys()].sort().map((page) => ({ page, version: this.#live.get(page)!.version }));
   }
 
   /** Starts a checkpoint. `replaceAll`: no page of earlier checkpoints belongs to it. */
@@ -140,7 +220,9 @@ export class CheckpointStore implements PageSink {
     this.#sequence++;
     this.#changed = new Map();
     this.#writtenBytes = 0;
-    if (replaceAll) this.#base = this.#sequence;
+    // Without a root, pages may be left that are unknown here.
+    if (replaceAll || this.#root === undefined) this.#base = this.#sequence;
+    this.#replacesState = replaceAll;
   }
 
   /** Sets the batch to which `put` and `delete` write until the next call. */
@@ -159,18 +241,20 @@ export class CheckpointStore implements PageSink {
   }
 
   delete(page: Buffer): void {
+    const name = page.toString('latin1');
+    if (!this.#live.has(name) && !this.#changed.has(name)) return;
     this.#putVersion(page, TOMBSTONE, Buffer.alloc(0));
-    this.#changed.set(page.toString('latin1'), undefined);
+    this.#changed.set(name, undefined);
   }
 
   /** Makes the checkpoint valid as soon as `batch` is written. */
   complete(batch: DiskBatch, state: CheckpointState): void {
     for (const key of this.#orphans) batch.delete(key);
     this.#orphans = [];
-    if (this.#base === this.#sequence) {
-      for (const [page, live] of this.#live) this.#discard(page, live.version);
-      this.#live.clear();
-    }
+    if (this.#replacesState) this.#discardLive();
+    const retiredThrough = this.#hasRetiredPages ? this.#sequence - 1 : this.#root?.retiredThrough;
+    this.#hasRetiredGarbage ||= this.#hasRetiredPages;
+    this.#hasRetiredPages = false;
     for (const [page, live] of this.#changed) {
       const before = this.#live.get(page);
       if (before !== undefined) this.#discard(page, before.version);
@@ -183,14 +267,7 @@ export class CheckpointStore implements PageSink {
     }
     this.#changed = new Map();
     const { pages, checksum: pagesChecksum } = this.#totals();
-    this.#root = { ...state, sequence: this.#sequence, baseSequence: this.#base, pages, pagesChecksum };
-    this.#putRoot(batch, this.#root);
-  }
-
-  /** Updates the list of dead entries after the root was written, because more entries die with the checkpoint. */
-  updateDead(batch: DiskBatch, dead: CheckpointRoot['dead']): void {
-    if (this.#root === undefined) return;
-    this.#root = { ...this.#root, dead };
+    this.#root = { ...state, sequence: this.#sequence, baseSequence: this.#base, retiredThrough, pages, pagesChecksum };
     this.#putRoot(batch, this.#root);
   }
 
@@ -198,8 +275,7 @@ export class CheckpointStore implements PageSink {
   forget(batch: DiskBatch): void {
     batch.delete(rootKey(this.#group));
     batch.delete(latestRootKey(this.#group));
-    for (const [page, live] of this.#live) this.#discard(page, live.version);
-    this.#live.clear();
+    this.#discardLive();
     this.#root = undefined;
   }
 
@@ -212,10 +288,15 @@ export class CheckpointStore implements PageSink {
     this.#base = this.#root?.baseSequence ?? 0;
   }
 
-  /** Deletes some of the old versions. Returns true if there are more. */
-  collectGarbage(batch: DiskBatch): boolean {
-    for (const key of this.#garbage.splice(0, GARBAGE_PER_BATCH)) batch.delete(key);
-    return this.#garbage.length > 0;
+  /** Deletes some of the old versions. */
+  collectGarbage(batch: DiskBatch): void {
+    for (const { page, version } of this.#garbage.slice(this.#collected, this.#collected + GARBAGE_PER_BATCH)) {
+      batch.delete(pageKey(this.#group, Buffer.from(page, 'latin1'), version));
+      this.#collected++;
+    }
+    if (this.#collected * 2 < this.#garbage.length) return;
+    this.#garbage = this.#garbage.slice(this.#collected);
+    this.#collected = 0;
   }
 
   get hasGarbage(): boolean {
@@ -233,28 +314,18 @@ export class CheckpointStore implements PageSink {
   }
 
   #discard(page: string, version: number): void {
-    this.#garbage.push(pageKey(this.#group, Buffer.from(page, 'latin1'), version));
+    this.#garbage.push({ page, version });
   }
 
-  /** Undefined for a deleted page. */
-  #openPage(found: { page: Buffer; version: number; key: Buffer; value: Buffer }): Buffer | undefined {
-    const content = openValue(found.key, found.value);
-    if (content === undefined) throw this.#corrupt('a checkpoint page is damaged');
-    if (content[0] === TOMBSTONE) {
-      this.#garbage.push(found.key);
-      return undefined;
-    }
-    this.#live.set(found.page.toString('latin1'), {
-      version: found.version,
-      checksum: checksumOfValue(found.value),
-    });
+  #discardLive(): void {
+    for (const [page, { version }] of this.#live) this.#discard(page, version);
+    this.#live = new Map();
+  }
+
+  #contentOf(key: Buffer, value: Buffer | undefined): Buffer {
+    const content = value && openValue(key, value);
+    if (content?.[0] !== PAGE) throw this.#corrupt('a checkpoint page is missing or damaged');
     return content.subarray(1);
-  }
-
-  #checkComplete(): void {
-    const { pages, checksum } = this.#totals();
-    if (this.#root === undefined || (pages === this.#root.pages && checksum === this.#root.pagesChecksum)) return;
-    throw this.#corrupt(`the checkpoint has ${pages} of ${this.#root.pages} pages, or an old one`);
   }
 
   #totals(): { pages: number; checksum: number } {

@@ -3,7 +3,16 @@
  * and numbers (see keys.ts), and contain no user data.
  */
 import { invariant } from '../../base/errors.ts';
-import type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
+import type { GroupId } from '../types.ts';
+import type { IndexRanges } from './index-ranges.ts';
+import {
+  glanceAt,
+  type DiskBatch,
+  type DiskUsage,
+  type Glance,
+  type KeyRange,
+  type KeyValueDisk,
+} from './key-value-disk.ts';
 import type { ValueCipher } from './value-cipher.ts';
 
 /** Returned for a damaged value: its checksum is wrong, so the reader detects the damage as well. */
@@ -43,6 +52,29 @@ export class EncryptedDisk implements KeyValueDisk {
   async get(key: Buffer): Promise<Buffer | undefined> {
     const sealed = await this.#inner.get(key);
     return sealed && this.#open(key, sealed);
+  }
+
+  getNow(key: Buffer): Buffer | undefined {
+    const sealed = this.#inner.getNow(key);
+    return sealed && this.#open(key, sealed);
+  }
+
+  async *glance(range: KeyRange): Glance {
+    for await (const [key, sealed] of glanceAt(this.#inner, range)) {
+      yield [key, typeof sealed === 'number' ? sealed : this.#open(key, sealed)];
+    }
+  }
+
+  async whenIndexed(): Promise<void> {
+    await this.#inner.whenIndexed?.();
+  }
+
+  async scrub(group: GroupId, entries: IndexRanges): Promise<void> {
+    await this.#inner.scrub?.(group, entries);
+  }
+
+  usage(): DiskUsage {
+    return this.#inner.usage?.() ?? { fileBytes: 0, garbageBytes: 0 };
   }
 
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {

@@ -2,24 +2,37 @@
  * Owns the stored data of one group: hard state, entries and checkpoints. A memory group keeps entries and checkpoints
  * in memory, and the rest on disk like other groups.
  */
-import { invariant, StorageError } from '../../base/errors.ts';
+import { StorageError } from '../../base/errors.ts';
 import type { HardState } from '../core/input.ts';
 import { decodeMembership, encodeMembership, type Membership } from '../core/membership.ts';
-import { chainChecksum, chains, compactedRecord, openRecord } from '../record.ts';
+import { chainChecksum, chains, openRecord } from '../record.ts';
 import type { Entry, GroupId, LogIndex } from '../types.ts';
 import { CheckpointStore } from './checkpoint-store.ts';
+import { ColdRecords, type Replacement } from './cold-records.ts';
 import { INITIAL_HARD_STATE, putHardState } from './hard-state.ts';
 import { IndexRanges } from './index-ranges.ts';
-import { entriesFrom, entryKey, entryRange, groupInfoKey, indexOfEntryKey, installKey } from './keys.ts';
-import type { DiskBatch, KeyValueDisk } from './key-value-disk.ts';
+import { entriesFrom, entryKey, erasedKey, groupInfoKey, indexOfEntryKey, installKey } from './keys.ts';
+import { glanceAt, type DiskBatch, type KeyRange, type KeyValueDisk } from './key-value-disk.ts';
 import { MemoryDisk } from './memory-disk.ts';
 import { LastingStore, type LastingPoint } from './lasting-store.ts';
 import type { NodeStorage } from './node-storage.ts';
+import type { PackCache } from './packs/pack-cache.ts';
 import type { CachedGroup, RecordCache } from './record-cache.ts';
 import { openJson, sealJson } from './sealed-value.ts';
 
-/** Dead entries deleted per batch. */
-const DELETES_PER_BATCH = 256;
+/** The caches that all groups of a node share. */
+export interface RecordCaches {
+  readonly records: RecordCache;
+  readonly packs: PackCache;
+}
+
+/** Entries that have arrived with a checkpoint that is not in effect yet. */
+export interface Staged {
+  /** Index of that checkpoint. */
+  readonly index: number;
+  /** Of these entries, this node has all that the checkpoint needs. */
+  readonly entries: IndexRanges;
+}
 
 export interface GroupInfo {
   readonly name: string;
@@ -34,6 +47,7 @@ export class GroupStorage {
   readonly group: GroupId;
   readonly storage: 'file' | 'memory';
   readonly checkpoints: CheckpointStore;
+  readonly cold: ColdRecords;
   /** Pages of a memory group that survive the loss of all memory. */
   readonly lasting: LastingStore;
   readonly node: NodeStorage;
@@ -44,18 +58,20 @@ export class GroupStorage {
   readonly #data: KeyValueDisk;
   /** Highest index at which an entry is stored, possibly after a gap. */
   #top = 0 as LogIndex;
-  #dead = new IndexRanges();
+  /** Undefined if no entries are staged. */
+  staged: Staged | undefined;
   #hardState = INITIAL_HARD_STATE;
   #repairing = false;
 
-  constructor(node: NodeStorage, group: GroupId, storage: 'file' | 'memory', cache: RecordCache) {
+  constructor(node: NodeStorage, group: GroupId, storage: 'file' | 'memory', caches: RecordCaches) {
     this.node = node;
     this.group = group;
     this.storage = storage;
-    this.#cache = cache;
+    this.#cache = caches.records;
     this.#memory = storage === 'memory' ? new MemoryDisk() : undefined;
     this.#data = this.#memory ?? node.disk;
     this.checkpoints = new CheckpointStore(group, this.#data);
+    this.cold = new ColdRecords(group, this.#data, caches.packs);
     this.lasting = new LastingStore(group, node.disk);
   }
 
@@ -76,7 +92,7 @@ export class GroupStorage {
     checkpoints.begin(true);
     checkpoints.writeInto(this.#memory);
     for (const [page, value] of pages) checkpoints.put(page, value);
-    checkpoints.complete(this.#memory, { ...point, membership, digest: 0, dead: [] });
+    checkpoints.complete(this.#memory, { ...point, membership, digest: 0 });
     return point;
   }
 
@@ -85,11 +101,11 @@ export class GroupStorage {
   }
 
   /** Sets the state that recovery found. */
-  restoreState(found: { hardState: HardState; repairing: boolean; top: LogIndex; dead: IndexRanges }): void {
+  restoreState(found: { hardState: HardState; repairing: boolean; top: LogIndex; staged: Staged | undefined }): void {
     this.#hardState = found.hardState;
     this.#repairing = found.repairing;
     this.#top = found.top;
-    this.#dead = found.dead;
+    this.staged = found.staged;
   }
 
   putInfo(batch: DiskBatch, info: GroupInfo): void {
@@ -135,24 +151,29 @@ export class GroupStorage {
       this.#cache.add(this.#cached, entry.index, entry.record);
     }
     this.deleteAfter(batch, entries[entries.length - 1]!.index);
+    // The log continues without the checkpoint, and has just replaced or deleted its entries.
+    if (this.staged !== undefined) this.unstage(batch);
   }
 
   /** Stores an entry of a snapshot, or a repaired one. Other entries stay. */
   putEntry(batch: DiskBatch, entry: Entry): void {
     this.dataBatch(batch).put(entryKey(this.group, entry.index), entry.record);
-    this.#cached.delete(entry.index);
+    this.#cache.forget(this.#cached, entry.index);
     if (entry.index > this.#top) this.#top = entry.index;
   }
 
-  /** Replaces an entry by its compacted form. */
-  putCompacted(batch: DiskBatch, entry: Entry, body: Buffer): void {
-    const record = compactedRecord(entry, body);
-    this.dataBatch(batch).put(entryKey(this.group, entry.index), record);
-    if (this.#cached.has(entry.index)) this.#cache.add(this.#cached, entry.index, record);
+  /** See `ColdRecords.replace`. */
+  replace(batch: DiskBatch, replacement: Replacement): () => void {
+    // A consumer that is slightly behind still reads the cached records of a file group.
+    if (this.#memory !== undefined) {
+      for (const { loose } of replacement.removed)
+        for (const { index } of loose) this.#cache.forget(this.#cached, index);
+    }
+    return this.cold.replace(this.dataBatch(batch), replacement);
   }
 
   cachedRecord(index: LogIndex): Buffer | undefined {
-    return this.#cached.get(index)?.record;
+    return this.#cached.get(index)?.record ?? this.cold.packs.cachedEntry(index)?.record;
   }
 
   /**
@@ -176,8 +197,8 @@ export class GroupStorage {
 
   /** Undefined if the entry is missing or damaged. */
   async readEntry(index: LogIndex): Promise<Entry | undefined> {
-    const record = this.cachedRecord(index) ?? (await this.#data.get(entryKey(this.group, index)));
-    if (record === undefined) return undefined;
+    const record = this.cachedRecord(index);
+    if (record === undefined) return this.cold.read(index);
     const entry = openRecord(record, { group: this.group, index });
     return typeof entry === 'string' ? undefined : entry;
   }
@@ -209,22 +230,12 @@ export class GroupStorage {
     return entries;
   }
 
-  /** All entries from `from` on, in order and unverified. */
+  /** The loose records from `from` on, in order and unverified. The log has no others. */
   async *recordsFrom(from: LogIndex): AsyncIterable<readonly [LogIndex, Buffer]> {
     for await (const [key, record] of this.#data.entries(entriesFrom(this.group, from))) {
       const index = indexOfEntryKey(key);
       if (index !== undefined) yield [index, record];
     }
-  }
-
-  /** Indexes up to `through` at which a live entry is stored. */
-  async heldEntries(through: LogIndex): Promise<IndexRanges> {
-    const held = new IndexRanges();
-    for await (const key of this.#data.keys(entryRange(this.group, 1 as LogIndex, through))) {
-      const index = indexOfEntryKey(key);
-      if (index !== undefined && !this.#dead.has(index)) held.add(index);
-    }
-    return held;
   }
 
   /** True if `record` matches the checksum in the next stored entry, or if there is none to compare with. */
@@ -233,23 +244,35 @@ export class GroupStorage {
     return next === undefined || chains(next.record, chainChecksum(record));
   }
 
-  /** Marks entries that are no longer needed. `deleteDead` deletes them later. */
-  markDead(indexes: IndexRanges): void {
-    this.#dead.addAll(indexes);
+  /** True if stored packs or pages belong to no state, and wait to be deleted. */
+  get hasLeftovers(): boolean {
+    return this.cold.packs.hasVoidPacks || this.checkpoints.hasRetiredGarbage;
   }
 
-  get dead(): IndexRanges {
-    return this.#dead;
+  /** The first `limit` keys of the group's entries, packs and pages in `range`. */
+  async someKeys(range: KeyRange, limit: number): Promise<Buffer[]> {
+    const keys: Buffer[] = [];
+    for await (const [key] of glanceAt(this.#data, range)) if (keys.push(key) === limit) break;
+    return keys;
   }
 
-  /** Deletes some of the dead entries up to `through`. */
-  deleteDead(batch: DiskBatch, through: LogIndex): void {
-    invariant(through <= (this.checkpoints.root?.index ?? 0), 'only what a checkpoint covers may be deleted');
-    const data = this.dataBatch(batch);
-    for (const index of this.#dead.take(through, DELETES_PER_BATCH)) {
-      data.delete(entryKey(this.group, index));
-      this.#cached.delete(index);
-    }
+  /** Resolves when neither the cache nor any file has a record of these entries that was replaced or deleted. */
+  async scrub(entries: IndexRanges): Promise<void> {
+    for (const index of this.#cached.keys())
+      if (entries.overlaps(index, index)) this.#cache.forget(this.#cached, index);
+    await this.#data.scrub?.(this.group, entries);
+  }
+
+  /** The entry up to which this node has finished all erasures; 0 if that is not known. */
+  async readErasedThrough(): Promise<LogIndex> {
+    const key = erasedKey(this.group);
+    const value = await this.#data.get(key);
+    return ((value && openJson(key, value)) ?? 0) as LogIndex;
+  }
+
+  putErasedThrough(batch: DiskBatch, index: LogIndex): void {
+    const key = erasedKey(this.group);
+    this.dataBatch(batch).put(key, sealJson(key, index));
   }
 
   /** Deletes every entry after `index`. */
@@ -257,38 +280,47 @@ export class GroupStorage {
     const data = this.dataBatch(batch);
     for (let behind = (index + 1) as LogIndex; behind <= this.#top; behind++) {
       data.delete(entryKey(this.group, behind));
-      this.#cached.delete(behind);
+      this.#cache.forget(this.#cached, behind);
     }
     this.#top = index;
   }
 
-  /** Marks that a snapshot is being received, so that entries after a gap are not mistaken for a damaged log. */
-  markInstalling(batch: DiskBatch, staged: IndexRanges): void {
+  /** Also marks that a snapshot is being received, so that entries after a gap are not mistaken for a damaged log. */
+  stage(batch: DiskBatch, staged: Staged): void {
     const key = installKey(this.group);
-    this.dataBatch(batch).put(key, sealJson(key, staged.ranges()));
+    this.staged = staged;
+    this.dataBatch(batch).put(key, sealJson(key, { index: staged.index, entries: staged.entries.ranges() }));
   }
 
-  unmarkInstalling(batch: DiskBatch): void {
+  unstage(batch: DiskBatch): void {
+    this.staged = undefined;
     this.dataBatch(batch).delete(installKey(this.group));
   }
 
-  /** Entries of a snapshot that was being received; undefined if there was none. */
-  async readInstalling(): Promise<IndexRanges | undefined> {
+  /** Undefined if no snapshot was being received. */
+  async readStaged(): Promise<Staged | undefined> {
     const key = installKey(this.group);
     const value = await this.#data.get(key);
-    const stored = value === undefined ? undefined : openJson(key, value);
-    return stored === undefined ? undefined : IndexRanges.from(stored as [number, number][]);
+    // Versions before store format 4 stored a bare list. Their entries are requested again.
+    const stored = (value && openJson(key, value)) as { index?: number; entries?: unknown } | undefined;
+    if (stored?.index === undefined) return stored && { index: 0, entries: new IndexRanges() };
+    return { index: stored.index, entries: IndexRanges.from(stored.entries as [number, number][]) };
   }
 
   /** Deletes all entries and checkpoints of a memory group. Its lasting pages stay. */
   clearMemory(): void {
     this.#memory?.clear();
-    this.#cached.clear();
-    this.#dead = new IndexRanges();
+    this.#forgetCached();
+    this.staged = undefined;
     this.#top = 0 as LogIndex;
   }
 
   close(): void {
-    this.#cached.clear();
+    this.#forgetCached();
+    this.cold.packs.void();
+  }
+
+  #forgetCached(): void {
+    for (const index of this.#cached.keys()) this.#cache.forget(this.#cached, index);
   }
 }

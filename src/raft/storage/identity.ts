@@ -23,10 +23,13 @@ const UNFINISHED_FILE = 'identity.json.new';
 const CLOSED_FILE = 'closed';
 export const DATABASE_DIRECTORY = 'db';
 export const LOG_DIRECTORY = 'log';
-/** Entries are in the batch log, with LevelDB as its index. */
-const FORMAT = 2;
-/** Format 2 with encrypted values. It has its own number, so that versions without decryption refuse it. */
-const ENCRYPTED_FORMAT = 3;
+/** Entries are in the batch log, with LevelDB as its index. Records may be packed, and streams have blocks. */
+const FORMAT = 4;
+/** Format 4 with encrypted values. */
+const ENCRYPTED_FORMAT = 5;
+/** The same two without packs and blocks. A store gets the newer number when it is opened, before it has any. */
+const FORMER_FORMAT = 2;
+const FORMER_ENCRYPTED_FORMAT = 3;
 
 export interface StoreIdentity {
   readonly format: number;
@@ -86,7 +89,12 @@ async function requireNothing(directory: string): Promise<void> {
 }
 
 function isKnown({ format }: StoreIdentity): boolean {
-  return format === FORMAT || format === ENCRYPTED_FORMAT;
+  return format >= FORMER_FORMAT && format <= ENCRYPTED_FORMAT;
+}
+
+/** The identity of the same store in the current format, which earlier versions refuse. */
+export function upgraded(identity: StoreIdentity): StoreIdentity {
+  return { ...identity, format: identity.lock === undefined ? FORMAT : ENCRYPTED_FORMAT };
 }
 
 /** The identity of the same node with encrypted data. */
@@ -100,7 +108,7 @@ export function checkIdentity(
   expected: { readonly cluster: string; readonly node: string },
 ): void {
   if (!isKnown(identity)) {
-    const known = `${FORMAT} and ${ENCRYPTED_FORMAT}`;
+    const known = `${FORMER_FORMAT} to ${ENCRYPTED_FORMAT}`;
     throw new StorageError('STORAGE_IDENTITY', `the data has format ${identity.format}, this program knows ${known}`);
   }
   if (identity.cluster === expected.cluster && identity.node === expected.node) return;
@@ -188,7 +196,7 @@ function parseIdentity(text: string | undefined): StoreIdentity | undefined {
   if (typeof node !== 'string' || typeof databaseId !== 'string') return undefined;
   const identity = { format, cluster, node, databaseId };
   if (checksum !== undefined && checksum !== checksumOf(identity)) return undefined;
-  if (format !== ENCRYPTED_FORMAT) return identity;
+  if (format !== ENCRYPTED_FORMAT && format !== FORMER_ENCRYPTED_FORMAT) return identity;
   const lock = parseLock(encryption);
   return lock && { ...identity, lock };
 }

@@ -1,8 +1,5 @@
-/**
- * Owns sets of log indexes as sorted, separate, inclusive ranges, for dead entries and for the entries that a follower
- * has.
- */
-import type { LogIndex } from '../types.ts';
+/** Owns sets of log indexes as sorted, separate, inclusive ranges. The last range may end at Infinity. */
+import { lowerBound } from '../../base/lower-bound.ts';
 
 export class IndexRanges {
   /** The ranges as first, last, first, last, ... in ascending order. */
@@ -18,8 +15,9 @@ export class IndexRanges {
     return this.#bounds.length === 0;
   }
 
-  add(index: LogIndex): void {
-    this.addRange(index, index);
+  /** The lowest range; undefined if the set is empty. */
+  get first(): [number, number] | undefined {
+    return this.isEmpty ? undefined : [this.#bounds[0]!, this.#bounds[1]!];
   }
 
   addRange(first: number, last: number): void {
@@ -30,8 +28,7 @@ export class IndexRanges {
       bounds.push(first, last);
       return;
     }
-    let start = 0;
-    while (bounds[start + 1]! + 1 < first) start += 2;
+    const start = this.#startFor(first - 1);
     let end = start;
     let low = first;
     let high = last;
@@ -43,37 +40,24 @@ export class IndexRanges {
     bounds.splice(start, end - start, low, high);
   }
 
-  has(index: LogIndex): boolean {
+  /** True if the set contains an index in first..last. */
+  overlaps(first: number, last: number): boolean {
+    return (this.#bounds[this.#startFor(first)] ?? Infinity) <= last;
+  }
+
+  remove(first: number, last: number): void {
     const bounds = this.#bounds;
-    let low = 0;
-    let high = bounds.length / 2;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (bounds[middle * 2 + 1]! < index) low = middle + 1;
-      else high = middle;
-    }
-    return low * 2 < bounds.length && bounds[low * 2]! <= index;
+    const start = this.#startFor(first);
+    let end = start;
+    while (end < bounds.length && bounds[end]! <= last) end += 2;
+    if (first > last || end === start) return;
+    const before = bounds[start]! < first ? [bounds[start]!, first - 1] : [];
+    const after = bounds[end - 1]! > last ? [last + 1, bounds[end - 1]!] : [];
+    bounds.splice(start, end - start, ...before, ...after);
   }
 
   addAll(other: IndexRanges): void {
     for (const [first, last] of other.ranges()) this.addRange(first, last);
-  }
-
-  /** True if the set contains an index at or below `through`. */
-  hasUpTo(through: LogIndex): boolean {
-    return this.#bounds.length > 0 && this.#bounds[0]! <= through;
-  }
-
-  /** Removes and returns up to `limit` indexes at or below `through`, lowest first. */
-  take(through: LogIndex, limit: number): LogIndex[] {
-    const taken: LogIndex[] = [];
-    const bounds = this.#bounds;
-    while (taken.length < limit && bounds.length > 0 && bounds[0]! <= through) {
-      taken.push(bounds[0]! as LogIndex);
-      if (bounds[0] === bounds[1]) bounds.splice(0, 2);
-      else bounds[0]!++;
-    }
-    return taken;
   }
 
   /** The indexes in this set that are not in `other`. */
@@ -101,5 +85,11 @@ export class IndexRanges {
     const ranges: [number, number][] = [];
     for (let at = 0; at < this.#bounds.length; at += 2) ranges.push([this.#bounds[at]!, this.#bounds[at + 1]!]);
     return ranges;
+  }
+
+  /** Position in `#bounds` of the first range that ends at or after `index`. */
+  #startFor(index: number): number {
+    const bounds = this.#bounds;
+    return 2 * lowerBound(bounds.length / 2, (at) => bounds[at * 2 + 1]! < index);
   }
 }

@@ -14,16 +14,19 @@
  *     01 <u32 group> 06 <page> <u64 ver>  a checkpoint page; `page` is escaped and ended by 00 01
  *     01 <u32 group> 07                   memory groups: the position of the log that their lasting pages belong to
  *     01 <u32 group> 08 <page>            a lasting page
+ *     01 <u32 group> 09 <u64 first> <u64 last> <u32 bytes> <u8 compressed>    a pack of records
+ *     01 <u32 group> 0a                   the entry up to which erasures are finished on this node
  */
 import type { NodeId } from '../../base/brand.ts';
 import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
-import type { GroupId, LogIndex } from '../types.ts';
+import { BULK_PAGES, type GroupId, type LogIndex } from '../types.ts';
 import type { KeyRange } from './key-value-disk.ts';
 
 const NODE_SPACE = 0;
 const GROUP_SPACE = 1;
 const GROUP_PREFIX_BYTES = 6;
 const ENTRY_KEY_BYTES = GROUP_PREFIX_BYTES + 8;
+const PACK_KEY_BYTES = GROUP_PREFIX_BYTES + 21;
 
 const JOURNAL = 3;
 const PEER_COUNTER = 4;
@@ -36,6 +39,25 @@ const ENTRY = 5;
 const PAGE = 6;
 const LASTING_POINT = 7;
 const LASTING_PAGE = 8;
+const PACK = 9;
+const ERASED = 10;
+
+/** The entries first..last of a group. */
+export interface EntrySpan {
+  readonly group: GroupId;
+  readonly first: number;
+  readonly last: number;
+}
+
+/** A pack of records (packs/pack-format.ts), as its key describes it. */
+export interface Pack {
+  readonly first: LogIndex;
+  readonly last: LogIndex;
+  /** Size of the bodies before any compression. */
+  readonly bytes: number;
+  /** True if compression was tried. */
+  readonly isCompressed: boolean;
+}
 
 export const DATABASE_KEY = Buffer.from([NODE_SPACE, 1]);
 export const JOURNAL_BASE_KEY = Buffer.from([NODE_SPACE, 2]);
@@ -94,6 +116,7 @@ export const groupInfoKey = (group: GroupId): Buffer => groupKey(group, GROUP_IN
 export const hardStateKey = (group: GroupId): Buffer => groupKey(group, HARD_STATE);
 export const rootKey = (group: GroupId): Buffer => groupKey(group, ROOT);
 export const installKey = (group: GroupId): Buffer => groupKey(group, INSTALL);
+export const erasedKey = (group: GroupId): Buffer => groupKey(group, ERASED);
 export const lastingPointKey = (group: GroupId): Buffer => groupKey(group, LASTING_POINT);
 
 export function groupOfKey(key: Buffer): GroupId {
@@ -112,8 +135,8 @@ export function entryKey(group: GroupId, index: LogIndex): Buffer {
 }
 
 /** Key range of the entries in [from, through]. */
-export function entryRange(group: GroupId, from: LogIndex, through: LogIndex): KeyRange {
-  return { from: entryKey(group, from), to: entryKey(group, (through + 1) as LogIndex) };
+export function entryRange(group: GroupId, from: number, through: number): KeyRange {
+  return { from: entryKey(group, from as LogIndex), to: entryKey(group, (through + 1) as LogIndex) };
 }
 
 /** Key range of all entries at or after `from`. */
@@ -125,9 +148,53 @@ export function indexOfEntryKey(key: Buffer): LogIndex | undefined {
   return key.length === ENTRY_KEY_BYTES ? (readSafeInteger(key, GROUP_PREFIX_BYTES) as LogIndex) : undefined;
 }
 
-/** True for the key of a log entry. Its value is a record, which may have any size. */
-export function isEntryKey(key: Buffer): boolean {
-  return key.length === ENTRY_KEY_BYTES && key[0] === GROUP_SPACE && key[GROUP_PREFIX_BYTES - 1] === ENTRY;
+export function packKey(group: GroupId, { first, last, bytes, isCompressed }: Pack): Buffer {
+  const key = groupKey(group, PACK, PACK_KEY_BYTES - GROUP_PREFIX_BYTES);
+  writeSafeInteger(key, first, GROUP_PREFIX_BYTES);
+  writeSafeInteger(key, last, GROUP_PREFIX_BYTES + 8);
+  key.writeUInt8(Number(isCompressed), key.writeUInt32BE(bytes, GROUP_PREFIX_BYTES + 16));
+  return key;
+}
+
+export function packsRange(group: GroupId): KeyRange {
+  return { from: groupKey(group, PACK), to: groupKey(group, PACK + 1) };
+}
+
+export function packOfKey(key: Buffer): Pack | undefined {
+  if (key.length !== PACK_KEY_BYTES) return undefined;
+  return {
+    first: readSafeInteger(key, GROUP_PREFIX_BYTES) as LogIndex,
+    last: readSafeInteger(key, GROUP_PREFIX_BYTES + 8) as LogIndex,
+    bytes: key.readUInt32BE(GROUP_PREFIX_BYTES + 16),
+    isCompressed: key[PACK_KEY_BYTES - 1] === 1,
+  };
+}
+
+/** True for the key of a log entry or a pack, whose values may have any size. */
+export function holdsRecords(key: Buffer): boolean {
+  if (key[0] !== GROUP_SPACE) return false;
+  const tag = key[GROUP_PREFIX_BYTES - 1];
+  return tag === ENTRY ? key.length === ENTRY_KEY_BYTES : tag === PACK && key.length === PACK_KEY_BYTES;
+}
+
+/** The entries whose records may be in the key's value; undefined if it holds no records. */
+export function entriesOfKey(key: Buffer): EntrySpan | undefined {
+  if (!holdsRecords(key)) return undefined;
+  const first = readSafeInteger(key, GROUP_PREFIX_BYTES);
+  const last = key.length === PACK_KEY_BYTES ? readSafeInteger(key, GROUP_PREFIX_BYTES + 8) : first;
+  return { group: groupOfKey(key), first, last };
+}
+
+/** The keys of a group whose values may contain what users wrote. No key is equal to a bound. */
+export function rangesWithUserData(group: GroupId): KeyRange[] {
+  return [{ from: groupKey(group, ENTRY), to: pagesFrom(group, BULK_PAGES) }, packsRange(group)];
+}
+
+/** The lowest key of the pages that begin with the byte `prefix`, which is not 0. */
+export function pagesFrom(group: GroupId, prefix: number): Buffer {
+  const key = groupKey(group, PAGE, 1);
+  key[GROUP_PREFIX_BYTES] = prefix;
+  return key;
 }
 
 /** Key of a checkpoint page. Zero bytes become 00 FF, so that 00 01 ends `page` and no key is a prefix of another. */

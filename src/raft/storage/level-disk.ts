@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { exists } from '../../base/durable-files.ts';
+import { cacheBytes } from '../../base/memory-limit.ts';
 import { invariant, StorageError, type StorageErrorCode } from '../../base/errors.ts';
 import type { DiskBatch, KeyRange } from './key-value-disk.ts';
 import type { IndexDatabase } from './value-index.ts';
@@ -12,9 +13,9 @@ import type { IndexDatabase } from './value-index.ts';
  * LevelDB keeps up to two buffers of this size in memory, and replays as much at start. Large values are never stored
  * in it.
  */
-const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
+const WRITE_BUFFER_BYTES = Math.max(4 * 1024 * 1024, cacheBytes(8));
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
-const BLOCK_CACHE_BYTES = 8 * 1024 * 1024;
+const BLOCK_CACHE_BYTES = cacheBytes(8);
 const ITERATOR_BUFFER_BYTES = 256 * 1024;
 const ITERATOR_BUFFER_ITEMS = 1000;
 
@@ -52,6 +53,8 @@ export class LevelDisk implements IndexDatabase {
   readonly #onDamaged: (error: StorageError) => void;
   /** Reads that have not begun yet. */
   #reads: GatheredReads | undefined;
+  /** One promise for each open iterator, which resolves when it is closed. */
+  readonly #iterators = new Set<Promise<void>>();
 
   private constructor(database: Database, onDamaged: (error: StorageError) => void) {
     this.#database = database;
@@ -101,6 +104,14 @@ export class LevelDisk implements IndexDatabase {
     return (await reads.values)[position];
   }
 
+  getNow(key: Buffer): Buffer | undefined {
+    try {
+      return this.#database.getSync(key);
+    } catch (error) {
+      throw this.#failure('STORAGE_READ', 'reading the database failed', error);
+    }
+  }
+
   #gatherReads(): GatheredReads {
     const keys: Buffer[] = [];
     const values = setImmediate().then(() => {
@@ -120,16 +131,35 @@ export class LevelDisk implements IndexDatabase {
 
   /** Compacting an empty range makes LevelDB write its buffer to a table and wait for that, and nothing else. */
   flush(): Promise<void> {
-    return this.#compact(BEHIND_ALL_KEYS);
+    return this.#compact({ from: BEHIND_ALL_KEYS, to: BEHIND_ALL_KEYS });
   }
 
-  compact(): Promise<void> {
-    return this.#compact(BEFORE_ALL_KEYS);
+  /** No key may be equal to a bound of `range`. */
+  async compact(range: KeyRange = { from: BEFORE_ALL_KEYS, to: BEHIND_ALL_KEYS }): Promise<void> {
+    // An open iterator keeps the values that it can see, and later the tables that it reads.
+    await Promise.all(this.#iterators);
+    await this.flush();
+    // LevelDB rewrites a table of its last level only to merge another one into it. These deletions make such a table.
+    const bounds = this.batch();
+    bounds.delete(range.from);
+    bounds.delete(range.to);
+    await this.write(bounds, false);
+    await this.#compact(range);
+    await Promise.all(this.#iterators);
+    await this.flush();
   }
 
-  async #compact(from: Buffer): Promise<void> {
+  async size(): Promise<number> {
     try {
-      await this.#database.compactRange(from, BEHIND_ALL_KEYS);
+      return await this.#database.approximateSize(BEFORE_ALL_KEYS, BEHIND_ALL_KEYS);
+    } catch (error) {
+      throw this.#failure('STORAGE_READ', 'reading the database failed', error);
+    }
+  }
+
+  async #compact({ from, to }: KeyRange): Promise<void> {
+    try {
+      await this.#database.compactRange(from, to);
     } catch (error) {
       throw this.#failure('STORAGE_WRITE', 'writing a table failed', error);
     }
@@ -146,6 +176,9 @@ export class LevelDisk implements IndexDatabase {
   /** The library's own iteration costs several promises per item, and a call of the thread pool for the first alone. */
   async *#iterate<T>(open: () => { nextv(size: number): Promise<T[]>; close(): Promise<void> }): AsyncIterable<T> {
     const iterator = open();
+    let closed = (): void => undefined;
+    const isClosed = new Promise<void>((resolve) => (closed = resolve));
+    this.#iterators.add(isClosed);
     try {
       for (;;) {
         const items = await iterator.nextv(ITERATOR_BUFFER_ITEMS);
@@ -155,7 +188,8 @@ export class LevelDisk implements IndexDatabase {
     } catch (error) {
       throw this.#failure('STORAGE_READ', 'reading the database failed', error);
     } finally {
-      await iterator.close();
+      await iterator.close().finally(closed);
+      this.#iterators.delete(isClosed);
     }
   }
 

@@ -5,19 +5,23 @@
  * growing file.
  */
 import { invariant, StorageError } from '../../base/errors.ts';
-import { BatchLog, type LoggedBatch, type LogPosition } from './batch-log.ts';
-import { placeOf, type Change, type Place } from './batch-record.ts';
-import type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
+import { cacheBytes } from '../../base/memory-limit.ts';
+import type { GroupId } from '../types.ts';
+import { BatchLog, type LogPosition } from './batch-log.ts';
+import { type Change, type Place } from './batch-record.ts';
+import type { IndexRanges } from './index-ranges.ts';
+import type { DiskBatch, DiskUsage, Glance, KeyRange, KeyValueDisk } from './key-value-disk.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { findReplay } from './log-replay.ts';
+import { LogUpkeep } from './log-upkeep.ts';
 import { recodeValues, type Recoding } from './recode-values.ts';
-import { SegmentCleaner } from './segment-cleaner.ts';
+import { UnindexedBatches } from './unindexed-batches.ts';
 import { isSamePlace, ValueIndex, type IndexDatabase } from './value-index.ts';
 
 /** Values from this size on stay in the log, if their key allows it. Smaller ones are stored in the index. */
 const LARGE_VALUE_BYTES = 4096;
 /** Small values that are not in the index yet are kept in memory. Above this size of their batches, writes wait. */
-const MAX_BEHIND_BYTES = 16 * 1024 * 1024;
+const MAX_BEHIND_BYTES = Math.max(8 * 1024 * 1024, cacheBytes(16));
 /** A smaller batch waits for the disk and grows meanwhile: each batch costs processor time, and a padded page. */
 const OVERLAP_BYTES = 128 * 1024;
 /** Size of a segment, which is cleaned and removed as a whole. */
@@ -69,33 +73,36 @@ class LogBatch implements DiskBatch {
 export class LoggedDisk implements KeyValueDisk {
   readonly overlapBytes = OVERLAP_BYTES;
   readonly #options: LoggedDiskOptions;
-  readonly #segmentBytes: number;
   readonly #log: BatchLog;
   readonly #index: ValueIndex;
-  readonly #cleaner: SegmentCleaner;
-  /** Batches that are not in the index yet, in order of their numbers. */
-  readonly #unindexed: LoggedBatch[] = [];
-  #unindexedBytes = 0;
+  readonly #upkeep: LogUpkeep;
+  readonly #unindexed = new UnindexedBatches();
   #lastNumber: number;
   #indexed: LogPosition & { readonly number: number };
   #indexing = false;
-  #settling: Promise<void> | undefined;
-  #bytesSinceSettled = 0;
-  #closing = false;
   #failure: StorageError | undefined;
-  #progress: (() => void)[] = [];
+  /** Callers that wait for the index. Those in `#patient` don't make it hurry. */
+  readonly #progress: (() => void)[] = [];
+  readonly #patient: (() => void)[] = [];
   /** Ends the current wait for more batches. */
   #stopGathering: (() => void) | undefined;
 
   private constructor(options: LoggedDiskOptions, log: BatchLog, index: ValueIndex, start: LogPosition, last: number) {
     this.#options = options;
-    this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     this.#log = log;
     this.#index = index;
     this.#lastNumber = last;
     log.numberAfter(last);
     this.#indexed = { ...start, number: last };
-    this.#cleaner = new SegmentCleaner(log, index, (changes) => this.#writeThrough(changes));
+    this.#upkeep = new LogUpkeep({
+      log,
+      index,
+      segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
+      indexed: () => this.#indexed,
+      writeThrough: (changes) => this.#writeThrough(changes),
+      whenRoomy: () => options.files.whenRoomy?.(),
+      failed: (error) => this.#fail(error),
+    });
   }
 
   /** Opens the log and the index, and adds missing batches to the index. */
@@ -114,33 +121,25 @@ export class LoggedDisk implements KeyValueDisk {
     if (replay.lastNumber !== index.replayStart.number) await index.settle(disk.#indexed);
     if (options.recoding !== undefined) await disk.#recode(options.recoding);
     // Each start leaves a segment behind, even if little was written to it.
-    if (log.sealedSegments().length > MAX_SEGMENTS_LEFT) disk.#settleInBackground();
+    if (log.sealedSegments().length > MAX_SEGMENTS_LEFT) disk.#upkeep.cleanSoon();
     return disk;
   }
 
   async #recode(recoding: Recoding): Promise<void> {
-    const recoded = recodeValues(
-      {
-        log: this.#log,
-        index: this.#index,
-        cleaner: this.#cleaner,
-        write: (changes) => this.#writeThrough(changes),
-        settle: async () => {
-          await this.#options.files.whenRoomy?.();
-          await this.#index.settle(this.#indexed);
-        },
-      },
-      recoding,
-    );
-    // Until this is done, the index doesn't settle and no segment is cleaned.
-    this.#settling = recoded;
+    const upkeep = this.#upkeep;
+    const parts = {
+      log: this.#log,
+      index: this.#index,
+      cleaner: upkeep.cleaner,
+      write: (changes: readonly Change[]) => this.#writeThrough(changes),
+      settle: () => upkeep.settle(),
+    };
     try {
-      await recoded;
+      await upkeep.exclusively(() => recodeValues(parts, recoding));
     } catch (error) {
+      await upkeep.stop();
       await this.#log.close();
       throw error;
-    } finally {
-      this.#settling = undefined;
     }
   }
 
@@ -151,16 +150,15 @@ export class LoggedDisk implements KeyValueDisk {
     });
   }
 
+  getNow(key: Buffer): Buffer | undefined {
+    const recent = this.#unindexed.find(key);
+    return recent === undefined ? this.#index.getNow(key) : (recent.found as Buffer | undefined);
+  }
+
   /** Returns the key's value, or its position in the log. */
   async #find(key: Buffer): Promise<Buffer | Place | undefined> {
-    for (let at = this.#unindexed.length - 1; at >= 0; at--) {
-      const batch = this.#unindexed[at]!;
-      const change = batch.changes.findLast((each) => each.key.equals(key));
-      if (change === undefined) continue;
-      if (change.kind === 'delete') return undefined;
-      return change.kind === 'put' ? change.value : placeOf(change, batch);
-    }
-    return this.#index.get(key);
+    const recent = this.#unindexed.find(key);
+    return recent === undefined ? this.#index.get(key) : recent.found;
   }
 
   async #valueOf(key: Buffer, place: Place): Promise<Buffer | undefined> {
@@ -188,40 +186,55 @@ export class LoggedDisk implements KeyValueDisk {
     yield* this.#index.keys(range);
   }
 
+  async *glance(range: KeyRange): Glance {
+    for await (const [key, stored, place] of this.#index.entries(range)) yield [key, place?.bytes ?? stored];
+  }
+
+  whenIndexed(): Promise<void> {
+    return this.#caughtUp(() => new Promise((resolve) => this.#patient.push(resolve)));
+  }
+
+  scrub(group: GroupId, entries: IndexRanges): Promise<void> {
+    return this.#upkeep.scrub(group, entries);
+  }
+
+  usage(): DiskUsage {
+    const { bytes, liveBytes } = this.#upkeep.cleaner.totals();
+    return { fileBytes: bytes + this.#index.bytes, garbageBytes: Math.max(0, bytes - liveBytes) };
+  }
+
   batch(): DiskBatch {
     return new LogBatch(this.#options.mayBeLarge);
   }
 
   write(batch: DiskBatch, sync: boolean): Promise<void> {
     invariant(batch instanceof LogBatch, 'a batch goes to the disk that made it');
-    return this.#append(batch.changes, sync);
+    return this.#append(batch.changes, sync, true);
   }
 
-  async #append(changes: readonly Change[], sync: boolean): Promise<void> {
+  async #append(changes: readonly Change[], sync: boolean, isLoad: boolean): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     try {
-      const whenReady = this.#unindexedBytes > MAX_BEHIND_BYTES ? () => this.#whenLessBehind() : undefined;
+      const whenReady = this.#unindexed.bytes > MAX_BEHIND_BYTES ? () => this.#whenLessBehind() : undefined;
       const logged = await this.#log.append(changes, sync, whenReady);
       this.#lastNumber = logged.number;
-      const bytes = logged.end - logged.offset;
       this.#unindexed.push(logged);
-      this.#unindexedBytes += bytes;
-      this.#bytesSinceSettled += bytes;
+      this.#upkeep.written(logged, isLoad);
     } catch (error) {
       throw this.#fail(error);
     }
-    if (this.#unindexed.length >= GATHERED_BATCHES || this.#unindexedBytes > GATHERED_BYTES) this.#stopGathering?.();
+    if (this.#unindexed.length >= GATHERED_BATCHES || this.#unindexed.bytes > GATHERED_BYTES) this.#stopGathering?.();
     if (!this.#indexing) void this.#keepIndexing();
   }
 
   async #whenLessBehind(): Promise<void> {
-    while (this.#unindexedBytes > MAX_BEHIND_BYTES && this.#failure === undefined) await this.#nextProgress();
+    while (this.#unindexed.bytes > MAX_BEHIND_BYTES && this.#failure === undefined) await this.#nextProgress();
     if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** Resolves when the changes are durable and in the index. */
   async #writeThrough(changes: readonly Change[]): Promise<void> {
-    await this.#append(changes, true);
+    await this.#append(changes, true, false);
     await this.#caughtUp();
   }
 
@@ -255,59 +268,24 @@ export class LoggedDisk implements KeyValueDisk {
 
   /** Adds all durable batches to the index. */
   async #indexDurable(): Promise<void> {
-    const count = this.#countDurable();
-    if (count === 0) return;
+    const taken = this.#unindexed.upTo(this.#log.durableNumber);
+    if (taken.length === 0) return;
     // Once LevelDB has run out of space, it accepts no more writes until it is opened again.
     await this.#options.files.whenRoomy?.();
-    const taken = this.#unindexed.slice(0, count);
     await this.#index.apply(taken);
-    const { number, segment, end } = taken[count - 1]!;
+    const { number, segment, end } = taken.at(-1)!;
     this.#indexed = { number, segment, offset: end };
-    this.#unindexed.splice(0, count);
-    for (const batch of taken) this.#unindexedBytes -= batch.end - batch.offset;
+    this.#unindexed.shift(taken.length);
     this.#madeProgress();
-    if (this.#shouldSettle()) this.#settleInBackground();
-  }
-
-  #countDurable(): number {
-    const { durableNumber } = this.#log;
-    let count = 0;
-    while (count < this.#unindexed.length && this.#unindexed[count]!.number <= durableNumber) count++;
-    return count;
-  }
-
-  #shouldSettle(): boolean {
-    if (this.#closing || this.#settling !== undefined) return false;
-    return this.#bytesSinceSettled >= this.#segmentBytes || this.#index.freedBytes >= this.#segmentBytes;
-  }
-
-  #settleInBackground(): void {
-    this.#settling ??= this.#settle().finally(() => (this.#settling = undefined));
-  }
-
-  /** Advances the position from which a start must replay the log, and frees unused space. */
-  async #settle(): Promise<void> {
-    try {
-      do {
-        this.#bytesSinceSettled = 0;
-        const end = this.#indexed;
-        await this.#options.files.whenRoomy?.();
-        await this.#index.settle(end);
-        await this.#cleaner.removeCleaned();
-        if (this.#closing) return;
-        if (!(await this.#cleaner.clean(end))) return;
-      } while (this.#failure === undefined);
-    } catch (error) {
-      this.#fail(error);
-    }
+    this.#upkeep.indexed();
   }
 
   /** Resolves when the index contains everything written before this call. */
-  async #caughtUp(): Promise<void> {
+  async #caughtUp(nextProgress = () => this.#nextProgress()): Promise<void> {
     const number = this.#lastNumber;
     while (this.#indexed.number < number) {
       if (this.#failure !== undefined) throw this.#failure;
-      await this.#nextProgress();
+      await nextProgress();
     }
   }
 
@@ -319,8 +297,7 @@ export class LoggedDisk implements KeyValueDisk {
   }
 
   #madeProgress(): void {
-    const waiting = this.#progress;
-    this.#progress = [];
+    const waiting = [...this.#progress.splice(0), ...this.#patient.splice(0)];
     for (const resume of waiting) resume();
   }
 
@@ -342,13 +319,13 @@ export class LoggedDisk implements KeyValueDisk {
   }
 
   async close(): Promise<void> {
-    this.#closing = true;
+    const stopped = this.#upkeep.stop();
     this.#options.files.stopWaiting?.();
     await this.#log.whenWritten();
     try {
-      await this.#settling;
+      await stopped;
       await this.#caughtUp();
-      if (this.#indexed.number !== this.#index.replayStart.number) await this.#settle();
+      if (this.#indexed.number !== this.#index.replayStart.number) await this.#upkeep.settle();
     } catch {
       // The failure was reported to the writer already, and closing writes nothing important.
     }

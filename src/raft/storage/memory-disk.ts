@@ -1,61 +1,61 @@
 /** Owns a disk in memory, where memory groups keep their entries and checkpoints. Its content ends with the process. */
 import { invariant } from '../../base/errors.ts';
-import { lowerBound } from '../../base/lower-bound.ts';
 import type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
+import { SortedKeys } from './sorted-keys.ts';
 
-/**
- * A change of a key, in hexadecimal so that the order of strings is that of the bytes. `value` undefined deletes it.
- */
-type Change = readonly [hexKey: string, value: Buffer | undefined];
+/** A change of a key, as latin1, so that the order of strings is that of the bytes. `value` undefined deletes it. */
+type Change = readonly [key: string, value: Buffer | undefined];
 
 class MemoryBatch implements DiskBatch {
   readonly changes: Change[] = [];
 
   put(key: Buffer, value: Buffer): void {
-    this.changes.push([key.toString('hex'), value]);
+    this.changes.push([key.toString('latin1'), value]);
   }
 
   delete(key: Buffer): void {
-    this.changes.push([key.toString('hex'), undefined]);
+    this.changes.push([key.toString('latin1'), undefined]);
   }
 }
 
 /** The disk can also be used as a batch, whose changes take effect at once. */
 export class MemoryDisk implements KeyValueDisk, DiskBatch {
   readonly #values = new Map<string, Buffer>();
-  /**
-   * Sorted keys; undefined after keys were added or removed. Ranges are rarely read: at the end of checkpoints, and for
-   * snapshots.
-   */
-  #sorted: string[] | undefined;
+  readonly #sorted = new SortedKeys();
 
   get(key: Buffer): Promise<Buffer | undefined> {
-    return Promise.resolve(this.#values.get(key.toString('hex')));
+    return Promise.resolve(this.getNow(key));
+  }
+
+  getNow(key: Buffer): Buffer | undefined {
+    return this.#values.get(key.toString('latin1'));
   }
 
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
     for await (const key of this.keys(range)) {
-      const value = this.#values.get(key.toString('hex'));
+      const value = this.#values.get(key.toString('latin1'));
       if (value !== undefined) yield [key, value];
     }
   }
 
   async *keys(range: KeyRange): AsyncIterable<Buffer> {
     await Promise.resolve();
-    const sorted = (this.#sorted ??= [...this.#values.keys()].sort());
-    const [from, to] = [range.from.toString('hex'), range.to.toString('hex')];
-    const first = lowerBound(sorted.length, (at) => sorted[at]! < from);
-    for (let at = first; at < sorted.length && sorted[at]! < to; at++) {
-      yield Buffer.from(sorted[at]!, 'hex');
+    const to = range.to.toString('latin1');
+    for (let keys = this.#sorted.from(range.from.toString('latin1')); keys.length > 0;) {
+      for (const key of keys) {
+        if (key >= to) return;
+        yield Buffer.from(key, 'latin1');
+      }
+      keys = this.#sorted.from(`${keys.at(-1)!}\0`);
     }
   }
 
   put(key: Buffer, value: Buffer): void {
-    this.#change(key.toString('hex'), value);
+    this.#change(key.toString('latin1'), value);
   }
 
   delete(key: Buffer): void {
-    this.#change(key.toString('hex'), undefined);
+    this.#change(key.toString('latin1'), undefined);
   }
 
   batch(): DiskBatch {
@@ -70,16 +70,16 @@ export class MemoryDisk implements KeyValueDisk, DiskBatch {
 
   #change(key: string, value: Buffer | undefined): void {
     if (value === undefined) {
-      if (this.#values.delete(key)) this.#sorted = undefined;
+      if (this.#values.delete(key)) this.#sorted.delete(key);
     } else {
-      if (!this.#values.has(key)) this.#sorted = undefined;
+      if (!this.#values.has(key)) this.#sorted.add(key);
       this.#values.set(key, value);
     }
   }
 
   clear(): void {
     this.#values.clear();
-    this.#sorted = undefined;
+    this.#sorted.clear();
   }
 
   close(): Promise<void> {

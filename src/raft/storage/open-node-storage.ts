@@ -22,10 +22,11 @@ import {
   readClosedAt,
   readIdentity,
   storeClosedAt,
+  upgraded,
   withLock,
   type StoreIdentity,
 } from './identity.ts';
-import { isEntryKey } from './keys.ts';
+import { holdsRecords } from './keys.ts';
 import type { KeyValueDisk } from './key-value-disk.ts';
 import { LevelDisk } from './level-disk.ts';
 import { createLogDirectory, DirectoryFiles } from './segment-files.ts';
@@ -129,7 +130,7 @@ async function openStore(options: OpenNodeStorageOptions, store: Store): Promise
   if (isNew) await finishDirectory(directory, identity);
   await keepIdentity(
     directory,
-    lock === undefined ? identity : withLock(identity, { ...lock, plainThrough: undefined }),
+    lock === undefined ? upgraded(identity) : withLock(identity, { ...lock, plainThrough: undefined }),
   );
   if (lock?.plainThrough !== undefined) await reportEncrypted(directory, logger);
   await forgetClosedAt(directory);
@@ -214,7 +215,7 @@ async function openDisk(
       segmentBytes: options.space.segmentBytes,
       database,
       databaseMark: crc32c(Buffer.from(options.databaseId)),
-      mayBeLarge: isEntryKey,
+      mayBeLarge: holdsRecords,
       recoding: options.recoding,
     });
   } catch (error) {

@@ -14,7 +14,7 @@ import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { BatchLog, type LoggedBatch } from './batch-log.ts';
 import { DATABASE_DIRECTORY, LOG_DIRECTORY } from './identity.ts';
-import { GROUPS_RANGE, isEntryKey } from './keys.ts';
+import { GROUPS_RANGE, holdsRecords } from './keys.ts';
 import { LevelDisk } from './level-disk.ts';
 import { DirectoryFiles } from './segment-files.ts';
 import { endOf } from './log-replay.ts';
@@ -93,7 +93,7 @@ async function isComplete(log: BatchLog): Promise<boolean> {
 async function indexWholeLog(log: BatchLog, made: string): Promise<boolean> {
   const database = await LevelDisk.open(made, { create: true });
   try {
-    const index = await ValueIndex.open(database, isEntryKey);
+    const index = await ValueIndex.open(database, holdsRecords);
     let slice: LoggedBatch[] = [];
     let number = 0;
     let isWhole = true;

@@ -49,6 +49,12 @@ export class RecordCache {
     }
   }
 
+  /** Evicts one record of the group, if it is cached. */
+  forget(group: CachedGroup, index: LogIndex): void {
+    const slot = group.get(index);
+    if (slot !== undefined) this.#release(slot);
+  }
+
   #release(slot: Slot): void {
     this.#bytes -= slot.record?.length ?? 0;
     slot.record = undefined;

@@ -10,7 +10,6 @@ import { chainChecksum, chains, isCompacted, openRecord } from '../record.ts';
 import type { GroupOptions, LogIndex, Term } from '../types.ts';
 import type { GroupStorage } from './group-storage.ts';
 import { INITIAL_HARD_STATE, openHardState } from './hard-state.ts';
-import { IndexRanges } from './index-ranges.ts';
 import { hardStateKey } from './keys.ts';
 import { NO_POINT, type LastingPoint } from './lasting-store.ts';
 
@@ -26,16 +25,11 @@ export interface RecoveredGroup {
   readonly hasCheckpoint: boolean;
   /** Size of the records after the checkpoint. */
   readonly logBytes: number;
-  /** Indexes of Raft's own entries after the checkpoint. */
-  readonly ownEntries: readonly LogIndex[];
-  /** Entries of a snapshot whose reception was interrupted. */
-  readonly staged: IndexRanges;
 }
 
 interface LogFinding {
   readonly log: StoredEntry[];
   readonly memberships: { readonly index: LogIndex; readonly membership: Membership }[];
-  readonly ownEntries: LogIndex[];
   readonly bytes: number;
   readonly top: LogIndex;
   /** Why the log is invalid from some entry on; undefined if it is valid to its end. */
@@ -65,12 +59,13 @@ export async function recoverGroup(
     if (!hasOthers && isAlone(first)) await storage.beginFromLasting(first);
   }
   const root = await storage.checkpoints.readRoot();
+  if (typeof root !== 'object') await storage.checkpoints.skipLeftovers();
   if (root === 'damaged') defects.push('its checkpoint is damaged');
   if (storage.storage === 'memory') defects.push('its log was in memory');
 
   const snapshot = typeof root === 'object' ? root : emptyState(first).snapshot;
   const found = await followLog(storage, snapshot);
-  const staged = await storage.readInstalling();
+  const staged = await storage.readStaged();
   if (found.defect !== undefined && staged === undefined) defects.push(found.defect);
 
   const membership = found.memberships.at(-1)?.membership ?? snapshot.membership;
@@ -85,17 +80,16 @@ export async function recoverGroup(
   if (storage.storage === 'memory') options.logger.info({ group: storage.group }, 'group.beginsAgain');
   else if (defects.length > 0) options.logger.error({ group: storage.group, defects }, 'group.damaged');
   const repairing = !alone && (stored?.repairing === true || defects.length > 0);
-  const dead = IndexRanges.from(typeof root === 'object' ? root.dead : []);
   const hardState = atLeastTermOfLog(stored?.hardState, found.log.at(-1)?.term ?? snapshot.term);
-  storage.restoreState({ hardState, repairing, top: found.top, dead });
+  storage.restoreState({ hardState, repairing, top: found.top, staged });
+  // Packs were trimmed for a state that this replica has given up. The leader sends their records again.
+  if (repairing && typeof root !== 'object') storage.cold.packs.void();
   return {
     state: { hardState, snapshot, log: found.log, memberships: found.memberships, commitIndex: snapshot.index },
     repairing,
     isDescribed: info !== undefined,
     hasCheckpoint: typeof root === 'object',
     logBytes: found.bytes,
-    ownEntries: found.ownEntries,
-    staged: staged ?? new IndexRanges(),
   };
 }
 
@@ -128,7 +122,6 @@ function atLeastTermOfLog(stored: HardState | undefined, term: Term): HardState 
 async function followLog(storage: GroupStorage, snapshot: SnapshotPoint): Promise<LogFinding> {
   const log: StoredEntry[] = [];
   const memberships: LogFinding['memberships'] = [];
-  const ownEntries: LogIndex[] = [];
   let { index, term, checksum } = snapshot;
   let bytes = 0;
   let top = index;
@@ -149,12 +142,11 @@ async function followLog(storage: GroupStorage, snapshot: SnapshotPoint): Promis
       checksum = chainChecksum(record);
       bytes += record.length;
       log.push({ index, term, checksum });
-      if (entry.kind !== 'normal') ownEntries.push(index);
       const membership = entry.kind === 'membership' ? decodeMembership(entry.body) : undefined;
       if (membership !== undefined) memberships.push({ index, membership });
     }
   }
-  return { log, memberships, ownEntries, bytes, top, defect };
+  return { log, memberships, bytes, top, defect };
 }
 
 /** State of a group without stored data. A memory group may have lasting pages, after which its log continues. */

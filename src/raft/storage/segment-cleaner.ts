@@ -1,22 +1,17 @@
 /**
- * Owns the recovery of disk space from segments in which less than half of the data is still in use. That data is
+ * Owns the recovery of disk space from segments with garbage. The data that is still in use is
  * written again to the end of the log, and the segment is deleted. That only happens after the index has stored the new
  * positions in its tables, so that no restart can need the old segment.
  */
 import type { BatchLog, LogPosition } from './batch-log.ts';
-import { placeOf, type Change, type LoggedChange, type Place } from './batch-record.ts';
+import type { Change, Place } from './batch-record.ts';
 import { isSamePlace, type ValueIndex } from './value-index.ts';
 
-/**
- * A segment is cleaned if at most this part of it is in use. So the log is at most about twice as large as its live
- * data.
- */
+/** A busy node cleans a segment if at most this part of it is in use. */
 const WORTH_CLEANING = 1 / 2;
-const SEGMENTS_AT_ONCE = 4;
+const SEGMENTS_AT_ONCE = 16;
 const MOVES_PER_BATCH = 256;
 const BYTES_PER_BATCH = 1024 * 1024;
-
-type LargeChange = LoggedChange & { readonly kind: 'bulk' | 'move' };
 
 /** Converts a value to another form; undefined if it already has that form. */
 export type Recode = (key: Buffer, value: Buffer) => Buffer | undefined;
@@ -42,17 +37,33 @@ export class SegmentCleaner {
     this.#write = write;
   }
 
-  /**
-   * Cleans some of the segments before `end`, up to which the index is settled. Returns false if there was nothing to
-   * do.
-   */
-  async clean(end: LogPosition): Promise<boolean> {
-    const worthwhile = this.#log.sealedSegments().filter((segment) => segment < end.segment && this.#isWorth(segment));
-    for (const segment of worthwhile.slice(0, SEGMENTS_AT_ONCE)) {
-      if (await this.#moveLiving(segment)) this.#cleaned.push(segment);
-      else this.#stuck.add(segment);
+  /** Some of the half empty segments before `end`, up to which the index is settled. */
+  halfEmpty(end: LogPosition): number[] {
+    const segments = this.#cleanable().filter((segment) => segment < end.segment);
+    return this.#fewOf(segments.filter((segment) => this.#liveShare(segment) <= WORTH_CLEANING));
+  }
+
+  /** The emptiest segments, if all have more garbage than `slackBytes` plus `share` of their live data. */
+  mostWasteful(slackBytes: number, share: number): number[] {
+    const segments = this.#cleanable();
+    const { bytes, liveBytes } = this.totals(segments);
+    if (bytes - liveBytes <= slackBytes + liveBytes * share) return [];
+    return this.#fewOf(segments.filter((segment) => this.#liveShare(segment) * (1 + share) < 1));
+  }
+
+  totals(segments = this.#log.segments()): { readonly bytes: number; readonly liveBytes: number } {
+    const totals = { bytes: 0, liveBytes: 0 };
+    for (const segment of segments) {
+      totals.bytes += this.#log.bytesOf(segment);
+      totals.liveBytes += this.#index.liveBytesOf(segment);
     }
-    return worthwhile.length > 0;
+    return totals;
+  }
+
+  /** Moves the live data out of a closed segment, before the position up to which the index is settled. */
+  async clean(segment: number): Promise<void> {
+    if (await this.#moveLiving(segment)) this.#cleaned.push(segment);
+    else this.#stuck.add(segment);
   }
 
   /** Writes the live data of `segment` again in another form. Nothing else may be written meanwhile. */
@@ -69,23 +80,28 @@ export class SegmentCleaner {
     this.#cleaned = [];
   }
 
-  #isWorth(segment: number): boolean {
-    if (this.#stuck.has(segment) || this.#cleaned.includes(segment)) return false;
-    return this.#index.liveBytesOf(segment) <= this.#log.bytesOf(segment) * WORTH_CLEANING;
+  #cleanable(): number[] {
+    return this.#log.segments().filter((segment) => !this.#stuck.has(segment) && !this.#cleaned.includes(segment));
+  }
+
+  #liveShare(segment: number): number {
+    return this.#index.liveBytesOf(segment) / Math.max(1, this.#log.bytesOf(segment));
+  }
+
+  /** The emptiest few. Their live data fits into one segment, so cleaning needs little free space. */
+  #fewOf(segments: readonly number[]): number[] {
+    const emptiest = segments.toSorted((a, b) => this.#liveShare(a) - this.#liveShare(b)).slice(0, SEGMENTS_AT_ONCE);
+    let share = 0;
+    return emptiest.filter((segment) => (share += this.#liveShare(segment)) <= 1);
   }
 
   /** Returns true if no key refers to the segment any more. */
   async #moveLiving(segment: number, recode?: Recode): Promise<boolean> {
-    if (!this.#log.mayHaveValues(segment)) return true;
     let candidates: Candidate[] = [];
-    for await (const batch of this.#log.batches(segment, 0, true)) {
-      for (const change of batch.changes) {
-        if (!isLarge(change)) continue;
-        candidates.push({ key: change.key, place: placeOf(change, batch) });
-        if (candidates.length < MOVES_PER_BATCH) continue;
-        if (!(await this.#move(candidates, recode))) return false;
-        candidates = [];
-      }
+    for await (const { key, place } of this.#log.valuesOf(segment)) {
+      if (candidates.push({ key: Buffer.from(key, 'latin1'), place }) < MOVES_PER_BATCH) continue;
+      if (!(await this.#move(candidates, recode))) return false;
+      candidates = [];
     }
     // Also checks for live data that was not found: a batch with a damaged header can't list its values.
     return (await this.#move(candidates, recode)) && this.#index.liveBytesOf(segment) === 0;
@@ -112,8 +128,4 @@ export class SegmentCleaner {
     if (changes.length > 0) await this.#write(changes);
     return true;
   }
-}
-
-function isLarge(change: LoggedChange): change is LargeChange {
-  return change.kind === 'bulk' || change.kind === 'move';
 }

@@ -34,6 +34,7 @@ export interface SegmentFiles {
   open(segment: number): Promise<SegmentFile | undefined>;
   /** Sets the length of a segment. All of it is durable when the promise resolves. */
   truncate(segment: number, bytes: number): Promise<void>;
+  /** The removal is durable when the promise resolves, so that erased data can't come back. */
   remove(segment: number): Promise<void>;
   /** Resolves when there is enough space for the index's own writes. Default: there always is. */
   whenRoomy?(): Promise<void>;
@@ -134,6 +135,7 @@ export class DirectoryFiles implements SegmentFiles {
 
   async remove(segment: number): Promise<void> {
     await rm(this.#path(segment), { force: true });
+    await syncDirectory(this.#directory);
   }
 
   #path(segment: number): string {

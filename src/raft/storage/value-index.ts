@@ -7,6 +7,8 @@
  *     ff 02                 u64 number of the last batch in the index
  *     ff 03                 u64 number | u32 segment | u32 offset: start of replay; earlier batches are in tables
  *     ff 04 <u64 number>    never stored: a mark in the log (batch-record.ts)
+ *     ff 05 <u32 segment>   which entries the segment has copies of (segment-contents.ts)
+ *     ff 06                 u64 bytes that were written or deleted since the database was last compacted
  *
  * Each update is one batch of the database, with the counts that follow from it: applying a logged batch again changes
  * nothing. Only a power cut that loses an update but keeps later ones can leave a count wrong, so nothing is ever
@@ -22,7 +24,12 @@ const SPACE = 0xff;
 const COUNTS: KeyRange = { from: Buffer.from([SPACE, 1]), to: Buffer.from([SPACE, 2]) };
 const LATEST_KEY = Buffer.from([SPACE, 2]);
 const START_KEY = Buffer.from([SPACE, 3]);
-const COUNT_KEY_BYTES = 6;
+const CHURN_KEY = Buffer.from([SPACE, 6]);
+const COUNT = 1;
+const CONTENTS = 5;
+const SEGMENT_KEY_BYTES = 6;
+/** What the database stores for a change, beside its key and value. */
+const CHANGE_OVERHEAD_BYTES = 16;
 /** Length of an encoded position in the log. Large values are always longer. */
 const PLACE_BYTES = 16;
 
@@ -31,8 +38,10 @@ export interface IndexDatabase extends KeyValueDisk {
   getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]>;
   /** Moves everything written before this call into synced files. */
   flush(): Promise<void>;
-  /** Merges all tables, so that no file contains values that were replaced or deleted before this call. */
-  compact(): Promise<void>;
+  /** Merges tables, so that no file has values in `range` that were replaced or deleted before this call. Default: all. */
+  compact(range?: KeyRange): Promise<void>;
+  /** Size of the tables. */
+  size(): Promise<number>;
 }
 
 /** Everything up to and including this batch is permanently in the index. */
@@ -46,6 +55,8 @@ export class ValueIndex {
   readonly #mayBeLarge: (key: Buffer) => boolean;
   readonly #liveBytes = new Map<number, number>();
   #freedBytes = 0;
+  #churnBytes = 0;
+  #bytes = 0;
   #latest = 0;
   #start: ReplayStart = { number: 0, segment: 0, offset: 0 };
 
@@ -67,6 +78,9 @@ export class ValueIndex {
       const content = openValue(key, value);
       if (content !== undefined) index.#liveBytes.set(key.readUInt32BE(2), readSafeInteger(content, 0));
     }
+    const churn = await index.#own(CHURN_KEY);
+    index.#bytes = await database.size();
+    index.#churnBytes = churn === undefined ? index.#bytes : readSafeInteger(churn, 0);
     return index;
   }
 
@@ -89,6 +103,16 @@ export class ValueIndex {
     return this.#freedBytes;
   }
 
+  /** Bytes that were written or deleted since the database was last compacted: at most this much of it is garbage. */
+  get churnBytes(): number {
+    return this.#churnBytes;
+  }
+
+  /** Size of the database, as of the last `settle` or `compact`. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   liveBytesOf(segment: number): number {
     return this.#liveBytes.get(segment) ?? 0;
   }
@@ -97,6 +121,11 @@ export class ValueIndex {
   async get(key: Buffer): Promise<Buffer | Place | undefined> {
     const value = await this.#database.get(key);
     return value && (this.#placeIn(key, value) ?? value);
+  }
+
+  /** Only for a key whose value is never in the log. */
+  getNow(key: Buffer): Buffer | undefined {
+    return this.#database.getNow(key);
   }
 
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer, Place | undefined]> {
@@ -129,11 +158,9 @@ export class ValueIndex {
     for (const batch of batches) {
       for (const change of batch.changes) this.#apply(update, batch, change, places, counted);
     }
-    for (const segment of counted) this.#putCount(update, segment);
+    for (const segment of counted) putNumber(update, segmentKey(COUNT, segment), this.liveBytesOf(segment));
     const latest = batches.at(-1)!.number;
-    const content = Buffer.allocUnsafe(8);
-    writeSafeInteger(content, latest, 0);
-    update.put(LATEST_KEY, sealValue(LATEST_KEY, content));
+    putNumber(update, LATEST_KEY, latest);
     await this.#database.write(update, false);
     this.#latest = latest;
   }
@@ -141,9 +168,17 @@ export class ValueIndex {
   /** Current positions by key as latin1, for keys whose values may be in the log. */
   async #placesBefore(batches: readonly LoggedBatch[]): Promise<Map<string, Place | undefined>> {
     const keys: Buffer[] = [];
-    for (const { changes } of batches) for (const { key } of changes) if (this.#mayBeLarge(key)) keys.push(key);
-    const found = await this.places(keys);
-    return new Map(keys.map((key, at) => [key.toString('latin1'), found[at]]));
+    for (const { changes } of batches) {
+      for (const { kind, key } of changes) if (kind === 'delete' || this.#mayBeLarge(key)) keys.push(key);
+    }
+    const values = keys.length === 0 ? [] : await this.#database.getMany(keys);
+    const places = new Map<string, Place | undefined>();
+    for (const [at, value] of values.entries()) {
+      this.#churnBytes += value?.length ?? 0;
+      const place = value && this.#placeIn(keys[at]!, value);
+      if (place !== undefined) places.set(keys[at]!.toString('latin1'), place);
+    }
+    return places;
   }
 
   #apply(
@@ -154,6 +189,7 @@ export class ValueIndex {
     counted: Set<number>,
   ): void {
     const { key } = change;
+    this.#churnBytes += CHANGE_OVERHEAD_BYTES + key.length + (change.kind === 'put' ? change.value.length : 0);
     const name = this.#mayBeLarge(key) ? key.toString('latin1') : undefined;
     const before = name === undefined ? undefined : places.get(name);
     if (change.kind === 'move' && (before === undefined || !isSamePlace(before, change.from))) return;
@@ -174,11 +210,16 @@ export class ValueIndex {
     counted.add(segment);
   }
 
-  #putCount(update: DiskBatch, segment: number): void {
-    const key = countKey(segment);
-    const content = Buffer.allocUnsafe(8);
-    writeSafeInteger(content, this.liveBytesOf(segment), 0);
-    update.put(key, sealValue(key, content));
+  /** See segment-contents.ts. Undefined if they were never stored. */
+  contents(segment: number): Promise<Buffer | undefined> {
+    return this.#own(segmentKey(CONTENTS, segment));
+  }
+
+  async putContents(segment: number, contents: Buffer): Promise<void> {
+    const key = segmentKey(CONTENTS, segment);
+    const update = this.#database.batch();
+    update.put(key, sealValue(key, contents));
+    await this.#database.write(update, false);
   }
 
   /**
@@ -194,21 +235,26 @@ export class ValueIndex {
     content.writeUInt32BE(start.segment, 8);
     content.writeUInt32BE(start.offset, 12);
     update.put(START_KEY, sealValue(START_KEY, content));
+    putNumber(update, CHURN_KEY, this.#churnBytes);
     // If LevelDB has failed to write a table, it accepts no more writes, and this one reveals it.
     await this.#database.write(update, true);
     this.#start = start;
+    this.#bytes = await this.#database.size();
   }
 
-  /** Resolves when replaced and deleted values are no longer in the database's files. */
-  compact(): Promise<void> {
-    return this.#database.compact();
+  /** Resolves when replaced and deleted values in `range` are no longer in the database's files. Default: all. */
+  async compact(range?: KeyRange): Promise<void> {
+    if (range === undefined) this.#churnBytes = 0;
+    await this.#database.compact(range);
+    this.#bytes = await this.#database.size();
   }
 
   /** Removes a deleted segment from the index. */
   async forget(segment: number): Promise<void> {
     this.#liveBytes.delete(segment);
     const update = this.#database.batch();
-    update.delete(countKey(segment));
+    update.delete(segmentKey(COUNT, segment));
+    update.delete(segmentKey(CONTENTS, segment));
     await this.#database.write(update, false);
   }
 
@@ -221,12 +267,18 @@ export function isSamePlace(a: Place, b: Place): boolean {
   return a.segment === b.segment && a.offset === b.offset && a.bytes === b.bytes;
 }
 
-function countKey(segment: number): Buffer {
-  const key = Buffer.allocUnsafe(COUNT_KEY_BYTES);
+function segmentKey(kind: number, segment: number): Buffer {
+  const key = Buffer.allocUnsafe(SEGMENT_KEY_BYTES);
   key[0] = SPACE;
-  key[1] = 1;
+  key[1] = kind;
   key.writeUInt32BE(segment, 2);
   return key;
+}
+
+function putNumber(update: DiskBatch, key: Buffer, number: number): void {
+  const content = Buffer.allocUnsafe(8);
+  writeSafeInteger(content, number, 0);
+  update.put(key, sealValue(key, content));
 }
 
 function sealPlace(key: Buffer, place: Place): Buffer {

@@ -3,6 +3,7 @@ import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { BAD_REQUEST, type ApiError } from '../../base/api-errors.ts';
 import { invariant } from '../../base/errors.ts';
 import type { Entry } from '../../raft/index.ts';
+import { LEVEL_3 } from '../apply-level.ts';
 import { BatchStage } from '../batches/batch-stage.ts';
 import { BATCH_HEADER_BYTES, batchCount, ENTRY_PREFIX_BATCH, entryKind } from './entry-format.ts';
 import { emptyMessageView, MESSAGE_PREFIX_BYTES, readMessage, type MessageView } from '../messages/message-format.ts';
@@ -51,7 +52,7 @@ export class BatchApplier {
     this.#headTrimmed = false;
     const isPrefix = entryKind(body) === ENTRY_PREFIX_BATCH;
     this.#checks.beginEntry(isPrefix);
-    store.beginBatch(entry.index, timestampUs, count);
+    this.#begin(entry, timestampUs, count);
     let broken: ApiError | undefined;
     let at = BATCH_HEADER_BYTES;
     for (let ordinal = 0; ordinal < count; ordinal++) {
@@ -64,11 +65,11 @@ export class BatchApplier {
       }
       if (verdict === undefined) continue;
       if (isPrefix && typeof verdict !== 'number') broken = verdict;
-      store.reject(ordinal);
+      store.reject();
       this.#state.digest.mix(ordinal);
       exceptions?.push({ ordinal, stored: false, reply: this.#reply(verdict) });
     }
-    this.#end(entry, first);
+    this.#end(first);
     return first as Seq;
   }
 
@@ -88,13 +89,13 @@ export class BatchApplier {
       digest.mix(refusal.ordinal);
       exceptions?.push({ ordinal: refusal.ordinal, stored: false, reply: this.#replies.error(refusal.error) });
     } else {
-      store.beginBatch(entry.index, timestampUs, batchCount(body));
+      this.#begin(entry, timestampUs, batchCount(body));
       for (let at = BATCH_HEADER_BYTES; readMessage(body, at, body.length, this.#view); at = this.#view.end) {
         this.#checks.admit(this.#view);
         this.#keep(this.#size(), timestampUs);
       }
     }
-    this.#end(entry, first);
+    this.#end(first);
     return first as Seq;
   }
 
@@ -117,7 +118,7 @@ export class BatchApplier {
    * are no other checks. Returns the stream's last sequence afterwards. `keepsIds`: a mirror remembers message ids.
    */
   applyPlaced(entry: Entry, keepsIds: boolean): Seq {
-    const { store, digest, config, deadEntries, dedupe, clockUs } = this.#state;
+    const { store, digest, config, dedupe, clockUs } = this.#state;
     this.#keepsIds = keepsIds;
     if (keepsIds) dedupe.expire(clockUs - config.duplicateWindowMs * 1000);
     const { body } = entry;
@@ -126,7 +127,6 @@ export class BatchApplier {
     // The batch was in flight when the mirror became a normal stream, which assigns its own sequences (found by a
     // random simulation run).
     if (config.mirror === undefined && config.restoring !== true) {
-      deadEntries.push(entry.index);
       digest.mix(layout.firstSeq);
       return store.lastSeq as Seq;
     }
@@ -141,9 +141,9 @@ export class BatchApplier {
       at = this.#view.end;
       const isPassed = layout.firstSeq + ordinal < first;
       if (!isPassed && !isRefused) isRefused = !this.#place(placedTimeUs(body, layout, ordinal));
-      if (isPassed || isRefused) store.reject(ordinal);
+      if (isPassed || isRefused) store.reject();
     }
-    this.#end(entry, first);
+    this.#end(first);
     digest.mix(layout.firstSeq);
     digest.mix(store.lastTimestampUs);
     return store.lastSeq as Seq;
@@ -157,17 +157,17 @@ export class BatchApplier {
     invariant(layout !== undefined, `the produced batch of entry ${entry.index} is malformed`);
     const first = store.lastSeq + 1;
     this.#headTrimmed = false;
-    store.beginBatch(entry.index, timestampUs, layout.count);
+    this.#begin(entry, timestampUs, layout.count);
     let at = BATCH_HEADER_BYTES;
     for (let ordinal = 0; ordinal < layout.count; ordinal++) {
       const whole = readMessage(body, at, layout.messagesEnd, this.#view);
       invariant(whole, `the produced batch of entry ${entry.index} is malformed`);
       at = this.#view.end;
       if (this.#produce(producedReason(body, layout, ordinal), timestampUs)) continue;
-      store.reject(ordinal);
+      store.reject();
       digest.mix(ordinal);
     }
-    this.#end(entry, first);
+    this.#end(first);
   }
 
   /** Stores a produced message. Returns false if its reason is no longer valid. */
@@ -228,7 +228,7 @@ export class BatchApplier {
     if (schedules.size > 0) this.#cancelSchedules();
     const { ttl } = this.#checks;
     const seq = needed ? store.add(view.buffer, view.subjectStart, view.headersStart, size, ttl) : store.skip();
-    watcher?.stored(view, { seq: seq as Seq, timestampUs, previousSeq: previousSeq as Seq });
+    watcher?.stored(view, { seq: seq as Seq, timestampUs: store.lastTimestampUs, previousSeq: previousSeq as Seq });
     this.#rememberId(seq, timestampUs);
     if (needed && this.#checks.isSchedule) schedules.stored(seq);
     if (this.#checks.headers.has(STREAM_SOURCE)) this.#rememberSource();
@@ -330,11 +330,15 @@ export class BatchApplier {
     return store.messages < before;
   }
 
+  #begin({ index }: Entry, timestampUs: TimestampUs, count: number): void {
+    this.#state.store.beginBatch(index, timestampUs, count, this.#state.entryLevel >= LEVEL_3);
+  }
+
   /** Completes a batch whose first message has, or would have had, the sequence `first`. */
-  #end(entry: Entry, first: number): void {
-    const { store, deadEntries, expiries } = this.#state;
-    if (store.endBatch()) expiries.blockStored(store.lastSeq);
-    else deadEntries.push(entry.index);
+  #end(first: number): void {
+    const { store, expiries } = this.#state;
+    const block = store.endBatch();
+    if (block !== undefined) expiries.stored(block);
     this.#view.buffer = NO_BUFFER;
     this.#checks.headers.clear();
     this.#announce(first, store.lastSeq);
@@ -345,7 +349,7 @@ export class BatchApplier {
     const { store } = this.#state;
     if (this.#headTrimmed) extension.messagesRemovedBelow(store.firstSeq as Seq);
     if (last < first) return;
-    store.announceLive(first, last, (runFirst, runLast) => {
+    store.announceLive(first, (runFirst, runLast) => {
       extension.messagesStored(runFirst as Seq, runLast as Seq);
     });
   }

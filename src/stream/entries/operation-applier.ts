@@ -2,7 +2,6 @@
  * Owns the application of operations on a stream: deletions, configuration changes, expiry, and the steps of purges.
  */
 import { messageDeleteFailed, sequenceNotFound, STREAM_SEALED, type ApiError } from '../../base/api-errors.ts';
-import { BlockRef } from '../store/block-table.ts';
 import { LimitSweep } from '../removal/limit-sweep.ts';
 import { Purger } from '../removal/purge.ts';
 import type { PurgeStep } from '../removal/purge-step.ts';
@@ -39,21 +38,17 @@ export class OperationApplier {
   readonly #sweep: LimitSweep;
   readonly #extension: () => StreamExtension;
   readonly #configChanged: (config: StreamConfig) => void;
-  readonly #eraseLater: (blockSeq: number) => void;
   readonly #purger: Purger;
 
   constructor(options: {
     readonly state: ReplicatedState;
     readonly extension: () => StreamExtension;
     readonly configChanged: (config: StreamConfig) => void;
-    /** The block that starts at `blockSeq` contains a deleted message whose data must be erased. */
-    readonly eraseLater: (blockSeq: number) => void;
   }) {
     this.#state = options.state;
     this.#sweep = new LimitSweep(options.state, options.extension);
     this.#extension = options.extension;
     this.#configChanged = options.configChanged;
-    this.#eraseLater = options.eraseLater;
     this.#purger = new Purger(options.state, options.extension);
   }
 
@@ -122,14 +117,10 @@ export class OperationApplier {
       if (seq > store.lastSeq) return failed(messageDeleteFailed('stream store EOF'));
       if (seq < store.firstSeq) return failed(messageDeleteFailed('no message found'));
     }
-    const ref = new BlockRef();
-    const blockSeq = store.table.find(seq, ref) ? ref.chunk.firstSeq[ref.row]! : 0;
-    if (!store.remove(seq, true)) return failed(sequenceNotFound(seq));
-    // A record without live messages is deleted anyway. One that stays must lose the message's data.
-    if (erase && store.table.find(blockSeq, ref)) {
-      state.erasures.add(blockSeq);
-      this.#eraseLater(blockSeq);
-    }
+    const entry = store.entryOf(seq);
+    if (entry === undefined) return failed(sequenceNotFound(seq));
+    store.remove(seq, true);
+    if (erase) state.erasures.add(state.appliedIndex, entry);
     return done(1);
   }
 }

@@ -1,99 +1,78 @@
 /**
- * Owns the order in which blocks with a time to live must be checked: by the earliest deadline in each block. The order
- * follows from the blocks, so checkpoints don't contain it. It only says where to look, so a deadline that is too early
- * does no harm.
+ * Owns the search for messages whose own time to live is over. Each block has a time before which none of its messages
+ * expires. That time only says where to look, so one that is too early does no harm.
  */
-import type { BlockChunk } from '../store/block-chunk.ts';
-import { BlockRef } from '../store/block-table.ts';
-import { DeadlineHeap } from './deadline-heap.ts';
+import { US_PER_SECOND, type Block } from '../store/block.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import type { StreamClock } from '../stream-clock.ts';
 import { NEVER_EXPIRES, NO_TTL } from './message-ttl.ts';
 
-const US_PER_SECOND = 1_000_000;
-/** Messages processed between two pauses of a rebuild: less than a millisecond of work. */
-const MESSAGES_PER_PAUSE = 20_000;
+/** Most blocks searched at once: a few milliseconds of work. */
+const MAX_BLOCKS = 32;
 
 /** The part of the stream's clock that says when a message reaches a certain age. */
 export type AgeClock = Pick<StreamClock, 'timeAfterUs'>;
 
 export class ExpiryIndex {
   readonly #store: MessageStore;
-  /** First sequence of each block. */
-  readonly #blocks: DeadlineHeap;
-  readonly #ref = new BlockRef();
-  /** Computes when a message expires. */
   readonly #clock: AgeClock;
-  /** Blocks that were checked and are not back in the heap. */
-  #taken: number[] = [];
+  #nextUs = Infinity;
+  /** Blocks with expired messages that may not be removed yet. */
+  #taken: Block[] = [];
 
   constructor(store: MessageStore, clock: AgeClock) {
     this.#store = store;
     this.#clock = clock;
-    this.#blocks = new DeadlineHeap((blockSeq) => store.table.find(blockSeq, this.#ref));
   }
 
   /** No message expires by its own time to live before this time; Infinity if there is none. */
   get nextUs(): number {
-    return this.#blocks.next;
+    return this.#nextUs;
   }
 
-  /** The block that contains `seq` was stored. */
-  blockStored(seq: number): void {
-    if (this.#store.table.find(seq, this.#ref)) this.#add(this.#ref.chunk, this.#ref.row);
+  /** Messages were stored in `block`. */
+  stored(block: Block): void {
+    if (block.dueUs < this.#nextUs) this.#nextUs = block.dueUs;
   }
 
   /**
-   * Adds expired live messages to `into`, until it contains about `limit`. Call `putBack` once these messages are
-   * removed, or if their removal failed.
+   * Adds expired live messages to `into`, until it contains `limit`. Returns true if there may be more. Call `putBack`
+   * once these messages are removed, or if their removal failed.
    */
-  takeDue(nowUs: number, limit: number, into: number[]): void {
-    while (this.#blocks.next <= nowUs && into.length < limit) {
-      const blockSeq = this.#blocks.pop();
-      if (!this.#store.table.find(blockSeq, this.#ref)) continue;
-      this.#taken.push(blockSeq);
-      const { chunk, row } = this.#ref;
-      for (let ordinal = 0; ordinal < chunk.count[row]! && into.length < limit; ordinal++) {
-        if (chunk.isLive(row, ordinal) && this.#deadlineUs(chunk, row, ordinal) <= nowUs) into.push(blockSeq + ordinal);
+  takeDue(nowUs: number, limit: number, into: number[]): boolean {
+    if (this.#nextUs > nowUs) return false;
+    for (const block of this.#store.table.blocks) {
+      if (block.dueUs > nowUs) continue;
+      if (into.length >= limit || this.#taken.length === MAX_BLOCKS) return true;
+      this.#taken.push(block);
+      for (let slot = 0; slot < block.slots && into.length < limit; slot++) {
+        if (this.#deadlineUs(block, slot) <= nowUs) into.push(block.seqAt(slot));
       }
     }
+    return into.length >= limit;
   }
 
   putBack(): void {
-    const taken = this.#taken;
+    for (const block of this.#taken) {
+      if (!block.isHeld) continue;
+      let dueUs = Infinity;
+      for (let slot = 0; slot < block.slots; slot++) dueUs = Math.min(dueUs, this.#deadlineUs(block, slot));
+      block.dueUs = dueUs;
+    }
     this.#taken = [];
-    for (const blockSeq of taken) this.blockStored(blockSeq);
+    if (this.#nextUs !== Infinity) this.rebuild();
   }
 
-  /**
-   * Builds the index after all blocks were restored. Awaits `pause` regularly, so that a large stream doesn't block the
-   * event loop.
-   */
-  async rebuild(pause: () => Promise<void>): Promise<void> {
-    let sincePause = 0;
-    for (const chunk of this.#store.table.chunks) {
-      for (let row = 0; row < chunk.size; row++) {
-        this.#add(chunk, row);
-        sincePause += chunk.hasTtls(row) ? chunk.count[row]! : 1;
-        if (sincePause < MESSAGES_PER_PAUSE) continue;
-        sincePause = 0;
-        await pause();
-      }
-    }
+  /** Call it after the blocks were restored. */
+  rebuild(): void {
+    this.#nextUs = Infinity;
+    for (const block of this.#store.table.blocks) this.stored(block);
   }
 
-  #add(chunk: BlockChunk, row: number): void {
-    if (!chunk.hasTtls(row) || chunk.live[row] === 0) return;
-    let earliest = Infinity;
-    for (let ordinal = 0; ordinal < chunk.count[row]!; ordinal++) {
-      if (chunk.isLive(row, ordinal)) earliest = Math.min(earliest, this.#deadlineUs(chunk, row, ordinal));
-    }
-    if (earliest < Infinity) this.#blocks.push(earliest, chunk.firstSeq[row]!);
-  }
-
-  #deadlineUs(chunk: BlockChunk, row: number, ordinal: number): number {
-    const ttl = chunk.ttlAt(row, ordinal);
-    if (ttl === NO_TTL || ttl === NEVER_EXPIRES) return Infinity;
-    return this.#clock.timeAfterUs(chunk.timeAt(row, ordinal), ttl * US_PER_SECOND);
+  #deadlineUs(block: Block, slot: number): number {
+    const { ttls, times } = block.columns;
+    const ttl = ttls[slot]!;
+    if (ttl === NO_TTL || ttl === NEVER_EXPIRES || !block.isLive(slot)) return Infinity;
+    return this.#clock.timeAfterUs(times[slot]!, ttl * US_PER_SECOND);
   }
 }

@@ -6,7 +6,7 @@ import type { MessageStore } from '../store/message-store.ts';
 import { MatchScan } from './match-scan.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { RecordLoader } from './record-loader.ts';
-import { recordOrdinal, RecordWalker } from './record-walker.ts';
+import { RecordWalker } from './record-walker.ts';
 import { countFrom } from '../store/store-queries.ts';
 import type { CursorStep, StoredMessage, StreamCursor, SubjectFilter } from '../types.ts';
 
@@ -48,7 +48,7 @@ export class BlockCursor implements StreamCursor {
   #ahead: ReadAhead | undefined;
   #filter: SubjectFilter | undefined;
   #scan: MatchScan;
-  /** Record of the current block, which is in entry `#recordIndex`. */
+  /** Record of the current message, which is in entry `#recordIndex`. */
   #record: Buffer | undefined;
   #recordIndex = 0;
   #closed = false;
@@ -125,34 +125,31 @@ export class BlockCursor implements StreamCursor {
 
   /** Reads the message that the scan found into `view`. */
   #read(): CursorStep {
-    const { ref, position: seq } = this.#scan;
-    const { chunk, row } = ref;
-    const ordinal = seq - chunk.firstSeq[row]!;
-    const index = chunk.entryIndex[row]!;
+    const { position: seq, slot } = this.#scan;
+    const { entries, positions, times } = this.#scan.block!.columns;
+    const index = entries[slot]! as LogIndex;
     if (this.#record === undefined || this.#recordIndex !== index) {
       this.#release();
-      const record = this.#loader.get(index as LogIndex, this.#onReady);
+      const record = this.#loader.get(index, this.#onReady);
       if (record === 'wait') {
         this.#ahead ??= new ReadAhead(this.#source, this.#filter);
-        this.#ahead.waits(ref);
+        this.#ahead.waits(index, seq);
         return 'wait';
       }
-      this.#ahead?.entered(ref);
-      if (record === 'lost') return this.#lose();
+      this.#ahead?.entered(index, seq);
+      if (record === 'lost') return this.#lose(index);
       this.#record = record;
       this.#recordIndex = index;
     }
-    const number = recordOrdinal(chunk, row, ordinal);
-    if (!this.#walker.read(this.#record, index, number, this.view)) return this.#lose();
+    if (!this.#walker.read(this.#record, index, positions[slot]!, this.view)) return this.#lose(index);
     this.view.seq = seq as Seq;
-    this.view.timestampUs = chunk.timeAt(row, ordinal) as TimestampUs;
+    this.view.timestampUs = times[slot]! as TimestampUs;
     this.#scan.position = seq + 1;
     return 'message';
   }
 
-  #lose(): CursorStep {
-    const { chunk, row } = this.#scan.ref;
-    this.#scan.position = chunk.endSeq(row);
+  #lose(index: LogIndex): CursorStep {
+    this.#scan.skipEntries(index);
     this.#release();
     return 'lost';
   }

@@ -1,23 +1,23 @@
 /** Owns the search for the next live message that matches a filter. It uses the index only, and loads no record. */
 import { hasWildcards } from '../../base/subjects.ts';
-import { BlockRef } from '../store/block-table.ts';
+import type { Block } from '../store/block.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
 import type { SubjectFilter } from '../types.ts';
 
-/** Most sequences checked in one step, so that other work gets its turn. */
+/** About the most messages checked in one step, so that other work gets its turn. */
 export const MAX_SCAN = 50_000;
 
 export class MatchScan {
   /** The sequence at which the search continues. */
   position: number;
-  /** The block of the last match. Valid until the stream changes. */
-  readonly ref = new BlockRef();
+  /** Block and slot of the last match. Valid until the stream changes. */
+  block: Block | undefined;
+  slot = 0;
   readonly #store: MessageStore;
   readonly #matcher: SubjectIdMatcher | undefined;
   /** The filter's subject, if it is a single literal one. */
   readonly #literal: Buffer | undefined;
-  #generation = -1;
 
   constructor(store: MessageStore, filter: SubjectFilter | undefined, position: number) {
     this.position = position;
@@ -27,42 +27,37 @@ export class MatchScan {
     this.#literal = only === undefined || hasWildcards(only) ? undefined : Buffer.from(only);
   }
 
-  /** Moves `position` to the first match at or after it. `paused`: `MAX_SCAN` sequences had none; call again. */
+  /** Moves `position` to the first match at or after it. `paused`: `MAX_SCAN` messages had none; call again. */
   find(): 'match' | 'end' | 'paused' {
-    let budget = MAX_SCAN;
-    while (this.#enterBlock()) {
-      const end = Math.min(this.ref.chunk.endSeq(this.ref.row), this.position + budget);
-      budget -= end - this.position;
-      const seq = this.#nextInBlock(end);
-      this.position = seq === 0 ? end : seq;
-      if (seq !== 0) return 'match';
-      if (budget <= 0) return 'paused';
+    if (this.#literal !== undefined && !this.#jumpToLiteral(this.#literal)) return 'end';
+    for (let budget = MAX_SCAN; budget > 0;) {
+      const block = this.#enterBlock();
+      if (block === undefined) return 'end';
+      const from = block.slotFrom(this.position);
+      this.slot = this.#matchFrom(block, from);
+      if (this.slot < block.slots) {
+        this.position = block.seqAt(this.slot);
+        return 'match';
+      }
+      this.position = block.lastSeq + 1;
+      budget -= block.slots - from;
     }
-    return 'end';
+    return 'paused';
   }
 
-  /**
-   * Points `ref` to the block with the next possible match, and moves `position` there. Returns false if there is
-   * none.
-   */
-  #enterBlock(): boolean {
-    const store = this.#store;
-    if (this.#literal !== undefined && !this.#jumpToLiteral(this.#literal)) return false;
-    if (this.position > store.lastSeq) return false;
-    const { chunk, row } = this.ref;
-    const inside =
-      this.#generation === store.table.generation &&
-      this.position >= chunk.firstSeq[row]! &&
-      this.position < chunk.endSeq(row);
-    if (!inside) {
-      if (!store.table.seek(this.position, this.ref)) {
-        this.position = store.lastSeq + 1;
-        return false;
-      }
-      this.#generation = store.table.generation;
-      this.position = Math.max(this.position, this.ref.chunk.firstSeq[this.ref.row]!);
-    }
-    return true;
+  /** Moves `position` past all messages of the entries up to `index`, as far as they are in the block of the match. */
+  skipEntries(index: number): void {
+    const block = this.block!;
+    this.position = block.seqAt(block.slotAfterEntry(index) - 1) + 1;
+  }
+
+  /** Returns the block with the next possible match; undefined at the end of the stream. */
+  #enterBlock(): Block | undefined {
+    const { block, position } = this;
+    if (block?.isHeld === true && position >= block.firstSeq && position <= block.lastSeq) return block;
+    this.block = this.#store.table.from(position);
+    if (this.block === undefined) this.position = Math.max(position, this.#store.lastSeq + 1);
+    return this.block;
   }
 
   #jumpToLiteral(subject: Buffer): boolean {
@@ -73,18 +68,13 @@ export class MatchScan {
     return next !== 0;
   }
 
-  /** First match of the current block in [position, end); 0 if there is none. */
-  #nextInBlock(end: number): number {
-    const { chunk, row } = this.ref;
-    const first = chunk.firstSeq[row]!;
+  /** First matching slot at or after `from`; the number of slots if there is none. */
+  #matchFrom(block: Block, from: number): number {
     const matcher = this.#matcher;
-    if (matcher !== undefined && chunk.side[row]?.subjects === undefined) {
-      if (!matcher.matches(chunk.subjectBase[row]!)) return 0;
-    }
-    for (let seq = this.position; seq < end; seq++) {
-      if (!chunk.isLive(row, seq - first)) continue;
-      if (matcher === undefined || matcher.matches(chunk.subjectAt(row, seq - first))) return seq;
-    }
-    return 0;
+    let slot = block.liveFrom(from);
+    if (matcher === undefined) return slot;
+    const { subjects } = block.columns;
+    while (slot < block.slots && !matcher.matches(subjects[slot]!)) slot = block.liveFrom(slot + 1);
+    return slot;
   }
 }

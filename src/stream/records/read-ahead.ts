@@ -5,7 +5,6 @@
  */
 import type { Runtime } from '../../base/runtime.ts';
 import type { LogIndex } from '../../raft/index.ts';
-import type { BlockRef } from '../store/block-table.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import type { SubjectFilter } from '../types.ts';
 import { MatchScan, MAX_SCAN } from './match-scan.ts';
@@ -34,13 +33,15 @@ export class ReadAhead implements AheadReader {
   /** Records loaded ahead that the reader has not reached, in order. */
   #asked: Asked[] = [];
   #askedBytes = 0;
-  /** Stands after the last block that was loaded ahead. */
+  /** Stands after the last record that was loaded ahead. */
   #scan: MatchScan | undefined;
+  /** The last entry that was loaded ahead, or came with one that was. */
+  #loadedThrough = 0;
   /** Bytes to load ahead; 0 while read-ahead is off. */
   #window = 0;
   /** Number of records that the reader waited for. */
   #waits = 0;
-  /** End of the block that the reader last waited for. */
+  /** The entry that the reader last waited for. */
   #waitedFor = 0;
 
   constructor(
@@ -53,25 +54,25 @@ export class ReadAhead implements AheadReader {
     this.#filter = filter;
   }
 
-  /** The reader has the record of the block at `at`. */
-  entered({ chunk, row }: BlockRef): void {
+  /** The reader has the record of entry `index`, for the message `seq`. */
+  entered(index: LogIndex, seq: number): void {
     if (this.#window === 0) return;
-    const index = chunk.entryIndex[row]!;
+    // The other records of a pack came with its first one.
+    if ((this.#asked[0]?.index ?? 0) > index && this.#askedBytes * 2 > this.#window) return;
     // The reader skips a record if its messages were removed after it was loaded.
     while (this.#asked.length > 0 && this.#asked[0]!.index <= index) this.#drop(this.#asked.shift()!);
     this.#loader.budget.moved(this, this.#runtime.monotonicMs());
-    if (this.#askedBytes * 2 <= this.#window && this.#asked.length * 2 <= MAX_RECORDS) this.#ask(chunk.endSeq(row));
+    if (this.#askedBytes * 2 <= this.#window && this.#asked.length * 2 <= MAX_RECORDS) this.#ask(index, seq);
   }
 
-  /** The reader has to wait for the record of the block at `at`. */
-  waits({ chunk, row }: BlockRef): void {
-    const end = chunk.endSeq(row);
-    if (end === this.#waitedFor) return;
-    this.#waitedFor = end;
+  /** The reader has to wait for the record of entry `index`, for the message `seq`. */
+  waits(index: LogIndex, seq: number): void {
+    if (index === this.#waitedFor) return;
+    this.#waitedFor = index;
     if (++this.#waits <= (this.#filter === undefined ? WAITS_OF_ALL : WAITS_OF_SOME)) return;
     this.#window = this.#window === 0 ? FIRST_BYTES : Math.min(MAX_BYTES, this.#window * 2);
     this.#loader.budget.moved(this, this.#runtime.monotonicMs());
-    this.#ask(end);
+    this.#ask(index, seq);
   }
 
   /** Stops read-ahead and releases its records. */
@@ -80,31 +81,37 @@ export class ReadAhead implements AheadReader {
     if (this.#window === 0) return;
     this.#window = 0;
     this.#scan = undefined;
+    this.#loadedThrough = 0;
     this.#loader.budget.left(this);
     const asked = this.#asked;
     this.#asked = [];
     for (const each of asked) this.#drop(each);
   }
 
-  /** Loads matching records until the window is full. `from`: the end of the reader's block. */
-  #ask(from: number): void {
-    const { budget } = this.#loader;
+  /** Loads matching records until the window is full. The reader is at the message `from` of entry `current`. */
+  #ask(current: LogIndex, from: number): void {
+    const loader = this.#loader;
     const nowMs = this.#runtime.monotonicMs();
     const scan = (this.#scan ??= new MatchScan(this.#store, this.#filter, from));
     scan.position = Math.max(scan.position, from);
+    this.#loadedThrough = Math.max(this.#loadedThrough, loader.packOf(current)?.last ?? current);
     while (this.#askedBytes < this.#window && this.#asked.length < MAX_RECORDS) {
       // The scan stays near the reader, so that it takes no more of a turn than the reader's own.
       if (scan.position - from >= MAX_SCAN || scan.find() !== 'match') return;
-      const { chunk, row } = scan.ref;
-      const index = chunk.entryIndex[row]! as LogIndex;
-      const bytes = chunk.bytesOf(row);
-      // If this record is still in memory, later ones probably are, too.
-      if (this.#loader.isCached(index) || this.#askedBytes + bytes > MAX_BYTES) return;
-      if (!budget.takeAhead(bytes, nowMs)) return;
-      this.#loader.readAhead(index);
-      this.#asked.push({ index, bytes });
-      this.#askedBytes += bytes;
-      scan.position = chunk.endSeq(row);
+      const block = scan.block!;
+      const index = block.columns.entries[scan.slot]! as LogIndex;
+      if (index > this.#loadedThrough) {
+        const pack = loader.packOf(index);
+        const bytes = pack?.bytes ?? block.entryBytes(index);
+        // If this record is still in memory, later ones probably are, too.
+        if (pack === undefined && loader.isCached(index)) return;
+        if (this.#askedBytes + bytes > MAX_BYTES || !loader.budget.takeAhead(bytes, nowMs)) return;
+        loader.readAhead(index);
+        this.#asked.push({ index, bytes });
+        this.#askedBytes += bytes;
+        this.#loadedThrough = pack?.last ?? index;
+      }
+      scan.skipEntries(this.#loadedThrough);
     }
   }
 

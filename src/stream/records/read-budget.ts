@@ -1,17 +1,22 @@
 /**
  * Owns the memory that a node uses for reading, shared by all its streams: records loaded from disk, of which the
- * oldest are evicted first, and records loaded ahead of readers.
+ * oldest are evicted first, records loaded ahead of readers, and the columns of blocks.
  */
+import { cacheBytes } from '../../base/memory-limit.ts';
 import type { LogIndex } from '../../raft/index.ts';
+import { BlockCache } from '../store/block-cache.ts';
 
-const MAX_LOADED_BYTES = 24 * 1024 * 1024;
-const MAX_AHEAD_BYTES = 8 * 1024 * 1024;
+const MAX_LOADED_BYTES = cacheBytes(24);
+const MAX_AHEAD_BYTES = cacheBytes(8);
+const MAX_BLOCK_BYTES = cacheBytes(64);
 /** Memory of the objects that describe a loaded record. For a small record these are the larger part. */
 const OVERHEAD_BYTES = 512;
 /** Share of the limit that an eviction leaves. Finding the oldest record of a set is slow, so many go at once. */
 const SHARE_KEPT = 15 / 16;
 /** After this time without progress, a reader's read-ahead may be given to another reader. */
 const IDLE_MS = 250;
+
+type ReadLimit = 'loadedBytes' | 'aheadBytes' | 'blockBytes' | 'blockSlots';
 
 export type Loaded = Buffer | 'lost';
 
@@ -31,6 +36,7 @@ export interface AheadReader {
 }
 
 export class ReadBudget {
+  readonly blocks: BlockCache;
   readonly #maxLoadedBytes: number;
   readonly #maxAheadBytes: number;
   /** All loaded records, oldest first. */
@@ -40,7 +46,9 @@ export class ReadBudget {
   readonly #readers = new Map<AheadReader, number>();
   #aheadBytes = 0;
 
-  constructor(limits: { readonly loadedBytes?: number; readonly aheadBytes?: number } = {}) {
+  /** Tests choose smaller limits. */
+  constructor(limits: Partial<Record<ReadLimit, number>> = {}) {
+    this.blocks = new BlockCache(limits.blockBytes ?? MAX_BLOCK_BYTES, limits.blockSlots);
     this.#maxLoadedBytes = limits.loadedBytes ?? MAX_LOADED_BYTES;
     this.#maxAheadBytes = limits.aheadBytes ?? MAX_AHEAD_BYTES;
   }

@@ -1,11 +1,11 @@
 /**
- * Owns access to the records of blocks: from memory at once, otherwise from disk, with a callback when the record can
+ * Owns access to the records of messages: from memory at once, otherwise from disk, with a callback when the record can
  * be read. Loaded records are kept within the node's read budget. If a record is damaged on this node, it is fetched
  * from a peer, and readers wait for a while before it counts as lost.
  */
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { GroupHandle, LogIndex } from '../../raft/index.ts';
+import type { GroupHandle, LogIndex, PackSpan } from '../../raft/index.ts';
 import type { Loaded, ReadBudget, Shelf } from './read-budget.ts';
 
 /** Number of attempts to read a damaged record while other replicas may repair it. */
@@ -40,7 +40,7 @@ export class RecordLoader {
     const cached = this.#group.cachedRecord(index);
     if (cached !== undefined) return cached;
     const kept = this.#shelf.get(index)?.record;
-    if (kept === 'lost') this.forget(index);
+    if (kept === 'lost') this.#forget(index);
     if (kept !== undefined) return kept;
     const waiting = this.#loading.get(index);
     if (waiting !== undefined) waiting.add(onReady);
@@ -51,6 +51,11 @@ export class RecordLoader {
   /** True if the record is in the group's own cache, without having been loaded by a reader. */
   isCached(index: LogIndex): boolean {
     return this.#group.cachedRecord(index) !== undefined;
+  }
+
+  /** See `GroupHandle.packOf`. */
+  packOf(index: LogIndex): PackSpan | undefined {
+    return this.#group.packOf(index);
   }
 
   /** Loads a record ahead for a reader. The reader must call `release` when it gets there, or when it stops. */
@@ -67,11 +72,10 @@ export class RecordLoader {
       return;
     }
     this.#expected.delete(index);
-    if (!keep) this.forget(index);
+    if (!keep) this.#forget(index);
   }
 
-  /** The record changed or is no longer needed. */
-  forget(index: LogIndex): void {
+  #forget(index: LogIndex): void {
     this.budget.forget(this.#shelf, index);
   }
 

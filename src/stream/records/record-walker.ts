@@ -3,14 +3,13 @@
  * them, and continues from its last position if possible.
  */
 import { readUint32 } from '../../base/big-endian.ts';
-import type { BlockChunk } from '../store/block-chunk.ts';
 import { RECORD_MESSAGES_START } from '../entries/entry-format.ts';
 import { readMessage, type MessageView } from '../messages/message-format.ts';
 
 /** Remembers its last position by entry index and record length. A reference to the record would keep it in memory. */
 export class RecordWalker {
   #index = 0;
-  /** Length of the record: it changes when the record is compacted. */
+  /** Length of the record: it changes when the record is trimmed. */
   #length = 0;
   #ordinal = 0;
   #offset = 0;
@@ -35,19 +34,4 @@ export class RecordWalker {
     }
     return readMessage(record, this.#offset, record.length, view);
   }
-}
-
-/**
- * Position in the record of the message with sequence number `ordinal` in its block: rejected messages before it have
- * no sequence.
- */
-export function recordOrdinal(chunk: BlockChunk, row: number, ordinal: number): number {
-  const rejected = chunk.side[row]?.rejected;
-  if (rejected === undefined) return ordinal;
-  let at = ordinal;
-  for (const skipped of rejected) {
-    if (skipped > at) break;
-    at++;
-  }
-  return at;
 }

@@ -4,17 +4,15 @@
  * the leader proposes further steps. The position is replicated, so all replicas do the same steps.
  */
 import type { Seq } from '../../base/brand.ts';
-import { BlockRef } from '../store/block-table.ts';
 import type { ReplicatedState, Sweep } from '../replicated-state.ts';
 import type { StreamConfig, StreamExtension } from '../types.ts';
 
-/** Most sequences checked, or messages removed, per step: a few milliseconds of work. */
+/** Most messages checked or removed per step: a few milliseconds of work. */
 const SEQS_PER_STEP = 16_384;
 
 export class LimitSweep {
   readonly #state: ReplicatedState;
   readonly #extension: () => StreamExtension;
-  readonly #ref = new BlockRef();
 
   constructor(state: ReplicatedState, extension: () => StreamExtension) {
     this.#state = state;
@@ -44,21 +42,13 @@ export class LimitSweep {
   /** Checks messages in order of their sequences. Returns the unused part of the budget. */
   #walk({ from, until }: Sweep, budget: number): number {
     const { store } = this.#state;
-    const ref = this.#ref;
     const doomed: number[] = [];
     const isDoomed = this.#judge();
     let left = budget;
     let next = until + 1;
-    for (let found = store.table.seek(from, ref); found && left > 0; found = store.table.next(ref)) {
-      const { chunk, row } = ref;
-      const first = chunk.firstSeq[row]!;
-      const end = Math.min(chunk.endSeq(row), until + 1);
-      let seq = Math.max(first, from);
-      for (; seq < end && left > 0; seq++, left--) {
-        if (chunk.isLive(row, seq - first) && isDoomed(chunk.subjectAt(row, seq - first))) doomed.push(seq);
-      }
-      next = seq;
-      if (seq > until) break;
+    for (let seq = store.nextLive(from); seq <= until && left > 0; seq = store.nextLive(next), left--) {
+      if (isDoomed(store.subjectOf(seq))) doomed.push(seq);
+      next = seq + 1;
     }
     for (const seq of doomed) store.remove(seq, true);
     this.#state.sweep = { from: left > 0 ? until + 1 : next, until };

@@ -5,7 +5,6 @@
  */
 import { purgeFailed, STREAM_SEALED } from '../../base/api-errors.ts';
 import type { Seq } from '../../base/brand.ts';
-import { BlockRef } from '../store/block-table.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import type { OpenPurge } from './open-purges.ts';
 import type { PurgeStep } from './purge-step.ts';
@@ -15,7 +14,7 @@ import { canMatch, requestedFilter, subjectFilter } from '../store/subject-filte
 import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
 import type { OperationResult, StreamExtension, StreamOperation, SubjectFilter } from '../types.ts';
 
-/** Approximate number of live messages in the blocks that one step covers. */
+/** Number of live messages that one step covers. */
 export const MESSAGES_PER_PURGE_STEP = 16_384;
 /** Most messages that one step removes, times the consumers of the stream. */
 const NOTIFICATIONS_PER_STEP = 131_072;
@@ -94,7 +93,7 @@ export function rangeOfPurge(purge: Purge, context: PurgeContext): PurgeRange | 
   if (seq > 0 && keep > 0) return undefined;
   const filter = purge.filter === '' || purge.filter === '>' ? undefined : purge.filter;
   if (filter === undefined) {
-    const below = keep > 0 ? keptFrom(context.store, keep) : seq;
+    const below = keep > 0 ? context.store.liveAt(0, Math.max(0, context.store.messages - keep)) : seq;
     return { filter, next: 0, end: below === 0 ? undefined : below };
   }
   // Replicas of earlier versions would take the misplaced `>` for a wildcard, so the range is empty.
@@ -135,33 +134,13 @@ function shortened(
   return seqs[limit] ?? step.below;
 }
 
-/** End of the blocks that contain the next `messages` live messages from `from` on; at most `end`. */
+/** The sequence after the next `messages` live messages from `from` on; `end` if no others follow before it. */
 function stepEnd(
   store: MessageStore,
-  range: { readonly from: number; readonly end: number; readonly messages: number },
+  { from, end, messages }: { readonly from: number; readonly end: number; readonly messages: number },
 ): number {
-  const ref = new BlockRef();
-  let left = range.messages;
-  for (let found = store.table.seek(range.from, ref); found; found = store.table.next(ref)) {
-    const { chunk, row } = ref;
-    const blockEnd = chunk.endSeq(row);
-    if (blockEnd >= range.end) break;
-    left -= chunk.live[row]!;
-    if (left <= 0) return blockEnd;
-  }
-  return range.end;
-}
-
-/** Sequence of the `keep`-th message from the end. */
-function keptFrom(store: MessageStore, keep: number): number {
-  const excess = store.messages - keep;
-  if (excess <= 0) return store.firstSeq;
-  const ref = new BlockRef();
-  let before = store.table.seekLive(excess, ref);
-  const { chunk, row } = ref;
-  for (let ordinal = 0; ; ordinal++) {
-    if (chunk.isLive(row, ordinal) && before-- === 0) return chunk.firstSeq[row]! + ordinal;
-  }
+  const next = store.liveAt(from, messages);
+  return next > store.lastSeq ? end : Math.min(next, end);
 }
 
 /** Sequence of the `keep`-th matching message from the end; 1 if there are fewer. Searches backwards, with pauses. */
@@ -171,20 +150,17 @@ async function matchingKeptFrom(filter: SubjectFilter, keep: number, context: Pu
   let matching = 0;
   for (;;) {
     const matcher = store.subjects.allMatch(filter) ? undefined : new SubjectIdMatcher(store.subjects, filter);
-    const ref = new BlockRef();
-    let left = context.messagesPerStep;
-    let found = store.table.seekBack(upTo, ref);
-    for (; found && left > 0; found = store.table.previous(ref)) {
-      const { chunk, row } = ref;
-      const first = chunk.firstSeq[row]!;
-      left -= chunk.live[row]!;
-      for (let ordinal = Math.min(chunk.count[row]! - 1, upTo - first); ordinal >= 0; ordinal--) {
-        if (!chunk.isLive(row, ordinal) || matcher?.matches(chunk.subjectAt(row, ordinal)) === false) continue;
-        if (++matching === keep) return first + ordinal;
+    let block = store.table.upTo(upTo);
+    for (let left = context.messagesPerStep; block !== undefined && left > 0; block = store.table.before(block)) {
+      const { subjects } = block.columns;
+      left -= block.slots;
+      for (let slot = block.slotFrom(upTo + 1) - 1; slot >= 0; slot--) {
+        if (!block.isLive(slot) || matcher?.matches(subjects[slot]!) === false) continue;
+        if (++matching === keep) return block.seqAt(slot);
       }
-      upTo = first - 1;
+      upTo = block.firstSeq - 1;
     }
-    if (!found) return 1;
+    if (block === undefined) return 1;
     await context.pause();
   }
 }

@@ -159,6 +159,6 @@ export class ScheduleKeeper {
 
   #startOf(seq: number): { readonly firedUs: number; readonly storedUs: number } {
     const { schedules, store } = this.#state;
-    return { firedUs: schedules.firedUs(seq), storedUs: store.timestampOf(seq) };
+    return { firedUs: schedules.firedUs(seq), storedUs: store.timeOf(seq) };
   }
 }

@@ -70,6 +70,11 @@ export class PageTracker {
     return true;
   }
 
+  /** The pages of the current checkpoint that have not changed since it began. */
+  writtenAndUnchanged(): number[] {
+    return this.#written.filter((page) => !this.#changed.has(page));
+  }
+
   end(durable: boolean): void {
     if (!durable) {
       for (const page of this.#written) this.#changed.add(page);
@@ -100,7 +105,7 @@ export interface WriteBudget {
   left: number;
 }
 
-function pageKey(prefix: number, page: number): Buffer {
+export function pageKey(prefix: number, page: number): Buffer {
   const key = Buffer.allocUnsafe(KEY_BYTES);
   key[0] = prefix;
   key.writeUIntBE(page, 1, 6);

@@ -3,7 +3,7 @@
  */
 import type { Runtime } from '../../base/runtime.ts';
 import type { Sliced } from '../../base/slices.ts';
-import { BlockRef } from './block-table.ts';
+import type { Block } from './block.ts';
 import type { IdSet } from './id-set.ts';
 import type { MessageStore } from './message-store.ts';
 import { SeqList } from './seq-list.ts';
@@ -80,19 +80,14 @@ function scanForNext(store: MessageStore, wanted: IdSet, from: number): { seq: n
     }
     return { seq: least === Infinity ? 0 : least, unfinished: false };
   }
-  const ref = new BlockRef();
   let looked = 0;
-  for (let found = store.table.seek(from, ref); found; found = store.table.next(ref)) {
-    const { chunk, row } = ref;
-    const first = chunk.firstSeq[row]!;
-    const end = chunk.endSeq(row);
-    if (looked > SEQS_PER_TURN) return { seq: Math.max(first, from), unfinished: true };
-    for (let seq = Math.max(first, from); seq < end; seq++) {
-      if (wanted.has(chunk.subjectAt(row, seq - first)) && chunk.isLive(row, seq - first)) {
-        return { seq, unfinished: false };
-      }
+  for (let block = store.table.from(from); block !== undefined; block = store.table.after(block)) {
+    if (looked > SEQS_PER_TURN) return { seq: block.firstSeq, unfinished: true };
+    const { subjects } = block.columns;
+    for (let slot = block.slotFrom(from); slot < block.slots; slot++) {
+      if (block.isLive(slot) && wanted.has(subjects[slot]!)) return { seq: block.seqAt(slot), unfinished: false };
     }
-    looked += end - first;
+    looked += block.slots;
   }
   return { seq: 0, unfinished: false };
 }
@@ -102,20 +97,21 @@ export function countFrom(store: MessageStore, filter: SubjectFilter | undefined
   if (store.messages === 0 || from > store.lastSeq) return 0;
   const wide = filter === undefined || store.subjects.allMatch(filter);
   if (from <= store.firstSeq) return wide ? store.messages : store.subjects.countMatching(filter);
-  const ref = new BlockRef();
-  if (!store.table.seek(from, ref)) return 0;
-  if (wide) return countInBlock(ref, from, undefined) + store.table.liveMessagesAfter(ref);
+  const { table } = store;
+  const first = table.from(from);
+  if (first === undefined) return 0;
+  if (wide) return countInBlock(first, from, undefined) + table.liveAfter(first);
   const { behind, across, acrossMessages } = store.subjects.around(filter, from);
   if (across.size === 0) return behind;
   // Counts the shorter side of `from`. The other side follows from the total.
-  let count = countInBlock(ref, from, across);
+  let count = countInBlock(first, from, across);
   if (store.lastSeq - from <= from - store.firstSeq) {
-    while (store.table.next(ref)) count += countInBlock(ref, from, across);
+    for (let block = table.after(first); block; block = table.after(block)) count += countInBlock(block, 0, across);
     return behind + count;
   }
-  let before = countInBlock(ref, 0, across) - count;
-  while (store.table.previous(ref)) before += countInBlock(ref, 0, across);
-  return behind + acrossMessages - before;
+  for (let block: Block | undefined = first; block; block = table.before(block))
+    count -= countInBlock(block, 0, across);
+  return behind + acrossMessages + count;
 }
 
 /** Matching live sequences in [from, below), ascending; at most `limit` of them. */
@@ -127,34 +123,25 @@ export function collectMatching(
   const seqs: number[] = [];
   const wide = filter === undefined || store.subjects.allMatch(filter);
   const matcher = wide ? undefined : new SubjectIdMatcher(store.subjects, filter);
-  const ref = new BlockRef();
-  for (let found = store.table.seek(range.from, ref); found; found = store.table.next(ref)) {
-    const { chunk, row } = ref;
-    const first = chunk.firstSeq[row]!;
-    if (first >= range.below) break;
-    const end = Math.min(chunk.endSeq(row), range.below);
-    for (let seq = Math.max(first, range.from); seq < end; seq++) {
-      if (!chunk.isLive(row, seq - first)) continue;
-      if (matcher !== undefined && !matcher.matches(chunk.subjectAt(row, seq - first))) continue;
-      if (seqs.push(seq) === range.limit) return seqs;
+  let block = store.table.from(range.from);
+  for (; block !== undefined && block.firstSeq < range.below; block = store.table.after(block)) {
+    const { subjects } = block.columns;
+    for (let slot = block.slotFrom(range.from), end = block.slotFrom(range.below); slot < end; slot++) {
+      if (!block.isLive(slot) || matcher?.matches(subjects[slot]!) === false) continue;
+      if (seqs.push(block.seqAt(slot)) === range.limit) return seqs;
     }
   }
   return seqs;
 }
 
-function countInBlock({ chunk, row }: BlockRef, from: number, wanted: IdSet | undefined): number {
-  const first = chunk.firstSeq[row]!;
-  const count = chunk.count[row]!;
-  const start = Math.max(0, from - first);
-  const side = chunk.side[row];
-  const alike = wanted !== undefined && side?.subjects === undefined;
-  if (alike && !wanted.has(chunk.subjectBase[row]!)) return 0;
-  if (start === 0 && (wanted === undefined || alike)) return chunk.live[row]!;
-  if (wanted?.isFew === true && !wanted.few.some((id) => chunk.rowMayHold(row, id))) return 0;
+function countInBlock(block: Block, from: number, wanted: IdSet | undefined): number {
+  const start = block.slotFrom(from);
+  if (wanted === undefined && !block.hasRemovals) return block.slots - start;
+  if (wanted?.isFew === true && !wanted.few.some((id) => block.mayHold(id))) return 0;
+  const subjects = wanted && block.columns.subjects;
   let matching = 0;
-  for (let ordinal = start; ordinal < count; ordinal++) {
-    if (!chunk.isLive(row, ordinal)) continue;
-    if (wanted === undefined || wanted.has(chunk.subjectAt(row, ordinal))) matching++;
+  for (let slot = start; slot < block.slots; slot++) {
+    if (block.isLive(slot) && (wanted === undefined || wanted.has(subjects![slot]!))) matching++;
   }
   return matching;
 }

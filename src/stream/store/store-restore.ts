@@ -1,79 +1,108 @@
 /**
- * Owns the restore of a message store from its checkpoint pages. Rows and sides are read first; totals and subjects are
- * computed when all pages are there.
+ * Owns the restore of a message store from its checkpoint pages. Each block is counted when its page arrives, and its
+ * columns are unloaded at once, so a restore needs no more memory than the running stream.
  */
-import type { BlockChunk } from './block-chunk.ts';
-import { bloomOf, decodeSide, sideFits } from './block-side.ts';
-import type { MessageStore } from './message-store.ts';
+import type { LogIndex } from '../../raft/index.ts';
+import { Slot, type Block } from './block.ts';
+import { FormerBlocks } from './former-blocks.ts';
+import { BLOCK_PAGES, REMOVAL_PAGES, SUBJECT_PAGES, type MessageStore } from './message-store.ts';
 
-/** Messages processed between two pauses: less than a millisecond of work. */
+/** Messages processed between two pauses: about a millisecond of work. */
 const MESSAGES_PER_PAUSE = 20_000;
 
-/** Restores the page of a block's side, after its row. Returns false if the page is invalid. */
-export function restoreSide(store: MessageStore, entryIndex: number, value: Buffer): boolean {
-  const side = store.table.restoredSide(entryIndex);
-  const decoded = decodeSide(value);
-  if (side === undefined || decoded === undefined) return false;
-  Object.assign(side, decoded);
-  return true;
-}
+export class StoreRestore {
+  readonly #store: MessageStore;
+  readonly #pause: () => Promise<void>;
+  readonly #removals = new Map<number, Uint8Array>();
+  readonly #former = new FormerBlocks();
+  /** For the links: the block and the slot of each subject's last message so far. */
+  #lasts: { readonly blocks: (Block | undefined)[]; readonly slots: Uint32Array } | undefined;
+  #sincePause = 0;
 
-/**
- * Computes the totals after all pages were read. `dead`: removals by entry index. Awaits `pause` regularly, so that a
- * large stream doesn't block the event loop. Returns false if the pages are inconsistent.
- */
-export async function recount(
-  store: MessageStore,
-  dead: ReadonlyMap<number, Uint8Array>,
-  pause: () => Promise<void>,
-): Promise<boolean> {
-  const totals: StoreTotals = { messages: 0, bytes: 0, firstSeq: undefined };
-  let sincePause = 0;
-  for (const chunk of store.table.chunks) {
-    for (let row = 0; row < chunk.size; row++) {
-      const removed = dead.get(chunk.entryIndex[row]!);
-      if (removed !== undefined) store.table.restoreDead(chunk, row, removed);
-      if (!recountBlock(store, chunk, row, totals)) return false;
-      sincePause += chunk.count[row]!;
-      if (sincePause < MESSAGES_PER_PAUSE) continue;
-      sincePause = 0;
-      await pause();
+  /** Awaits `pause` regularly, so that a large stream doesn't block the event loop. */
+  constructor(store: MessageStore, pause: () => Promise<void>) {
+    this.#store = store;
+    this.#pause = pause;
+  }
+
+  /** Takes the next page, in the order of the keys. Returns false if it is invalid, or not a page of the store. */
+  take(prefix: number, page: number, value: Buffer): boolean {
+    switch (prefix) {
+      case SUBJECT_PAGES:
+        return this.#store.subjects.restorePage(page, value);
+      case REMOVAL_PAGES:
+        this.#removals.set(page, new Uint8Array(value));
+        return true;
+      case BLOCK_PAGES:
+        return this.#takeBlock(page as LogIndex, value);
+      default:
+        return this.#former.take(prefix, page, value);
     }
   }
-  store.subjects.dropUncounted();
-  store.restoreTotals(totals);
-  return true;
-}
 
-interface StoreTotals {
-  messages: number;
-  bytes: number;
-  /** Undefined until the first live message is found. */
-  firstSeq: number | undefined;
-}
-
-/** Adds a block to `totals`. Returns false if its side doesn't fit. */
-function recountBlock(store: MessageStore, chunk: BlockChunk, row: number, totals: StoreTotals): boolean {
-  const { subjects, hasLinks } = store;
-  const first = chunk.firstSeq[row]!;
-  const count = chunk.count[row]!;
-  const side = chunk.side[row];
-  if (side !== undefined && !sideFits(side, count)) return false;
-  if (hasLinks && side?.subjects !== undefined) side.links = new Uint32Array(count);
-  let live = 0;
-  for (let ordinal = 0; ordinal < count; ordinal++) {
-    if (!chunk.isLive(row, ordinal)) continue;
-    live++;
-    totals.firstSeq ??= first + ordinal;
-    const id = chunk.subjectAt(row, ordinal);
-    if (hasLinks && subjects.isLive(id)) store.link(subjects.lastBound(id), first + ordinal);
-    if (!subjects.restored(id, first + ordinal)) return false;
-    totals.bytes += chunk.sizeAt(row, ordinal);
+  /** A pause, if the pages since the last one were enough work. */
+  pauseIfDue(): Promise<void> | undefined {
+    if (this.#sincePause < MESSAGES_PER_PAUSE) return undefined;
+    this.#sincePause = 0;
+    return this.#pause();
   }
-  if (side?.subjects !== undefined) side.bloom = bloomOf(chunk.subjectBase[row]!, side.subjects);
-  chunk.summarise(row);
-  chunk.live[row] = live;
-  chunk.liveMessages += live;
-  totals.messages += live;
-  return true;
+
+  /** Computes the totals after the last page. Returns false if the pages are inconsistent. */
+  async finish(): Promise<boolean> {
+    const store = this.#store;
+    if (!(await this.#convertFormer()) || this.#removals.size > 0) return false;
+    store.subjects.dropUncounted();
+    const totals = { messages: 0, bytes: 0, firstSeq: store.nextLive(0) };
+    for (const { live, liveBytes } of store.table.blocks) {
+      totals.messages += live;
+      totals.bytes += liveBytes;
+    }
+    store.restoreTotals(totals);
+    return true;
+  }
+
+  #takeBlock(id: LogIndex, page: Buffer): boolean {
+    const block = this.#store.table.restore(id, page, this.#removals.get(id));
+    this.#removals.delete(id);
+    if (block === undefined) return false;
+    const { subjects } = block.columns;
+    for (let slot = 0; slot < block.slots; slot++) {
+      if (block.isLive(slot) && !this.#count(block, slot, subjects[slot]!)) return false;
+    }
+    block.unload();
+    return true;
+  }
+
+  /** Builds blocks from the pages of earlier versions. They become part of the next checkpoint. */
+  async #convertFormer(): Promise<boolean> {
+    const values = new Slot();
+    for (const row of this.#former.rows()) {
+      if (row === undefined) return false;
+      let block: Block | undefined;
+      for (let ordinal = 0; ordinal < row.count; ordinal++) {
+        if (!row.read(ordinal, values)) continue;
+        block ??= this.#store.table.open(values.entry as LogIndex, row.count - ordinal);
+        block.append(values);
+        if (!this.#count(block, block.slots - 1, values.subject)) return false;
+      }
+      const pause = this.pauseIfDue();
+      if (pause !== undefined) await pause;
+    }
+    return true;
+  }
+
+  /** Counts a live message for its subject. Returns false if the subject is unknown. */
+  #count(block: Block, slot: number, id: number): boolean {
+    const { subjects, hasLinks } = this.#store;
+    const seq = block.seqAt(slot);
+    this.#sincePause++;
+    if (hasLinks && id < subjects.idLimit) {
+      this.#lasts ??= { blocks: new Array<undefined>(subjects.idLimit), slots: new Uint32Array(subjects.idLimit) };
+      const { blocks, slots } = this.#lasts;
+      blocks[id]?.setLink(slots[id]!, seq - subjects.lastBound(id));
+      blocks[id] = block;
+      slots[id] = slot;
+    }
+    return subjects.restored(id, seq);
+  }
 }

@@ -1,12 +1,11 @@
 /** Owns the search for the first, last and next message of a subject. Results are kept in the subject index. */
 import { invariant, InvariantError } from '../../base/errors.ts';
-import { BlockRef, type BlockTable } from './block-table.ts';
+import type { BlockTable } from './block-table.ts';
 import type { SubjectIndex } from './subject-index.ts';
 
 export class SubjectPositions {
   readonly #table: BlockTable;
   readonly #subjects: SubjectIndex;
-  readonly #ref = new BlockRef();
 
   constructor(table: BlockTable, subjects: SubjectIndex) {
     this.#table = table;
@@ -21,24 +20,9 @@ export class SubjectPositions {
 
   /** First live sequence of a subject that has live messages. */
   first(id: number): number {
-    const ref = this.#ref;
     const subjects = this.#subjects;
-    let seq = subjects.firstBound(id);
-    for (;;) {
-      if (!this.#table.find(seq, ref)) break;
-      const ordinal = seq - ref.chunk.firstSeq[ref.row]!;
-      if (ref.chunk.isLive(ref.row, ordinal) && ref.chunk.subjectAt(ref.row, ordinal) === id) {
-        subjects.setFirst(id, seq);
-        return seq;
-      }
-      const distance = ref.chunk.linkAt(ref.row, ordinal);
-      if (distance === 0) break;
-      seq += distance;
-    }
-    const found = this.next(id, seq);
-    if (found === 0) {
-      throw new InvariantError(`subject ${subjects.toString(id)} counts messages but has none at or after ${seq}`);
-    }
+    const found = this.next(id, 0);
+    if (found === 0) throw new InvariantError(`subject ${subjects.toString(id)} counts messages but has none`);
     subjects.setFirst(id, found);
     return found;
   }
@@ -48,15 +32,13 @@ export class SubjectPositions {
     const subjects = this.#subjects;
     const known = subjects.exactLast(id);
     if (known !== 0) return known;
-    const ref = this.#ref;
     const bound = subjects.lastBound(id);
-    for (let found = this.#table.seekBack(bound, ref); found; found = this.#table.previous(ref, id)) {
-      const { chunk, row } = ref;
-      const first = chunk.firstSeq[row]!;
-      for (let ordinal = Math.min(chunk.count[row]! - 1, bound - first); ordinal >= 0; ordinal--) {
-        if (chunk.subjectAt(row, ordinal) !== id || !chunk.isLive(row, ordinal)) continue;
-        subjects.setLast(id, first + ordinal);
-        return first + ordinal;
+    for (let block = this.#table.upTo(bound); block !== undefined; block = this.#table.before(block, id)) {
+      const ids = block.columns.subjects;
+      for (let slot = block.slotFrom(bound + 1) - 1; slot >= 0; slot--) {
+        if (ids[slot] !== id || !block.isLive(slot)) continue;
+        subjects.setLast(id, block.seqAt(slot));
+        return block.seqAt(slot);
       }
     }
     invariant(false, `subject ${subjects.toString(id)} counts messages but has none at or before ${bound}`);
@@ -64,30 +46,18 @@ export class SubjectPositions {
 
   /** Lowest live sequence of the subject at or after `from`; 0 if there is none. */
   next(id: number, from: number): number {
-    const ref = this.#ref;
-    const bound = this.#subjects.lastBound(id);
+    const subjects = this.#subjects;
+    const bound = subjects.lastBound(id);
     if (from > bound) return 0;
-    for (let found = this.#table.seek(from, ref); found; found = this.#table.next(ref, id)) {
-      const { chunk, row } = ref;
-      const first = chunk.firstSeq[row]!;
-      if (first > bound) return 0;
-      const ordinal = this.#ordinalOf(ref, id, Math.max(0, from - first));
-      if (ordinal >= 0) return first + ordinal;
+    if (subjects.countOf(id) === 1 && subjects.exactLast(id) !== 0) return bound;
+    const start = Math.max(from, subjects.firstBound(id));
+    let block = this.#table.from(start);
+    for (; block !== undefined && block.firstSeq <= bound; block = this.#table.after(block, id)) {
+      const ids = block.columns.subjects;
+      for (let slot = block.slotFrom(start); slot < block.slots; slot++) {
+        if (ids[slot] === id && block.isLive(slot)) return block.seqAt(slot);
+      }
     }
     return 0;
-  }
-
-  #ordinalOf(ref: BlockRef, id: number, from: number): number {
-    const { chunk, row } = ref;
-    const subjects = chunk.side[row]?.subjects;
-    const value = id - chunk.subjectBase[row]!;
-    const count = chunk.count[row]!;
-    if (subjects === undefined && value !== 0) return -1;
-    for (let ordinal = from; ordinal < count; ordinal++) {
-      if (subjects !== undefined) ordinal = subjects.indexOf(value, ordinal);
-      if (ordinal < 0 || ordinal >= count) return -1;
-      if (chunk.isLive(row, ordinal)) return ordinal;
-    }
-    return -1;
   }
 }

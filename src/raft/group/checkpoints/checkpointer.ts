@@ -1,11 +1,11 @@
 /**
  * Owns the writing of a group's checkpoint. Slices of its pages are added to ordinary batches, and the root page in the
- * last batch makes it valid. Afterwards the entries and pages that it replaces are deleted.
+ * last batch makes it valid. Afterwards the pages that it replaces are deleted.
  */
 import type { Runtime } from '../../../base/runtime.ts';
 import type { SnapshotPoint } from '../../core/input.ts';
+import type { CheckpointRoot } from '../../storage/checkpoint-store.ts';
 import type { GroupStorage } from '../../storage/group-storage.ts';
-import { IndexRanges } from '../../storage/index-ranges.ts';
 import type { DiskBatch } from '../../storage/key-value-disk.ts';
 import type { LogIndex, StateMachine } from '../../types.ts';
 import { checkpointMs } from './replay-bound.ts';
@@ -23,8 +23,11 @@ export interface CheckpointPolicy {
   readonly replayBytesPerNode: number;
   /** Limit of the estimated time to replay all groups of a node at its next start, idle ones included. */
   readonly replayMsPerNode: number;
-  /** Entries before the checkpoint that stay in the log for followers that are slightly behind. */
+  /** Most entries and bytes before the checkpoint that stay in the log, for followers that are slightly behind. */
   readonly trailingEntries: number;
+  readonly trailingBytes: number;
+  /** Size of the packs into which small records are joined when they have left the log. */
+  readonly packBytes: number;
 }
 
 export const DEFAULT_CHECKPOINT_POLICY: CheckpointPolicy = {
@@ -33,6 +36,8 @@ export const DEFAULT_CHECKPOINT_POLICY: CheckpointPolicy = {
   replayBytesPerNode: 256 * 1024 * 1024,
   replayMsPerNode: 400,
   trailingEntries: 1024,
+  trailingBytes: 32 * 1024 * 1024,
+  packBytes: 64 * 1024,
 };
 
 /**
@@ -56,32 +61,24 @@ export class Checkpointer {
   readonly #storage: GroupStorage;
   readonly #machine: StateMachine;
   readonly #runtime: Runtime;
-  readonly #trailingEntries: number;
   #composeMs = 0;
   /** Estimated cost of the last checkpoint in milliseconds. */
   #costMs = checkpointMs(0, 0);
   #phase: Phase = 'idle';
   #point: SnapshotPoint | undefined;
   #digest = 0;
-  /** Raft's own entries that no checkpoint covers yet. Once covered, they can be deleted. */
-  #ownEntries: LogIndex[] = [];
-  #pins = 0;
-  #deadChanged = false;
-  /** Dead entries up to this index may be deleted. */
-  #deletableThrough = 0 as LogIndex;
+  #durableIndex: LogIndex;
+  /** The checkpoints that transfers are reading. */
+  readonly #pinned: CheckpointRoot[] = [];
+  /** True while the state machine's state is being replaced. Its readers still need its pages. */
+  isStateStale = false;
   #waiting: (() => void)[] = [];
 
-  constructor(
-    storage: GroupStorage,
-    machine: StateMachine,
-    context: { readonly runtime: Runtime; readonly checkpointPolicy: CheckpointPolicy },
-  ) {
+  constructor(storage: GroupStorage, machine: StateMachine, runtime: Runtime) {
     this.#storage = storage;
     this.#machine = machine;
-    this.#runtime = context.runtime;
-    this.#trailingEntries = context.checkpointPolicy.trailingEntries;
-    // A crash may have prevented the deletion of dead entries. After a restart the log starts at the checkpoint.
-    this.#deletableThrough = storage.checkpoints.root?.index ?? (0 as LogIndex);
+    this.#runtime = runtime;
+    this.#durableIndex = storage.checkpoints.root?.index ?? (0 as LogIndex);
   }
 
   /** Estimated cost of the last checkpoint in milliseconds; before the first one, the minimum. */
@@ -93,17 +90,36 @@ export class Checkpointer {
     return this.#phase !== 'idle';
   }
 
-  /** True if pages, deletions or the list of dead entries must be written. */
+  /** True while the stored pages already count as those of a checkpoint that the state machine has not ended. */
+  get isRootInFlight(): boolean {
+    return this.#phase === 'rootWritten';
+  }
+
+  /** Last entry of the latest durable checkpoint; 0 if there is none. */
+  get durableIndex(): LogIndex {
+    return this.#durableIndex;
+  }
+
+  /** True if a transfer reads a checkpoint that may need more than the latest one. */
+  get pinsOlderRoot(): boolean {
+    return this.#pinned.some((root) => root !== this.#storage.checkpoints.root);
+  }
+
+  /** True if pages must be written. */
+  get isWriting(): boolean {
+    return this.#phase === 'writing';
+  }
+
+  /** True if old pages can be deleted. */
+  get hasGarbage(): boolean {
+    // Until the root is durable, the pages that it replaces are those of the valid checkpoint.
+    return (
+      this.#pinned.length === 0 && !this.isStateStale && !this.isRootInFlight && this.#storage.checkpoints.hasGarbage
+    );
+  }
+
   get hasWork(): boolean {
-    return this.#phase === 'writing' || this.#deadChanged || (this.#pins === 0 && this.#hasGarbage());
-  }
-
-  #hasGarbage(): boolean {
-    return this.#storage.checkpoints.hasGarbage || this.#storage.dead.hasUpTo(this.#deletableThrough);
-  }
-
-  applied(own: LogIndex): void {
-    this.#ownEntries.push(own);
+    return this.isWriting || this.hasGarbage;
   }
 
   /** Freezes the state machine's current state as a checkpoint. `point` is the last entry that it has applied. */
@@ -124,16 +140,16 @@ export class Checkpointer {
 
   /** Resolves when the pages of the latest root can be read. The root counts as the latest before it is on disk. */
   async rootIsReadable(): Promise<void> {
-    if (this.#phase === 'rootWritten') await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    while (this.isRootInFlight) await new Promise<void>((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Prevents the deletion of entries and pages while a transfer reads them. */
-  pin(): void {
-    this.#pins++;
+  /** Prevents the deletion of the entries and pages of a checkpoint while a transfer reads them. */
+  pin(root: CheckpointRoot): void {
+    this.#pinned.push(root);
   }
 
-  unpin(): void {
-    this.#pins--;
+  unpin(root: CheckpointRoot): void {
+    this.#pinned.splice(this.#pinned.indexOf(root), 1);
   }
 
   /**
@@ -143,19 +159,12 @@ export class Checkpointer {
   write(batch: DiskBatch): boolean {
     const { checkpoints } = this.#storage;
     const data = this.#storage.dataBatch(batch);
-    if (this.#deadChanged) {
-      checkpoints.updateDead(data, this.#storage.dead.ranges());
-      this.#deadChanged = false;
-    }
-    if (this.#phase !== 'writing') {
-      this.#collectGarbage(batch);
-      return false;
-    }
+    if (this.hasGarbage) checkpoints.collectGarbage(data);
+    if (!this.isWriting) return false;
     const startMs = this.#runtime.monotonicMs();
     checkpoints.writeInto(data);
     const isLast = this.#machine.writePages(checkpoints, SLICE_BYTES);
-    if (isLast)
-      checkpoints.complete(data, { ...this.#point!, digest: this.#digest, dead: this.#storage.dead.ranges() });
+    if (isLast) checkpoints.complete(data, { ...this.#point!, digest: this.#digest });
     this.#composeMs += this.#runtime.monotonicMs() - startMs;
     if (!isLast) return false;
     this.#costMs = checkpointMs(this.#composeMs, checkpoints.writtenBytes);
@@ -163,24 +172,19 @@ export class Checkpointer {
     return true;
   }
 
-  /** The batch with the root page is on disk. Returns the index up to which the log can be dropped. */
+  /** The batch with the root page is on disk. Returns the last entry that the checkpoint covers. */
   durable(): LogIndex {
-    const { index } = this.#point!;
     this.#phase = 'idle';
+    // The checkpoint may have been deleted meanwhile.
+    this.#durableIndex = this.#storage.checkpoints.root === undefined ? (0 as LogIndex) : this.#point!.index;
     this.#machine.endCheckpoint(true);
-    const dead = this.#machine.takeDeadEntries().concat(this.#ownEntries.filter((own) => own <= index));
-    this.#storage.markDead(IndexRanges.from(dead.sort((a, b) => a - b).map((each) => [each, each])));
-    this.#ownEntries = this.#ownEntries.filter((own) => own > index);
-    this.#deadChanged = !this.#storage.dead.isEmpty;
-    const forgotten = Math.max(0, index - this.#trailingEntries) as LogIndex;
-    if (forgotten > this.#deletableThrough) this.#deletableThrough = forgotten;
     this.#settle();
-    return forgotten;
+    return this.#durableIndex;
   }
 
-  /** Abandons the checkpoint being written, because a received one replaces it. */
+  /** Abandons the checkpoint being written, because a received one replaces it. One with a root is complete. */
   abandon(): void {
-    if (this.#phase === 'idle') return;
+    if (this.#phase !== 'writing') return;
     this.#phase = 'idle';
     this.#storage.checkpoints.abandon();
     this.#machine.endCheckpoint(false);
@@ -189,30 +193,25 @@ export class Checkpointer {
 
   /** A received checkpoint replaced the state. */
   replaced(index: LogIndex): void {
-    this.#ownEntries = this.#ownEntries.filter((own) => own > index);
-    this.#deletableThrough = index;
-    this.#deadChanged = !this.#storage.dead.isEmpty;
+    this.#durableIndex = index;
   }
 
   /** Deletes all checkpoints with `batch`, because they are not trustworthy. */
   forget(batch: DiskBatch): void {
     this.abandon();
     this.#storage.checkpoints.forget(this.#storage.dataBatch(batch));
-    // The log is applied again, and may then have other entries at these indexes.
-    this.#ownEntries = [];
-    this.#deletableThrough = 0 as LogIndex;
-    this.#deadChanged = false;
+    this.#durableIndex = 0 as LogIndex;
+  }
+
+  /** The group is closed, and writes nothing more. */
+  close(): void {
+    this.#phase = 'idle';
+    this.#settle();
   }
 
   #settle(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const done of waiting) done();
-  }
-
-  #collectGarbage(batch: DiskBatch): void {
-    if (this.#pins > 0) return;
-    this.#storage.checkpoints.collectGarbage(this.#storage.dataBatch(batch));
-    this.#storage.deleteDead(batch, this.#deletableThrough);
   }
 }

@@ -19,6 +19,11 @@ import { replayMs, type Replayed } from './replay-bound.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 
+/** Memory of the objects that describe an entry of a memory group, until it is packed. */
+const ENTRY_MEMORY_BYTES = 400;
+/** A byte of memory counts as this many on disk, so a memory group takes checkpoints more often. */
+const MEMORY_WEIGHT = 4;
+
 export interface CheckpointedGroup {
   readonly name: string;
   readonly storage: GroupStorage;
@@ -38,14 +43,13 @@ export class GroupCheckpoints implements Replayed {
   readonly lasting: LastingKeeper | undefined;
   readonly #node: NodeView;
   readonly #group: CheckpointedGroup;
-  #replacing = false;
 
   constructor(node: NodeView, group: CheckpointedGroup) {
     const { storage, machine, readRecord } = group;
     this.#node = node;
     this.#group = group;
-    this.checkpointer = new Checkpointer(storage, machine, node);
-    this.sender = new SnapshotSender(node, { storage, checkpointer: this.checkpointer, readRecord });
+    this.checkpointer = new Checkpointer(storage, machine, node.runtime);
+    this.sender = new SnapshotSender(node, { storage, machine, checkpointer: this.checkpointer, readRecord });
     this.receiver = new SnapshotReceiver(node, storage, this.checkpointer);
     this.lasting = storage.storage === 'memory' ? new LastingKeeper(group) : undefined;
   }
@@ -59,20 +63,23 @@ export class GroupCheckpoints implements Replayed {
 
   /** True while the state machine's state is being replaced, or is not trustworthy: no entries are applied to it. */
   get isReplacing(): boolean {
-    return this.#replacing;
+    return this.checkpointer.isStateStale;
   }
 
   /** The state is not trustworthy: stops applying entries to it, and ignores a checkpoint that is arriving. */
   stopApplying(): void {
-    this.#replacing = true;
+    this.checkpointer.isStateStale = true;
     this.receiver.giveUp();
   }
 
   /** Begins a checkpoint if enough was applied since the last one. */
   beginIfDue(group: GroupView): Actions {
     if (!this.canCheckpoint) return NO_ACTIONS;
-    const { bytesSinceCheckpoint: bytes, entriesSinceCheckpoint: entries } = this.#group.applier;
+    const { applier, machine, storage } = this.#group;
+    const { bytesSinceCheckpoint, entriesSinceCheckpoint: entries } = applier;
     const { checkpointPolicy, groupCount: groups } = this.#node;
+    let bytes = Math.max(bytesSinceCheckpoint, machine.records?.releasedBytes ?? 0);
+    if (storage.storage === 'memory') bytes = (bytes + entries * ENTRY_MEMORY_BYTES) * MEMORY_WEIGHT;
     return isCheckpointDue(checkpointPolicy, { bytes, entries, groups }) ? this.begin(group) : NO_ACTIONS;
   }
 
@@ -93,19 +100,24 @@ export class GroupCheckpoints implements Replayed {
     return replayMs({ entries, bytes, ms });
   }
 
+  /** True if a checkpoint would differ from the last one. */
+  get isOutdated(): boolean {
+    return this.#group.applier.entriesSinceCheckpoint > 0 || this.#group.storage.checkpoints.hasRetiredPages;
+  }
+
   get checkpointMs(): number {
     return this.checkpointer.costMs;
   }
 
   get canCheckpoint(): boolean {
-    return !this.checkpointer.isRunning && !this.#replacing && !this.receiver.isReceiving;
+    return !this.checkpointer.isRunning && !this.isReplacing && !this.receiver.isReceiving;
   }
 
   /** Adds the received checkpoint to `batch`, which makes it valid. */
   install(batch: WriteBatch, { snapshot, keepLog }: NonNullable<Effects['install']>): void {
     this.receiver.install(batch, snapshot, keepLog);
     this.checkpointer.replaced(snapshot.index);
-    this.#replacing = true;
+    this.checkpointer.isStateStale = true;
   }
 
   /** Restores the state from this node's own checkpoint. @throws {StorageError} STORAGE_CORRUPT if it is damaged */
@@ -134,10 +146,10 @@ export class GroupCheckpoints implements Replayed {
 
   async #restore(appliedIndex: LogIndex): Promise<void> {
     const { storage, machine, applier } = this.#group;
-    await machine.restore({ appliedIndex, pages: storage.checkpoints.load() });
+    await machine.restore({ appliedIndex, pages: storage.checkpoints.load(machine.formerFormat?.retiredPages) });
     // Only now: until the restore was complete, readers saw the old state, and `lastApplied` must match it.
     applier.reset(appliedIndex);
-    this.#replacing = false;
+    this.checkpointer.isStateStale = false;
   }
 
   /** Restores the initial state, before the first entry. All valid entries are then applied again. */
@@ -145,7 +157,7 @@ export class GroupCheckpoints implements Replayed {
     const { machine, applier } = this.#group;
     await machine.restore({ appliedIndex: 0 as LogIndex, pages: noPages() });
     applier.restart();
-    this.#replacing = false;
+    this.checkpointer.isStateStale = false;
   }
 }
 

@@ -10,8 +10,16 @@ import { IndexRanges } from '../../storage/index-ranges.ts';
 export interface SnapshotOffer {
   readonly point: SnapshotPoint;
   readonly digest: number;
-  /** Entries that belong to the checkpoint. */
+  /** The entries that belong to the checkpoint are among these. */
   readonly entries: IndexRanges;
+  /** False if the sender's version is from before store format 4. */
+  readonly knowsFormat4: boolean;
+}
+
+export interface SnapshotAnswer {
+  readonly missing: IndexRanges;
+  /** True if both sides know store format 4. Other versions only read and write a bare list of the missing entries. */
+  readonly knowsFormat4: boolean;
 }
 
 /** The parts of an offer that the message doesn't contain itself. */
@@ -21,34 +29,38 @@ interface OfferBody {
   readonly membership: string;
   readonly digest: number;
   readonly entries: readonly (readonly [number, number])[];
+  readonly knowsFormat4?: boolean;
 }
 
-export function encodeOffer({ point, digest, entries }: SnapshotOffer): Buffer {
+export function encodeOffer({ point, digest, entries, knowsFormat4 }: SnapshotOffer): Buffer {
   const membership = encodeMembership(point.membership).toString('base64');
-  const body: OfferBody = { checksum: point.checksum, membership, digest, entries: entries.ranges() };
+  const body: OfferBody = { checksum: point.checksum, membership, digest, entries: entries.ranges(), knowsFormat4 };
   return Buffer.from(JSON.stringify(body), 'utf8');
 }
 
 /** Undefined if the offer is malformed. */
 export function decodeOffer({ body, lastIncludedIndex, lastIncludedTerm }: InstallSnapshot): SnapshotOffer | undefined {
-  const { checksum, membership: encoded, digest, entries } = (parse(body) ?? {}) as Partial<OfferBody>;
+  const { checksum, membership: encoded, digest, entries, knowsFormat4 } = (parse(body) ?? {}) as Partial<OfferBody>;
   const membership = decodeMembership(Buffer.from(String(encoded), 'base64'));
   if (membership === undefined || !Number.isSafeInteger(checksum) || !isRanges(entries)) return undefined;
   return {
     point: { index: lastIncludedIndex, term: lastIncludedTerm, checksum: checksum!, membership },
     digest: Number(digest) >>> 0,
     entries: IndexRanges.from(entries),
+    knowsFormat4: knowsFormat4 === true,
   };
 }
 
-export function encodeRanges(ranges: IndexRanges): Buffer {
-  return Buffer.from(JSON.stringify(ranges.ranges()), 'utf8');
+export function encodeAnswer({ missing, knowsFormat4 }: SnapshotAnswer): Buffer {
+  return Buffer.from(JSON.stringify(knowsFormat4 ? { missing: missing.ranges() } : missing.ranges()), 'utf8');
 }
 
-/** Undefined if the ranges are malformed. */
-export function decodeRanges(body: Buffer): IndexRanges | undefined {
-  const ranges = parse(body);
-  return isRanges(ranges) ? IndexRanges.from(ranges) : undefined;
+/** Undefined if the answer is malformed. */
+export function decodeAnswer(body: Buffer): SnapshotAnswer | undefined {
+  const answer = parse(body) ?? {};
+  const knowsFormat4 = !Array.isArray(answer);
+  const missing = knowsFormat4 ? (answer as { missing?: unknown }).missing : answer;
+  return isRanges(missing) ? { missing: IndexRanges.from(missing), knowsFormat4 } : undefined;
 }
 
 function parse(body: Buffer): unknown {

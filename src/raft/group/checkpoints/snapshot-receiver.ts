@@ -16,7 +16,7 @@ import type { WriteBatch } from '../../storage/write-batch.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../../types.ts';
 import type { SnapshotChunk, SnapshotItem } from '../../wire/node-frame.ts';
 import type { Checkpointer } from './checkpointer.ts';
-import { decodeOffer, encodeRanges } from './snapshot-offer.ts';
+import { decodeOffer, encodeAnswer } from './snapshot-offer.ts';
 
 /** A transfer is abandoned after this many election timeouts without a chunk. The leader will offer another one. */
 const PATIENCE_TIMEOUTS = 10;
@@ -28,7 +28,8 @@ interface Reception {
   readonly transfer: number;
   readonly point: SnapshotPoint;
   readonly digest: number;
-  readonly entries: IndexRanges;
+  /** The entries that were requested. They arrive in order, without those that the sender no longer has. */
+  readonly missing: IndexRanges;
   next: number;
   lastHeardMs: number;
   bytes: number;
@@ -41,8 +42,6 @@ export class SnapshotReceiver {
   readonly #storage: GroupStorage;
   readonly #checkpointer: Checkpointer;
   #reception: Reception | undefined;
-  /** Entries that arrived with snapshots that are not in effect yet. */
-  #staged = new IndexRanges();
 
   constructor(node: NodeView, storage: GroupStorage, checkpointer: Checkpointer) {
     this.#node = node;
@@ -54,39 +53,31 @@ export class SnapshotReceiver {
     return this.#reception !== undefined;
   }
 
-  offered(message: InstallSnapshot, { core: { commitIndex }, isReplacing }: GroupView): Actions {
+  offered(message: InstallSnapshot, { core, isReplacing }: GroupView): Actions {
     const offer = decodeOffer(message);
     if (offer === undefined) return NO_ACTIONS; // The leader will notice the missing answer.
-    const { point, digest, entries } = offer;
+    const { point, digest, entries, knowsFormat4 } = offer;
     const { from, term, transfer } = message;
+    const missing = entries.without(this.#stagedFor(point));
+    // A later checkpoint needs no committed entry that this replica has deleted.
+    missing.remove(1, Math.min(core.commitIndex, core.durableIndex));
     const lastHeardMs = this.#node.runtime.monotonicMs();
-    const reception = { from, term, transfer, point, digest, entries, next: 0, lastHeardMs, bytes: 0, complete: false };
+    const reception = { from, term, transfer, point, digest, missing, next: 0, lastHeardMs, bytes: 0, complete: false };
     // Two receptions would write the same pages and restore the same state machine: the leader must try again later.
     if (this.#reception?.complete === true || isReplacing) return [this.#reply(reception, 'refused', 0)];
     this.giveUp();
-    if (point.index <= commitIndex) return [this.#reply(reception, 'done', 0), received(reception)];
+    if (point.index <= core.commitIndex) return [this.#reply(reception, 'done', 0), received(reception)];
     this.#reception = reception;
     // The group's own unfinished checkpoint is no longer needed.
     this.#checkpointer.abandon();
-    return [{ kind: 'run', actions: this.#accept(reception, commitIndex) }];
+    this.#storage.checkpoints.begin(true);
+    return [this.#reply(reception, 'accepted', 0, encodeAnswer({ missing, knowsFormat4 }))];
   }
 
-  /** Tells the leader which entries this replica lacks. */
-  async *#accept(reception: Reception, commitIndex: LogIndex): AsyncGenerator<Action> {
-    const storage = this.#storage;
-    let held = new IndexRanges();
-    try {
-      held = await storage.heldEntries(commitIndex);
-    } catch (error) {
-      yield { kind: 'reportRead', error };
-    }
-    if (this.#reception !== reception) return;
-    storage.checkpoints.begin(true);
-    const missing = reception.entries.without(held).without(this.#staged);
-    // Entries that this replica has, but the leader no longer needs, are dead. They are deleted once the checkpoint is
-    // in effect.
-    storage.markDead(held.without(reception.entries));
-    yield this.#reply(reception, 'accepted', 0, encodeRanges(missing));
+  /** The entries that need not be sent again. An earlier checkpoint may need more of them than a later one. */
+  #stagedFor(point: SnapshotPoint): IndexRanges {
+    const { staged } = this.#storage;
+    return staged !== undefined && staged.index <= point.index ? staged.entries : new IndexRanges();
   }
 
   chunk(from: NodeId, chunk: SnapshotChunk): Actions {
@@ -100,7 +91,6 @@ export class SnapshotReceiver {
     }
     reception.next++;
     reception.lastHeardMs = this.#node.runtime.monotonicMs();
-    for (const { index } of entries) this.#staged.add(index);
     return [
       {
         kind: 'write',
@@ -116,7 +106,10 @@ export class SnapshotReceiver {
     const storage = this.#storage;
     const data = storage.dataBatch(batch);
     storage.checkpoints.writeInto(data);
-    storage.markInstalling(batch, this.#staged);
+    const staged = this.#stagedFor(reception.point);
+    const [start = 1] = reception.missing.first ?? [];
+    staged.addRange(start, entries.at(-1)?.index ?? 0);
+    storage.stage(batch, { index: reception.point.index, entries: staged });
     for (const item of items) {
       if (item.kind !== 'page') continue;
       storage.checkpoints.put(item.key, item.value);
@@ -140,16 +133,9 @@ export class SnapshotReceiver {
     const reception = this.#reception;
     const storage = this.#storage;
     this.#reception = undefined;
-    this.#staged = new IndexRanges();
-    const dead = storage.dead.ranges();
-    storage.checkpoints.complete(storage.dataBatch(batch), { ...snapshot, digest: reception?.digest ?? 0, dead });
-    storage.unmarkInstalling(batch);
+    storage.checkpoints.complete(storage.dataBatch(batch), { ...snapshot, digest: reception?.digest ?? 0 });
+    storage.unstage(batch);
     if (!keepLog) storage.deleteAfter(batch, snapshot.index);
-  }
-
-  /** Notes entries that were received with a snapshot before a restart. */
-  recovered(staged: IndexRanges): void {
-    this.#staged = staged;
   }
 
   /** Called with every heartbeat: abandons a transfer whose sender is silent. */

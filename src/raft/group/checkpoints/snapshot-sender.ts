@@ -11,10 +11,10 @@ import type { NodeView } from '../node-view.ts';
 import type { CheckpointRoot, PageVersion } from '../../storage/checkpoint-store.ts';
 import type { GroupStorage } from '../../storage/group-storage.ts';
 import { IndexRanges } from '../../storage/index-ranges.ts';
-import type { LogIndex, Term } from '../../types.ts';
+import type { LogIndex, Pages, StateMachine, Term } from '../../types.ts';
 import type { SnapshotItem } from '../../wire/node-frame.ts';
 import type { Checkpointer } from './checkpointer.ts';
-import { decodeRanges, encodeOffer } from './snapshot-offer.ts';
+import { decodeAnswer, encodeOffer } from './snapshot-offer.ts';
 
 const CHUNK_BYTES = 512 * 1024;
 /** A smaller chunk is sent after this time, because a receiver that hears nothing gives up. */
@@ -34,8 +34,6 @@ interface Transfer {
   readonly root: CheckpointRoot;
   /** Pages of `root` that are valid in it; a later checkpoint may replace them. */
   readonly pages: readonly PageVersion[];
-  /** Entries that belong to the checkpoint. */
-  entries: IndexRanges;
   /** Pages and entries still to be sent; undefined until the receiver has said what it lacks. */
   items: AsyncIterator<SnapshotItem> | undefined;
   exhausted: boolean;
@@ -50,6 +48,7 @@ interface Transfer {
 
 export interface SenderParts {
   readonly storage: GroupStorage;
+  readonly machine: StateMachine;
   readonly checkpointer: Checkpointer;
   /** Reads a live entry. If it is damaged, its repair has started when this rejects. */
   readonly readRecord: (index: LogIndex) => Promise<Buffer>;
@@ -81,14 +80,13 @@ export class SnapshotSender {
     this.#forget(to);
     const { checkpoints } = this.#parts.storage;
     const { root } = checkpoints;
-    if (root === undefined || root.index < index) return [ended(to, index, false)];
+    if (root === undefined || root.index < index || checkpoints.hasRetiredPages) return [ended(to, index, false)];
     this.#lastTransfer = Math.max(this.#lastTransfer + 1, Math.floor(this.#node.runtime.wallUs()));
     const transfer: Transfer = {
       to,
       number: this.#lastTransfer,
       root,
       pages: checkpoints.livePages(),
-      entries: new IndexRanges(),
       items: undefined,
       exhausted: false,
       sent: 0,
@@ -99,21 +97,14 @@ export class SnapshotSender {
       bytes: 0,
     };
     this.#transfers.set(to, transfer);
-    this.#parts.checkpointer.pin();
+    this.#parts.checkpointer.pin(root);
     return [{ kind: 'run', actions: this.#sendOffer(transfer, term) }];
   }
 
   async *#sendOffer(transfer: Transfer, term: Term): AsyncGenerator<Action> {
     const { to, root, number } = transfer;
-    const { storage, checkpointer } = this.#parts;
     // Under load a follower often asks for exactly the checkpoint that is being written.
-    await checkpointer.rootIsReadable();
-    try {
-      transfer.entries = await storage.heldEntries(root.index);
-    } catch (error) {
-      yield { kind: 'reportRead', error };
-      return;
-    }
+    await this.#parts.checkpointer.rootIsReadable();
     if (transfer.ended) return;
     yield {
       kind: 'send',
@@ -125,7 +116,7 @@ export class SnapshotSender {
         lastIncludedIndex: root.index,
         lastIncludedTerm: root.term,
         transfer: number,
-        body: encodeOffer({ point: root, digest: root.digest, entries: transfer.entries }),
+        body: encodeOffer({ point: root, digest: root.digest, entries: entriesOf(root), knowsFormat4: true }),
       },
     };
   }
@@ -149,26 +140,29 @@ export class SnapshotSender {
   }
 
   #begin(transfer: Transfer, body: Buffer): Actions {
-    const wanted = decodeRanges(body);
-    if (wanted === undefined) return this.#end(transfer, false);
-    transfer.items = this.#items(transfer.pages, transfer.entries.and(wanted));
+    const answer = decodeAnswer(body);
+    if (answer === undefined) return this.#end(transfer, false);
+    const { formerFormat } = this.#parts.machine;
+    const pages = this.#read(transfer.pages);
+    const converted = answer.knowsFormat4 || formerFormat === undefined ? pages : formerFormat.convert(pages);
+    transfer.items = this.#items(converted, entriesOf(transfer.root).and(answer.missing));
     return this.#continue(transfer);
   }
 
-  async *#items(pages: readonly PageVersion[], wanted: IndexRanges): AsyncGenerator<SnapshotItem> {
+  async *#read(pages: readonly PageVersion[]): Pages {
     const { checkpoints } = this.#parts.storage;
     // On a busy machine each read takes its time, so many are under way.
     for (let at = 0; at < pages.length; at += PAGES_AT_ONCE) {
-      const read = pages.slice(at, at + PAGES_AT_ONCE).map(async ({ page, version }) => {
-        return { kind: 'page', key: page, value: await checkpoints.readPage(page, version) } as const;
-      });
-      yield* await Promise.all(read);
+      yield* await Promise.all(pages.slice(at, at + PAGES_AT_ONCE).map((page) => checkpoints.readPage(page)));
     }
-    for (const [first, last] of wanted.ranges()) {
-      for (let index = first as LogIndex; index <= last; index++) {
-        const record = await this.#readRecord(index);
-        if (record !== undefined) yield { kind: 'entry', record };
-      }
+  }
+
+  /** The pages, then the stored entries among `wanted` in ascending order. */
+  async *#items(pages: Pages, wanted: IndexRanges): AsyncGenerator<SnapshotItem> {
+    for await (const [key, value] of pages) yield { kind: 'page', key, value };
+    for await (const found of this.#parts.storage.cold.scan(wanted)) {
+      const record = typeof found === 'number' ? await this.#readRecord(found) : found.record;
+      if (record !== undefined) yield { kind: 'entry', record };
     }
   }
 
@@ -277,8 +271,13 @@ export class SnapshotSender {
     if (transfer === undefined) return;
     transfer.ended = true;
     this.#transfers.delete(to);
-    this.#parts.checkpointer.unpin();
+    this.#parts.checkpointer.unpin(transfer.root);
   }
+}
+
+/** Listing the entries that a checkpoint needs would take as long as sending them, so all up to its end count. */
+function entriesOf(root: CheckpointRoot): IndexRanges {
+  return IndexRanges.from([[1, root.index]]);
 }
 
 function ended(to: NodeId, index: LogIndex, success: boolean): Action {

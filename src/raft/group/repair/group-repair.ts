@@ -10,7 +10,6 @@ import type { GroupCheckpoints } from '../checkpoints/group-checkpoints.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
 import type { GroupStorage } from '../../storage/group-storage.ts';
-import { IndexRanges } from '../../storage/index-ranges.ts';
 import type { LogIndex } from '../../types.ts';
 import type { DigestNotice, LastingNotice, NothingLeft } from '../../wire/node-frame.ts';
 import { DigestVote } from './digest-vote.ts';
@@ -100,9 +99,7 @@ export class GroupRepair {
    * The log and state of a memory group were dropped. Its log may start again with other entries at the same indexes.
    */
   memoryDropped(): void {
-    const { storage, checkpoints } = this.#group;
-    storage.clearMemory();
-    checkpoints.receiver.recovered(new IndexRanges());
+    this.#group.storage.clearMemory();
     this.memoryLoss.found();
   }
 

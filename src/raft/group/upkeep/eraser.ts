@@ -1,0 +1,72 @@
+/**
+ * Owns the erasures of one replica: it carries out those that the state machine lists and this node has not finished. A
+ * round takes a checkpoint, ends the log after the affected entries, rewrites their records, and has the disk remove
+ * every old copy. Only then does it store how far it has come, so a round that is interrupted is repeated.
+ */
+import type { Runtime } from '../../../base/runtime.ts';
+import type { Erasure } from '../../kept-records.ts';
+import { IndexRanges } from '../../storage/index-ranges.ts';
+import type { LogIndex } from '../../types.ts';
+import type { KeptGroup } from './kept-group.ts';
+import type { RecordTidier } from './record-tidier.ts';
+
+/** A round waits this long for further erasures. */
+const GATHERING_MS = 100;
+
+export interface ErasingGroup extends KeptGroup {
+  /** Resolves with true when a durable checkpoint covers the entry at `at`, and the log starts after `last`. */
+  cool(erasure: Pick<Erasure, 'at' | 'last'>): Promise<boolean>;
+}
+
+export class Eraser {
+  readonly #group: ErasingGroup;
+  readonly #tidier: RecordTidier;
+  readonly #runtime: Runtime;
+  /** All erasures up to this entry are finished; undefined until that was read. */
+  #finishedThrough: LogIndex | undefined;
+  #isRunning = false;
+
+  constructor(group: ErasingGroup, tidier: RecordTidier, runtime: Runtime) {
+    this.#runtime = runtime;
+    this.#group = group;
+    this.#tidier = tidier;
+  }
+
+  /** Starts a round if the state machine lists an erasure that may be unfinished. Call it regularly. */
+  review(): void {
+    const latest = this.#group.machine.records?.erasures.at(-1)?.at ?? 0;
+    if (this.#isRunning || latest <= (this.#finishedThrough ?? 0)) return;
+    this.#isRunning = true;
+    this.#runtime.after(GATHERING_MS, () => {
+      this.#round()
+        .catch((error: unknown) => {
+          this.#group.readFailed(error);
+        })
+        .finally(() => (this.#isRunning = false));
+    });
+  }
+
+  /** The group's state is being replaced. A memory group may then use the same indexes again. */
+  startAgain(): void {
+    this.#finishedThrough = undefined;
+  }
+
+  async #round(): Promise<void> {
+    const group = this.#group;
+    const { storage } = group;
+    if (!group.isInUse) return;
+    const finished = (this.#finishedThrough ??= await storage.readErasedThrough());
+    const due = group.machine.records?.erasures.filter(({ at }) => at > finished) ?? [];
+    const at = due.at(-1)?.at;
+    if (at === undefined) return;
+    const entries = IndexRanges.from(due.map(({ first, last }) => [first, last]));
+    const last = Math.max(...due.map((erasure) => erasure.last)) as LogIndex;
+    if (!(await group.cool({ at, last })) || !(await this.#tidier.purify(entries))) return;
+    await storage.scrub(entries);
+    if (this.#finishedThrough !== finished) return;
+    await group.write((batch) => {
+      storage.putErasedThrough(batch, at);
+    });
+    this.#finishedThrough = at;
+  }
+}

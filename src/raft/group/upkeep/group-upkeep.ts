@@ -1,0 +1,194 @@
+/**
+ * Owns what keeps a group's use of disk and memory near its live data: the length of its log, the tidying of the
+ * records that have left the log, and erasures.
+ */
+import type { Erasure } from '../../kept-records.ts';
+import type { GroupStorage } from '../../storage/group-storage.ts';
+import type { LogIndex, StateMachine } from '../../types.ts';
+import type { Action } from '../actions.ts';
+import type { Applier } from '../applier.ts';
+import type { Checkpointer } from '../checkpoints/checkpointer.ts';
+import type { GroupCheckpoints } from '../checkpoints/group-checkpoints.ts';
+import type { BatchChange } from '../group-disk.ts';
+import type { GroupView } from '../group-view.ts';
+import type { NodeView } from '../node-view.ts';
+import { Eraser, type ErasingGroup } from './eraser.ts';
+import { SMALL_LOG_BYTES, type HeldLog, type Release } from './log-budget.ts';
+import { RecordTidier } from './record-tidier.ts';
+
+/** A group is quiet after this many reviews without an applied entry. */
+const QUIET_REVIEWS = 3;
+/** A memory group keeps this share of the log that a file group keeps for slow followers. */
+const MEMORY_SHARE = 1 / 4;
+
+export interface UpkeptGroup extends GroupView {
+  readonly storage: GroupStorage;
+  readonly machine: StateMachine;
+  readonly isInUse: boolean;
+  readonly takesInputs: boolean;
+  perform(action: Action): void;
+  put(change: BatchChange, durable?: () => void): void;
+  /** Resolves when a checkpoint of everything applied so far is durable, if the group can take one. */
+  checkpoint(): Promise<void>;
+}
+
+export class GroupUpkeep implements ErasingGroup, HeldLog {
+  readonly #node: NodeView;
+  readonly #group: UpkeptGroup;
+  readonly #applier: Applier;
+  readonly #checkpoints: GroupCheckpoints;
+  readonly #tidier: RecordTidier;
+  readonly #eraser: Eraser;
+  /** Callers of `write` that wait for the disk. */
+  readonly #writers = new Set<() => void>();
+  #reviewedIndex = 0 as LogIndex;
+  #quietReviews = 0;
+  #isReleasing = false;
+
+  constructor(
+    node: NodeView,
+    group: UpkeptGroup,
+    parts: { readonly applier: Applier; readonly checkpoints: GroupCheckpoints },
+  ) {
+    this.#node = node;
+    this.#group = group;
+    this.#applier = parts.applier;
+    this.#checkpoints = parts.checkpoints;
+    this.#tidier = new RecordTidier(node, this);
+    this.#eraser = new Eraser(this, this.#tidier, node.runtime);
+  }
+
+  // --- Events ---
+
+  /** Called about once a second. */
+  review(): void {
+    const { lastApplied } = this.#applier;
+    this.#quietReviews = lastApplied === this.#reviewedIndex ? this.#quietReviews + 1 : 0;
+    this.#reviewedIndex = lastApplied;
+    if (this.storage.checkpoints.hasRetiredPages) this.release('gently');
+    this.#tidier.retry();
+    this.#eraser.review();
+  }
+
+  applied(): void {
+    this.#eraser.review();
+  }
+
+  /** The checkpoint at `index` is durable: shortens the log, and frees what the checkpoint no longer needs. */
+  checkpointed(index: LogIndex): void {
+    const { trailingEntries, trailingBytes } = this.#node.checkpointPolicy;
+    const share = this.storage.storage === 'memory' ? MEMORY_SHARE : 1;
+    const hasFollowers = this.#group.members.all.length > 1;
+    const start = this.#applier.sizes.startKeeping(index, hasFollowers ? trailingBytes * share : SMALL_LOG_BYTES);
+    this.#cutLog(Math.max(start, index - trailingEntries));
+  }
+
+  /** Takes a checkpoint and shortens the log. */
+  release(how: Release): void {
+    if (this.#isReleasing || !this.#group.takesInputs) return;
+    this.#isReleasing = true;
+    void this.#group.checkpoint().then(() => {
+      this.#isReleasing = false;
+      const index = this.#checkpointedIndex();
+      let start: number = this.#applier.sizes.startKeeping(index, how === 'gently' ? SMALL_LOG_BYTES : 0);
+      if (how === 'gently')
+        for (const peer of this.#group.core.peers.values()) start = Math.min(start, peer.matchIndex);
+      this.#cutLog(Math.min(start, index));
+    });
+  }
+
+  /** A stored entry could not be read, or was repaired. A damaged pack is replaced when all its entries are repaired. */
+  recheck(index: LogIndex): void {
+    const pack = this.storage.cold.packs.at(index);
+    if (pack !== undefined && !this.#group.members.isAlone) this.#tidier.recheck(pack.first, pack.last);
+  }
+
+  /** The group's state is being replaced. */
+  startAgain(): void {
+    this.#tidier.startAgain();
+    this.#eraser.startAgain();
+  }
+
+  close(): void {
+    for (const resume of this.#writers) resume();
+  }
+
+  // --- For the log's budget ---
+
+  get heldBytes(): number {
+    return this.#applier.sizes.bytes + (this.machine.records?.releasedBytes ?? 0);
+  }
+
+  get isQuiet(): boolean {
+    return this.#quietReviews >= QUIET_REVIEWS;
+  }
+
+  // --- For the tidier and the eraser ---
+
+  get storage(): GroupStorage {
+    return this.#group.storage;
+  }
+
+  get machine(): StateMachine {
+    return this.#group.machine;
+  }
+
+  get checkpointer(): Checkpointer {
+    return this.#checkpoints.checkpointer;
+  }
+
+  get isInUse(): boolean {
+    return this.#group.isInUse;
+  }
+
+  get cooled(): LogIndex {
+    return this.#group.core.snapshotIndex;
+  }
+
+  get mayTidy(): boolean {
+    const { root, hasRetiredPages } = this.storage.checkpoints;
+    if (root === undefined || hasRetiredPages || this.checkpointer.pinsOlderRoot) return false;
+    return this.#group.takesInputs && !this.#group.isReplacing && !this.#checkpoints.receiver.isReceiving;
+  }
+
+  async cool({ at, last }: Pick<Erasure, 'at' | 'last'>): Promise<boolean> {
+    if (this.#checkpointedIndex() < at) await this.#group.checkpoint();
+    if (this.#checkpointedIndex() < at) return false;
+    this.#cutLog(last);
+    return this.cooled >= last;
+  }
+
+  write(change: BatchChange, durable?: () => void): Promise<void> {
+    if (!this.isInUse) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#writers.add(resolve);
+      this.#group.put(change, () => {
+        durable?.();
+        this.#writers.delete(resolve);
+        resolve();
+      });
+    });
+  }
+
+  fetchRecords(indexes: readonly LogIndex[]): void {
+    this.#group.perform({ kind: 'fetchRecords', indexes });
+  }
+
+  readFailed(error: unknown): void {
+    if (this.isInUse) this.#group.perform({ kind: 'reportRead', error });
+  }
+
+  /** Index of the last durable checkpoint of the current state. */
+  #checkpointedIndex(): LogIndex {
+    return this.#group.isReplacing ? (0 as LogIndex) : this.checkpointer.durableIndex;
+  }
+
+  #cutLog(start: number): void {
+    const index = start as LogIndex;
+    if (index > this.cooled && !this.#group.isReplacing) {
+      this.#group.perform({ kind: 'step', input: { kind: 'compact', index } });
+      this.#applier.sizes.cut(index);
+    }
+    this.#tidier.run();
+  }
+}

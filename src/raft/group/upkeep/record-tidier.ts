@@ -1,0 +1,213 @@
+/**
+ * Owns which of a group's stored records wait to be tidied, and works through them in the background, step by step.
+ * Every record is looked at when it leaves the log, and again when the state machine releases a part of it. Nothing of
+ * this is stored: after a start or a received checkpoint, all records are looked at once.
+ */
+import { yieldToEventLoop } from '../../../base/runtime.ts';
+import type { Replacement } from '../../storage/cold-records.ts';
+import { IndexRanges } from '../../storage/index-ranges.ts';
+import type { KeyRange } from '../../storage/key-value-disk.ts';
+import { packsRange } from '../../storage/keys.ts';
+import type { NodeView } from '../node-view.ts';
+import type { KeptGroup } from './kept-group.ts';
+import { prepareStep } from './tidy-step.ts';
+
+const DELETES_PER_BATCH = 1024;
+/** After asking other replicas for records, the tidier gives them this long to answer. */
+const REPAIR_PAUSE_MS = 1000;
+
+export class RecordTidier {
+  readonly #node: NodeView;
+  readonly #group: KeptGroup;
+  /** Entries to look at in this pass, and in the next one. */
+  #current = new IndexRanges();
+  #later = new IndexRanges();
+  /** Entries in which no garbage may stay. They come first. */
+  #strict = new IndexRanges();
+  /** The entries up to this index were queued when they left the log. */
+  #queuedThrough = 0;
+  /** The first of the last few small records, which wait for later ones. */
+  #waitingFrom = Infinity;
+  /** Increases when the group's state is replaced, which makes the step in progress void. */
+  #life = 0;
+  /** Listings are complete for the entries up to this index; 0 if the last writes may be missing in them. */
+  #listableThrough = 0;
+  #isRunning = false;
+  #isInStep = false;
+  #hasFailed = false;
+  readonly #afterStep: (() => void)[] = [];
+
+  constructor(node: NodeView, group: KeptGroup) {
+    this.#node = node;
+    this.#group = group;
+  }
+
+  /** The group's state is being replaced. */
+  startAgain(): void {
+    this.#life++;
+    this.#current = new IndexRanges();
+    this.#queuedThrough = 0;
+    this.#listableThrough = 0;
+  }
+
+  /** Looks at the entries first..last again, and reads them even if they seem to be good. */
+  recheck(first: number, last: number): void {
+    this.#strict.addRange(first, last);
+    this.run();
+  }
+
+  /** Removes all garbage from the given entries. Resolves with false if the group couldn't do that now. */
+  async purify(entries: IndexRanges): Promise<boolean> {
+    const life = this.#life;
+    this.#strict.addAll(entries);
+    const isDone = (): boolean => this.#strict.isEmpty && !this.#isInStep;
+    while (!isDone() && this.#mayWork() && life === this.#life) {
+      this.run();
+      await new Promise<void>((resolve) => this.#afterStep.push(resolve));
+    }
+    return isDone() && life === this.#life;
+  }
+
+  /** Starts to work, if there is anything to do and the group allows it. */
+  run(): void {
+    if (this.#isRunning || !this.#mayWork()) return;
+    this.#collect();
+    if (this.#strict.isEmpty && this.#later.isEmpty && this.#current.isEmpty && !this.#group.storage.hasLeftovers)
+      return;
+    this.#isRunning = true;
+    void this.#work().finally(() => {
+      this.#isRunning = false;
+      this.#stepEnded();
+    });
+  }
+
+  #mayWork(): boolean {
+    return !this.#hasFailed && this.#group.mayTidy;
+  }
+
+  /** Like `run`, also after a read has failed. */
+  retry(): void {
+    this.#hasFailed = false;
+    this.run();
+  }
+
+  #collect(): void {
+    const { cooled, machine } = this.#group;
+    const released = machine.records?.takeReleased();
+    if (released !== undefined) this.#later.addAll(released);
+    // Entries that are still in the log are queued when they leave it.
+    this.#later.remove(cooled + 1, Infinity);
+    if (cooled <= this.#queuedThrough) return;
+    this.#later.addRange(Math.min(this.#waitingFrom, this.#queuedThrough + 1), cooled);
+    this.#queuedThrough = cooled;
+    this.#waitingFrom = Infinity;
+  }
+
+  async #work(): Promise<void> {
+    const { cold } = this.#group.storage;
+    try {
+      if (this.#group.storage.hasLeftovers) await this.#deleteLeftovers();
+      while (this.#mayWork() && !this.#group.storage.hasLeftovers) {
+        const isStrict = !this.#strict.isEmpty;
+        if (this.#current.isEmpty) {
+          this.#collect();
+          [this.#current, this.#later] = [this.#later, this.#current];
+          if (this.#current.isEmpty && !isStrict) return;
+          this.#listableThrough = 0;
+        }
+        if (isStrict || this.#listableThrough === 0) {
+          const [{ cooled }, life] = [this.#group, this.#life];
+          await cold.listable();
+          if (life === this.#life) this.#listableThrough = cooled;
+        }
+        const hasAsked = await this.#node.tidyLanes.run(() => this.#step(isStrict ? this.#strict : this.#current));
+        if (isStrict) this.#listableThrough = 0;
+        this.#stepEnded();
+        await (hasAsked ? this.#pause() : yieldToEventLoop(this.#node.runtime));
+      }
+    } catch (error) {
+      this.#hasFailed = true;
+      this.#group.readFailed(error);
+    }
+  }
+
+  /** Tidies the start of `queue`. Resolves with true if it has asked other replicas for records. */
+  async #step(queue: IndexRanges): Promise<boolean> {
+    const group = this.#group;
+    const life = this.#life;
+    while (group.checkpointer.isRootInFlight) await group.checkpointer.rootIsReadable();
+    const [from, last] = queue.first ?? [];
+    if (from === undefined || last === undefined || !this.#mayWork() || life !== this.#life) return false;
+    const cooled = this.#listableThrough;
+    if (from > cooled) {
+      queue.remove(group.cooled + 1, Infinity);
+      this.#listableThrough = 0;
+      return false;
+    }
+    const strict = IndexRanges.from(this.#strict.ranges());
+    const through = Math.min(last, cooled);
+    // Taken off first: entries that are queued again meanwhile need another look.
+    queue.remove(from, through);
+    let next = from;
+    this.#isInStep = true;
+    try {
+      const { packBytes } = this.#node.checkpointPolicy;
+      const { records } = group.machine;
+      const result = await prepareStep({ cold: group.storage.cold, records, from, through, cooled, strict, packBytes });
+      await this.#replace(result, life);
+      if (life !== this.#life) return false;
+      next = Math.max(from, result.through) + 1;
+      this.#waitingFrom = Math.min(this.#waitingFrom, result.waitingFrom ?? Infinity);
+      if (result.unreadable.length > 0) group.fetchRecords(result.unreadable);
+      return result.unreadable.length > 0;
+    } finally {
+      this.#isInStep = false;
+      queue.addRange(next, through);
+    }
+  }
+
+  async #replace(replacement: Replacement, life: number): Promise<void> {
+    if (replacement.removed.length === 0) return;
+    let replaced: (() => void) | undefined;
+    await this.#group.write(
+      (batch) => {
+        if (life === this.#life) replaced = this.#group.storage.replace(batch, replacement);
+      },
+      () => replaced?.(),
+    );
+  }
+
+  /** Deletes the packs of a state that was given up, and the pages of a former format. */
+  async #deleteLeftovers(): Promise<void> {
+    const { storage } = this.#group;
+    const life = this.#life;
+    await storage.cold.listable();
+    if (storage.cold.packs.hasVoidPacks) {
+      await this.#deleteKeys(packsRange(storage.group), () => true);
+      if (life === this.#life) storage.cold.packs.hasVoidPacks = false;
+    }
+    await this.#group.checkpointer.rootIsReadable();
+    const retired = storage.checkpoints.takeRetiredGarbage();
+    if (retired !== undefined) await this.#deleteKeys(retired.range, retired.isGarbage);
+  }
+
+  async #deleteKeys(range: KeyRange, isGarbage: (key: Buffer) => boolean): Promise<void> {
+    const { storage } = this.#group;
+    for (let { from } = range; this.#group.isInUse;) {
+      const keys = await storage.someKeys({ from, to: range.to }, DELETES_PER_BATCH);
+      if (keys.length === 0) return;
+      await this.#group.write((batch) => {
+        for (const key of keys) if (isGarbage(key)) storage.dataBatch(batch).delete(key);
+      });
+      from = Buffer.concat([keys.at(-1)!, Buffer.of(0)]);
+    }
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => this.#node.runtime.after(REPAIR_PAUSE_MS, resolve));
+  }
+
+  #stepEnded(): void {
+    for (const resume of this.#afterStep.splice(0)) resume();
+  }
+}

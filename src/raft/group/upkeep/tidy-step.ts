@@ -1,0 +1,146 @@
+/**
+ * Owns one step of tidying a group's stored records: it reads what is needed and what is stored in a window of entries,
+ * and prepares the replacement that tidy-plan.ts asks for. It writes nothing.
+ */
+import { nothingNeeded, type KeptRecords, type NeededEntries, type NeededEntry } from '../../kept-records.ts';
+import type { Cell, ColdRecords, Replacement } from '../../storage/cold-records.ts';
+import type { IndexRanges } from '../../storage/index-ranges.ts';
+import { encodePack, type PackedEntry } from '../../storage/packs/pack-format.ts';
+import type { NewPack } from '../../storage/packs/pack-store.ts';
+import type { LogIndex } from '../../types.ts';
+import { planTidying, type Rewrite } from './tidy-plan.ts';
+
+/** A window ends after this many answers of the state machine, or needed entries: about 2 ms of work. */
+const MAX_ANSWERS = 32;
+const MAX_NEEDED = 2048;
+
+export interface StepRequest {
+  readonly cold: ColdRecords;
+  readonly records: KeptRecords | undefined;
+  readonly from: number;
+  readonly through: number;
+  /** The last entry that has left the log. */
+  readonly cooled: number;
+  /** Entries in which no garbage may stay. */
+  readonly strict: IndexRanges;
+  readonly packBytes: number;
+}
+
+export interface StepResult extends Replacement {
+  /** Needed entries that are missing or damaged. */
+  readonly unreadable: readonly LogIndex[];
+  /** The step has covered the entries up to this index. */
+  readonly through: number;
+  /** See `TidyPlan.waitingFrom`. */
+  readonly waitingFrom: LogIndex | undefined;
+}
+
+/** The state machine is asked before the first `await`. Its answers stay valid, because needs only shrink. */
+export async function prepareStep(request: StepRequest): Promise<StepResult> {
+  const { cold, strict, packBytes } = request;
+  const needs = new WindowNeeds(request);
+  const listing = await cold.list(needs.from, needs.through);
+  const plan = planTidying({
+    ...listing,
+    needed: needs.entries,
+    isTail: listing.through >= request.cooled,
+    isStrict: (first, last) => strict.overlaps(first, last),
+    packBytes,
+  });
+  const removed = [...plan.dropped];
+  const added: NewPack[] = [];
+  const unreadable = [...plan.missing];
+  const rewrites = [...plan.rewrites];
+  for (let rewrite = rewrites.shift(); rewrite !== undefined; rewrite = rewrites.shift()) {
+    const entries = await readNeeded(cold, rewrite, needs);
+    const read = new Set(entries.map(({ entry }) => entry.index));
+    const lacking = rewrite.needed.filter(({ index }) => !read.has(index)).map(({ index }) => index);
+    if (lacking.length === 0) {
+      if (changesNothing(rewrite, entries)) continue;
+      added.push(await pack(entries, rewrite.needed));
+      for (const cell of rewrite.cells) removed.push(cell);
+    } else {
+      unreadable.push(...lacking);
+      rewrites.unshift(...withoutCells(rewrite, (cell) => lacking.some((index) => isIn(cell, index))));
+    }
+  }
+  return { removed, added, unreadable, through: plan.through, waitingFrom: plan.waitingFrom };
+}
+
+/** The state machine's answers for a window of entries, which begins and ends outside of packs. */
+class WindowNeeds {
+  readonly from: number;
+  readonly through: number;
+  readonly entries: NeededEntry[] = [];
+  readonly #answers: NeededEntries[] = [];
+
+  constructor({ cold: { packs }, records, from, through }: StepRequest) {
+    this.from = packs.at(from)?.first ?? from;
+    let end = through;
+    let count = 0;
+    for (let known = this.from - 1; known < (packs.at(end)?.last ?? end);) {
+      const answer = records?.needed((known + 1) as LogIndex) ?? nothingNeeded(Infinity);
+      for (const entry of answer.entries) if (entry.index > known) this.entries.push(entry);
+      this.#answers.push(answer);
+      known = answer.through;
+      count += answer.entries.length;
+      if (this.#answers.length >= MAX_ANSWERS || count >= MAX_NEEDED) end = Math.min(end, known);
+    }
+    this.through = packs.at(end)?.last ?? end;
+  }
+
+  answerFor(index: LogIndex): NeededEntries {
+    return this.#answers.find(({ through }) => index <= through)!;
+  }
+}
+
+/** The readable entries that the rewrite needs, trimmed. */
+async function readNeeded(cold: ColdRecords, { cells, needed }: Rewrite, needs: WindowNeeds): Promise<PackedEntry[]> {
+  const wanted = new Set(needed.map(({ index }) => index));
+  const packed: PackedEntry[] = [];
+  for (const cell of cells) {
+    for (const entry of (await cold.readCell(cell)).entries) {
+      if (wanted.has(entry.index)) packed.push({ entry, body: needs.answerFor(entry.index).trim(entry) });
+    }
+  }
+  return packed;
+}
+
+/** True if a cell was only read to make sure that it has no garbage, and has none. */
+function changesNothing({ cells: [cell, other], needed }: Rewrite, entries: readonly PackedEntry[]): boolean {
+  const { pack, loose } = cell!;
+  if (other !== undefined || entries.some(({ entry, body }) => body !== entry.body)) return false;
+  if (pack?.isCompressed !== true && needed.some(({ shouldCompress }) => shouldCompress)) return false;
+  return pack === undefined || (loose.length === 0 && pack.bytes === bodyBytes(entries));
+}
+
+async function pack(entries: readonly PackedEntry[], needed: readonly NeededEntry[]): Promise<NewPack> {
+  const isCompressed = needed.some(({ shouldCompress }) => shouldCompress);
+  const [first, last] = [entries[0]!.entry.index, entries.at(-1)!.entry.index];
+  return {
+    pack: { first, last, bytes: bodyBytes(entries), isCompressed },
+    content: await encodePack(entries, isCompressed),
+  };
+}
+
+/** The parts of a rewrite between the cells that must stay as they are. */
+function withoutCells({ cells, needed }: Rewrite, mustStay: (cell: Cell) => boolean): Rewrite[] {
+  const parts: Rewrite[] = [{ cells: [], needed: [] }];
+  for (const cell of cells) {
+    if (mustStay(cell)) {
+      parts.push({ cells: [], needed: [] });
+      continue;
+    }
+    parts.at(-1)!.cells.push(cell);
+    parts.at(-1)!.needed.push(...needed.filter(({ index }) => isIn(cell, index)));
+  }
+  return parts.filter((part) => part.cells.length > 0);
+}
+
+function isIn({ first, last }: Cell, index: LogIndex): boolean {
+  return index >= first && index <= last;
+}
+
+function bodyBytes(entries: readonly PackedEntry[]): number {
+  return entries.reduce((sum, { body }) => sum + body.length, 0);
+}

@@ -1,0 +1,44 @@
+/**
+ * Owns the contract of a state machine that keeps the records of its entries as its data, after they have left the log.
+ * The group asks what is still needed, and deletes, trims, packs and compresses the rest in the background.
+ */
+import type { Entry, LogIndex } from './entry.ts';
+import type { IndexRanges } from './storage/index-ranges.ts';
+
+export interface KeptRecords {
+  /** Size of the data that was removed since the last checkpoint began. Another checkpoint would free it. */
+  readonly releasedBytes: number;
+  /** Oldest first, as of the last applied entry. Every later state has each of them, or one that covers it. */
+  readonly erasures: readonly Erasure[];
+  /** What the last durable checkpoint needs of the entries from `from` on, as far as one small read tells. */
+  needed(from: LogIndex): NeededEntries;
+  /** Returns the entries of which durable checkpoints need notably less than at the last call. */
+  takeReleased(): IndexRanges;
+}
+
+export interface NeededEntries {
+  /** The answer covers the entries up to this index, which may be Infinity. */
+  readonly through: number;
+  /** Ascending. It may begin before the index that was asked for. Other entries are not needed. */
+  readonly entries: readonly NeededEntry[];
+  /** Returns a body that means the same to the state machine, without the parts that it no longer needs. */
+  trim(entry: Entry): Buffer;
+}
+
+export interface NeededEntry {
+  readonly index: LogIndex;
+  /** The trimmed body has at most this size. */
+  readonly bytes: number;
+  readonly shouldCompress: boolean;
+}
+
+/** Since the entry at `at`, the unneeded parts of the entries first..last must not stay in any file. */
+export interface Erasure {
+  readonly at: LogIndex;
+  readonly first: LogIndex;
+  readonly last: LogIndex;
+}
+
+export function nothingNeeded(through: number): NeededEntries {
+  return { through, entries: [], trim: ({ body }) => body };
+}

@@ -1,0 +1,58 @@
+/** Owns the batches that are in the log and not yet in the index, and finds the latest change of a key among them. */
+import type { LoggedBatch } from './batch-log.ts';
+import { placeOf, type Place } from './batch-record.ts';
+
+/** A key's value, its position in the log, or undefined if the key was deleted. */
+export interface LatestChange {
+  readonly found: Buffer | Place | undefined;
+}
+
+export class UnindexedBatches {
+  /** In order of their numbers. */
+  readonly #batches: LoggedBatch[] = [];
+  #bytes = 0;
+  /** The changes of the first `#mapped` batches, by key as latin1. Only reads fill it, so writes cost nothing. */
+  readonly #latest = new Map<string, LatestChange>();
+  #mapped = 0;
+
+  get length(): number {
+    return this.#batches.length;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  push(batch: LoggedBatch): void {
+    this.#batches.push(batch);
+    this.#bytes += batch.end - batch.offset;
+  }
+
+  /** The batches up to this number. */
+  upTo(number: number): LoggedBatch[] {
+    return this.#batches.filter((batch) => batch.number <= number);
+  }
+
+  /** The oldest `count` batches are in the index now. */
+  shift(count: number): void {
+    for (const batch of this.#batches.splice(0, count)) this.#bytes -= batch.end - batch.offset;
+    if (this.#mapped > 0) this.#latest.clear();
+    this.#mapped = 0;
+  }
+
+  /** Undefined if none of the batches changes the key. */
+  find(key: Buffer): LatestChange | undefined {
+    for (; this.#mapped < this.#batches.length; this.#mapped++) this.#map(this.#batches[this.#mapped]!);
+    return this.#latest.get(key.toString('latin1'));
+  }
+
+  #map(batch: LoggedBatch): void {
+    for (const change of batch.changes) {
+      const name = change.key.toString('latin1');
+      // A move takes effect only if the key still refers to the old place, which stays readable until then.
+      if (change.kind === 'bulk') this.#latest.set(name, { found: placeOf(change, batch) });
+      else if (change.kind !== 'move')
+        this.#latest.set(name, { found: change.kind === 'put' ? change.value : undefined });
+    }
+  }
+}

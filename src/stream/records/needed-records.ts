@@ -1,0 +1,93 @@
+/**
+ * Owns the answer to what a checkpoint needs of the records of one block. A record with removed messages can be trimmed:
+ * a stub, which is a prefix without content, takes the place of each, so that every live message keeps its position.
+ */
+import type { Entry, LogIndex, NeededEntries, NeededEntry } from '../../raft/index.ts';
+import { BATCH_HEADER_BYTES, batchCount, ENTRY_HEADER_BYTES } from '../entries/entry-format.ts';
+import { MESSAGE_PREFIX_BYTES } from '../messages/message-format.ts';
+import { firstAtLeast } from '../store/block.ts';
+import { BlockColumns } from '../store/block-columns.ts';
+import { hasBit } from '../store/block-subjects.ts';
+
+/** A record is compressed in any stream if it has many stubs, which are mostly zeros, and they are this share of it. */
+const MOST_STUBS = 1 / 4;
+const MANY_STUBS = 64;
+
+export interface CheckpointedBlock {
+  readonly page: Buffer;
+  readonly removals: Buffer | undefined;
+  readonly through: number;
+  /** What the stream counts for a message beyond subject, headers and payload, at least. */
+  readonly countedExtraBytes: number;
+  readonly compresses: boolean;
+}
+
+export class NeededRecords implements NeededEntries {
+  readonly through: number;
+  readonly entries: NeededEntry[] = [];
+  readonly #block: CheckpointedBlock;
+  readonly #columns: BlockColumns;
+
+  constructor(block: CheckpointedBlock) {
+    this.through = block.through;
+    this.#block = block;
+    this.#columns = new BlockColumns(block.page);
+    const { entries } = this.#columns;
+    for (let first = 0, end = 1; first < entries.length; end++) {
+      if (end < entries.length && entries[end] === entries[first]) continue;
+      this.#measure(first, end);
+      first = end;
+    }
+  }
+
+  trim({ index, body }: Entry): Buffer {
+    const { entries, positions } = this.#columns;
+    const kept: number[] = [];
+    for (let slot = firstAtLeast(entries, entries.length, index); entries[slot] === index; slot++) {
+      if (this.#isLive(slot)) kept.push(positions[slot]!);
+    }
+    if (kept.length === batchCount(body)) return body;
+    const trimmed = Buffer.allocUnsafe(body.length);
+    let from = body.copy(trimmed, 0, 0, BATCH_HEADER_BYTES);
+    let to = from;
+    let position = 0;
+    for (let next = 0; next < kept.length; position++) {
+      const length = body.readUInt32BE(from);
+      if (position === kept[next]) {
+        to += body.copy(trimmed, to, from, from + length);
+        next++;
+      } else {
+        trimmed.fill(0, to, to + MESSAGE_PREFIX_BYTES).writeUInt32BE(MESSAGE_PREFIX_BYTES, to);
+        to += MESSAGE_PREFIX_BYTES;
+      }
+      from += length;
+    }
+    trimmed.writeUInt32BE(position, ENTRY_HEADER_BYTES);
+    // A record that was trimmed before may have nothing more to lose.
+    return to === body.length && trimmed.equals(body) ? body : trimmed.subarray(0, to);
+  }
+
+  /** Adds the entry with the slots [first, end) to `entries`, if it has a live message. */
+  #measure(first: number, end: number): void {
+    const { entries, sizes, positions } = this.#columns;
+    let live = 0;
+    let kept = 0;
+    let bytes = BATCH_HEADER_BYTES;
+    for (let slot = first; slot < end; slot++) {
+      if (!this.#isLive(slot)) continue;
+      live++;
+      kept = positions[slot]! + 1;
+      bytes += sizes[slot]! - this.#block.countedExtraBytes;
+    }
+    if (live === 0) return;
+    bytes += kept * MESSAGE_PREFIX_BYTES;
+    const stubs = kept - live;
+    const isHollow = stubs >= MANY_STUBS && stubs * MESSAGE_PREFIX_BYTES > bytes * MOST_STUBS;
+    this.entries.push({ index: entries[first] as LogIndex, bytes, shouldCompress: this.#block.compresses || isHollow });
+  }
+
+  #isLive(slot: number): boolean {
+    const { removals } = this.#block;
+    return removals === undefined || slot >= removals.length * 8 || !hasBit(removals, slot);
+  }
+}
