@@ -7,6 +7,9 @@
  * A node without an identity, because its store is new or it has none, takes that of the cluster to which its own
  * routes lead. Without routes it takes that of the first cluster whose routes lead to it.
  *
+ * A single server with streams founds a cluster by itself, and marks its identity as grown. The nodes that were added for
+ * it may have formed a cluster of their own before it returned. It invites them, and they follow if they have no streams.
+ *
  * If an operator lets some of the nodes continue without the others, these nodes get a new cluster identity. The other
  * nodes keep the old one. They are refused and told why, even if they still consider themselves a majority.
  */
@@ -31,6 +34,11 @@ export function formerClusterId(reason: string): string | undefined {
   return LEFT_BEHIND.exec(reason)?.[1];
 }
 
+/** First characters of the identity of a cluster that grew from a single server. No random identity has a hyphen. */
+export const GROWN = 'grown-';
+/** The refusal by which a grown cluster invites a node of another cluster. */
+export const INVITATION = 'this node belongs to another cluster, which grew from a single server';
+
 export interface ClusterIdentityOptions {
   /** Returns the identity of this node's own meta group; empty if it has none. */
   readonly own: () => string;
@@ -44,6 +52,8 @@ export class ClusterIdentity {
   /** Identity of the cluster that this node joins or routes messages for; empty if not known yet. */
   #joined = '';
   #refounding: Refounding | undefined;
+  /** Identities of the clusters that this process has left. */
+  readonly #left = new Set<string>();
 
   constructor(options: ClusterIdentityOptions) {
     this.#options = options;
@@ -52,6 +62,12 @@ export class ClusterIdentity {
   /** Call it before any node uses the new identity, and at each later start. */
   setRefounding(refounding: Refounding): void {
     this.#refounding = refounding;
+  }
+
+  /** This node has left the cluster `id`, and refuses its nodes until they have left it, too. */
+  left(id: string): void {
+    this.#left.add(id);
+    this.#joined = '';
   }
 
   /**
@@ -70,7 +86,7 @@ export class ClusterIdentity {
     const ours = this.#options.own() || this.#joined;
     if (approach === 'memory' && theirs === '') return 'only a member of a cluster may remember this node';
     if (theirs === '' || theirs === ours) return undefined;
-    if (this.#isBound()) return 'this node belongs to another cluster';
+    if (this.#isBound() || this.#left.has(theirs)) return 'this node belongs to another cluster';
     const mayJoin = approach === 'called' || (approach === 'route' && !this.#options.hasRoutes);
     if (!mayJoin) return 'this node joins the cluster that its own routes lead to';
     this.#joined = theirs;

@@ -6,6 +6,7 @@ import type { Logger } from '../base/logger.ts';
 import { META_GROUP } from '../raft/index.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
 import { formatAddress, parseAddress, parseRoute, tellableHost, type Address } from './addresses.ts';
+import { GROWN, INVITATION } from './cluster-identity.ts';
 import { randomBase62 } from './group-name.ts';
 import { InterestTable } from './interest.ts';
 import { LeaderTable } from './leader-table.ts';
@@ -100,6 +101,9 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       changed: () => {
         this.#nodesChanged();
       },
+      invited: () => {
+        void this.#entry.giveWay();
+      },
       excluded: () => {
         peers.fatal(
           new StorageError(
@@ -140,6 +144,10 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       fatal: peers.fatal,
       host: options.host,
       metaLeader: () => this.#leaders.leaderOf(META_GROUP),
+      catalogueIsCurrent: () => this.catalogueIsCurrent(),
+      left: () => {
+        this.#leaders.forget(META_GROUP);
+      },
     });
     this.#currency = new CatalogueCurrency({
       runtime,
@@ -245,7 +253,9 @@ export class ClusteredNode implements ClusterNode, LinkListener {
 
   groupStatusChanged(group: GroupId, status: GroupStatus): void {
     this.#leaders.statusChanged(group, status);
-    if (group !== META_GROUP) this.#reconfigurator.review(group);
+    if (group === META_GROUP) return;
+    this.#reconfigurator.review(group);
+    void this.#entry.renaming?.renameIn(group, status);
   }
 
   groupClosed(group: GroupId): void {
@@ -328,7 +338,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   admit(peer: Description, approach: Approach): string | undefined {
     const self = this.#knownNodes.self;
     if (peer.node === self.node && peer.instance !== self.instance) return 'the name of this server is in use';
-    return this.#knownNodes.identity.refusal(peer.metaId, approach, peer.node);
+    const refusal = this.#knownNodes.identity.refusal(peer.metaId, approach, peer.node);
+    return refusal !== undefined && approach === 'route' && this.#invites(peer) ? INVITATION : refusal;
   }
 
   introduced(peer: Description): void {
@@ -383,6 +394,15 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   }
 
   // --- Internals ---
+
+  /** A former member in another cluster has lost its disk: an operator must decide which cluster stays. */
+  #invites({ node, metaId }: Description): boolean {
+    const { catalogue, status } = this.#meta;
+    const wasMember =
+      status?.voters.includes(node) === true || catalogue.load.held(node) > 0 || catalogue.wasRemoved(node);
+    const isGrown = this.#knownNodes.self.metaId.startsWith(GROWN);
+    return isGrown && !metaId.startsWith(GROWN) && !wasMember;
+  }
 
   #sendTraffic(to: NodeId, kind: number, frame: Buffer): boolean {
     this.#interest.beforeTraffic();

@@ -6,7 +6,7 @@ import type { NodeId } from '../base/brand.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import type { Address } from './addresses.ts';
-import { ClusterIdentity, formerClusterId } from './cluster-identity.ts';
+import { ClusterIdentity, formerClusterId, INVITATION } from './cluster-identity.ts';
 import { ConfiguredRoutes, type Resolve } from './configured-routes.ts';
 import { FRAME, type Description, type Links } from './links.ts';
 import type { NodeInfo } from './types.ts';
@@ -28,6 +28,8 @@ export interface KnownNodesOptions {
    * cluster.
    */
   readonly excluded: () => void;
+  /** Called when a route leads to a cluster that grew from a single server, while this node belongs to another one. */
+  readonly invited: () => void;
 }
 
 /** Interval of the search for nodes that routes lead to and that are not connected. */
@@ -55,7 +57,7 @@ export class KnownNodes {
   /** Last error per address, so that repeated errors are logged once. */
   readonly #failures = new Map<string, string>();
   #probes = 0;
-  /** How often the routes were replaced: a search may begin before that and end after it. */
+  /** How often a new search was asked for: a search may begin before that and end after it. */
   #routesVersion = 0;
   #timer: Timer | undefined;
   #stopped = false;
@@ -102,9 +104,22 @@ export class KnownNodes {
     for (const node of this.connected()) this.#options.links.send(node, 'control', FRAME.nodes, frame);
   }
 
+  /** This node has left the cluster `id`: forgets its nodes, and searches again. */
+  leave(id: string): void {
+    this.identity.left(id);
+    this.#self = { ...this.#self, metaId: '' };
+    for (const node of [...this.#known.keys()]) this.#options.links.disconnect(node);
+    this.#known.clear();
+    this.#remembered.clear();
+    this.#searchSoon();
+  }
+
   /** Soon searches for nodes behind the new routes. */
   setRoutes(routes: readonly Address[]): void {
-    if (!this.#routes.replace(routes)) return;
+    if (this.#routes.replace(routes)) this.#searchSoon();
+  }
+
+  #searchSoon(): void {
     this.#probes = 0;
     this.#routesVersion++;
     // Without a timer, a search is running, and another one follows soon.
@@ -266,6 +281,7 @@ export class KnownNodes {
       const { message: reason } = error as Error;
       const former = formerClusterId(reason);
       if (former !== undefined && former === this.#self.metaId) this.#options.excluded();
+      if (reason === INVITATION && remembered === undefined) this.#options.invited();
       if (this.#failures.get(address) !== reason) this.#options.logger.info({ address, reason }, 'route.failed');
       this.#failures.set(address, reason);
       return;

@@ -1,12 +1,13 @@
 /**
- * Owns how this node enters the meta group, once per process: it opens the stored group, forms a new one with other
- * nodes (formation.ts), or joins an existing one.
+ * Owns how this node enters the meta group: it opens the stored group, forms a new one with other nodes (formation.ts),
+ * or joins an existing one. It leaves a group only if that has no streams, to enter another one.
  */
 import type { NodeId } from '../base/brand.ts';
 import { StorageError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import { META_GROUP, type RaftHost } from '../raft/index.ts';
+import { GROWN } from './cluster-identity.ts';
 import { Formation } from './formation.ts';
 import type { MetaGroup } from './formation-protocol.ts';
 import { randomBase62 } from './group-name.ts';
@@ -14,8 +15,10 @@ import type { KnownNodes } from './known-nodes.ts';
 import type { MetaKeeper } from './meta-keeper.ts';
 import type { MetaMember } from './meta-member.ts';
 import type { DurableState } from './node-state.ts';
+import { Renaming } from './renaming.ts';
 import type { Requests } from './requests.ts';
 import { StateKeeper } from './state-keeper.ts';
+import { UNNAMED_NODE } from './types.ts';
 import { decodeJoinReply, encodeJoinReply } from './wire.ts';
 
 const JOIN_SERVICE = 'cluster.join';
@@ -39,9 +42,15 @@ export interface MetaEntryOptions {
   readonly fatal: (error: Error) => void;
   readonly host: RaftHost;
   readonly metaLeader: () => NodeId | undefined;
+  /** See `ClusterNode.catalogueIsCurrent`. */
+  readonly catalogueIsCurrent: () => Promise<void>;
+  /** Called when the meta group has been deleted on this node. */
+  readonly left: () => void;
 }
 
 export class MetaEntry {
+  /** Undefined unless this node was a single server without a name. */
+  renaming: Renaming | undefined;
   readonly #options: MetaEntryOptions;
   #keeper: StateKeeper | undefined;
   #formation: Formation | undefined;
@@ -50,6 +59,8 @@ export class MetaEntry {
   #joining = false;
   /** True if this process started with a stored group, and has not confirmed yet that it still belongs to it. */
   #isUnconfirmed = false;
+  #isLeaving = false;
+  #hasToldOfConflict = false;
   #timer: Timer | undefined;
   #stopped = false;
 
@@ -75,16 +86,68 @@ export class MetaEntry {
    * {StorageError}
    */
   async recover(): Promise<void> {
-    const { host, knownNodes, requests, runtime, logger } = this.#options;
-    const keeper = this.#keeper!;
+    const { host, knownNodes } = this.#options;
     // A node without JetStream stores nothing, so it can't help to form a group. It can only receive the catalogue of
     // an existing one.
     if (!knownNodes.self.jetstream) return;
-    const stored = await host.storedGroups();
-    if (stored.includes(META_GROUP)) {
-      await this.#reopen();
-      return;
+    if ((await host.storedGroups()).includes(META_GROUP)) await this.#reopen();
+    if (!this.#entered) this.#prepareFormation();
+  }
+
+  /**
+   * Leaves this node's cluster for one that grew from a single server, unless that would lose a stream. A crash leaves
+   * the node in its old cluster, which it then leaves again, or in none.
+   */
+  async giveWay(): Promise<void> {
+    const { knownNodes, logger, fatal } = this.#options;
+    const keeper = this.#keeper!;
+    const { formed, formerIds } = keeper.state;
+    if (this.#isLeaving || this.#options.meta.status === undefined || formed === undefined) return;
+    this.#isLeaving = true;
+    try {
+      // Without its accepted value, a node that has no stored group does not open this one again.
+      if (keeper.state.accepted !== undefined && !(await this.#knowsStreams())) {
+        await keeper.update({ promised: undefined, acceptedBallot: undefined, accepted: undefined });
+      }
+      if (formerIds.length > 0 || (await this.#knowsStreams())) this.#tellOfConflict();
+      else if (!this.#stopped) {
+        await this.#leave();
+        if (knownNodes.self.jetstream) this.#prepareFormation();
+        knownNodes.leave(formed.id);
+        logger.info({ metaId: formed.id }, 'meta.left');
+      }
+    } catch (error) {
+      if (!this.#stopped) fatal(error as Error);
     }
+    this.#isLeaving = false;
+  }
+
+  async #knowsStreams(): Promise<boolean> {
+    const { host, meta } = this.#options;
+    const closed = await host.storedGroups();
+    const held = [...closed, ...Array.from(host.groups(), ({ id }) => id)];
+    return meta.catalogue.accounts().length > 0 || held.some((group) => group !== META_GROUP);
+  }
+
+  #tellOfConflict(): void {
+    if (this.#hasToldOfConflict) return;
+    this.#hasToldOfConflict = true;
+    const text =
+      'A route leads to a cluster that grew from a single server, but the cluster of this node has streams of its ' +
+      'own; back them up and delete them, and this node joins the other cluster';
+    this.#options.logger.error({}, text);
+  }
+
+  async #leave(): Promise<void> {
+    await this.#options.meta.destroy();
+    this.#entered = false;
+    this.#isUnconfirmed = false;
+    this.#options.left();
+  }
+
+  #prepareFormation(): void {
+    const { knownNodes, requests, runtime, logger } = this.#options;
+    const keeper = this.#keeper!;
     this.#formation = new Formation({
       knownNodes,
       requests,
@@ -105,8 +168,13 @@ export class MetaEntry {
     if (this.#stopped || this.#keeper === undefined) return;
     this.#rememberAddresses(this.#keeper);
     if (this.#isUnconfirmed) void this.#confirmMembership();
-    if (this.#entered) return;
     const metaId = this.#metaIdOfPeers();
+    if (this.#entered) {
+      // A node without JetStream has no identity to be refused for: it follows its peers.
+      const isElsewhere = metaId?.startsWith(GROWN) === true && metaId !== this.#keeper.state.formed?.id;
+      if (isElsewhere && !this.#options.knownNodes.self.jetstream) void this.giveWay();
+      return;
+    }
     if (this.#formation === undefined) {
       if (metaId !== undefined && !this.#options.knownNodes.self.jetstream) void this.#join(metaId);
       return;
@@ -138,26 +206,40 @@ export class MetaEntry {
     this.#timer?.cancel();
   }
 
-  /** Opens the stored group. It may come from a time as standalone server, and then has no identity yet. */
+  /** Opens the stored group. It may come from a time as single server, and then has no identity yet. */
   async #reopen(): Promise<void> {
-    const { meta, knownNodes, runtime } = this.#options;
+    const { meta, knownNodes, host, runtime, catalogueIsCurrent } = this.#options;
     const keeper = this.#keeper!;
     this.#entered = true;
-    const self = knownNodes.self.node;
-    await meta.open(keeper.state.formed ?? { voters: [self], learners: [] });
-    if (keeper.state.formed === undefined) {
-      const { voters, learners } = meta.status!;
-      if (voters.length > 1 || voters[0] !== self) {
-        throw new StorageError('STORAGE_IDENTITY', "the cluster's state file is missing beside a store that has one");
-      }
-      const id = randomBase62(META_ID_CHARS, runtime);
-      await keeper.update({ formed: { id, voters: [...voters], learners: [...learners] } });
+    await meta.open(keeper.state.formed ?? { voters: [host.node], learners: [] });
+    if (keeper.state.formed === undefined && !(await this.#found())) return;
+    if (host.node !== UNNAMED_NODE && isAlone(keeper.state.formed!, UNNAMED_NODE)) {
+      this.renaming = new Renaming({ host, meta, runtime, catalogueIsCurrent });
+      await this.renaming.renameInCatalogue();
     }
     const { formerIds, survivors } = keeper.state;
     const { id } = keeper.state.formed!;
     if (formerIds.length > 0) knownNodes.identity.setRefounding({ id, formerIds, survivors });
     knownNodes.present({ metaId: id });
     this.#isUnconfirmed = true;
+  }
+
+  /** Makes the meta group of a single server that of a cluster. Returns false if it has no streams and is deleted. */
+  async #found(): Promise<boolean> {
+    const { meta, host, runtime, logger } = this.#options;
+    const status = meta.status!;
+    if (!isAlone(status, host.node) && !isAlone(status, UNNAMED_NODE)) {
+      throw new StorageError('STORAGE_IDENTITY', "the cluster's state file is missing beside a store that has one");
+    }
+    if (!(await this.#knowsStreams())) {
+      // Several such servers may have been given the same routes, and only one can found the cluster.
+      await this.#leave();
+      return false;
+    }
+    const id = GROWN + randomBase62(META_ID_CHARS, runtime);
+    await this.#keeper!.update({ formed: { id, voters: [...status.voters], learners: [] } });
+    logger.info({ metaId: id }, 'meta.founded');
+    return true;
   }
 
   /** Asks the leader to confirm this node's membership, once per process and as soon as a leader is known. */
@@ -219,7 +301,7 @@ export class MetaEntry {
         const service = knownNodes.self.jetstream ? JOIN_SERVICE : OBSERVE_SERVICE;
         const reply = await requests.request(leader, service, NO_BODY, JOIN_TIMEOUT_MS);
         const group = decodeJoinReply(reply);
-        if (group?.id === metaId && !this.#isStopped()) await this.#open(group);
+        if (group?.id === metaId && !this.#isStopped() && !this.#isEntered()) await this.#open(group);
       } catch (error) {
         // The leader may have lost its quorum, its leadership or the link. The loop repeats the request.
         logger.debug({ leader, reason: String(error) }, 'meta.joinFailed');
@@ -261,4 +343,8 @@ export class MetaEntry {
     // These addresses only save a search by the routes. A failed write was already reported as fatal.
     if (changed) void keeper.update({ addresses }).catch(() => undefined);
   }
+}
+
+function isAlone({ voters, learners }: Record<'voters' | 'learners', readonly NodeId[]>, node: NodeId): boolean {
+  return voters.length === 1 && voters[0] === node && learners.length === 0;
 }

@@ -39,6 +39,13 @@ export class MetaMember {
     return handle;
   }
 
+  /** Deletes the group on this node, and forgets its catalogue. Another meta group may be opened afterwards. */
+  async destroy(): Promise<void> {
+    this.#handle = undefined;
+    await this.#host.destroyGroup(META_GROUP);
+    this.catalogue.replace(new CatalogueState().content());
+  }
+
   /**
    * Creates the group with this membership, or recovers it with the stored one. The first voter becomes the first
    * leader.

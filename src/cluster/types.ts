@@ -160,6 +160,9 @@ export interface AvailableRoom {
   readonly memoryLimitBytes: number;
 }
 
+/** Node name of a single server without a name. It must not change, because stores depend on it. */
+export const UNNAMED_NODE = 'standalone' as NodeId;
+
 /** One node of a cluster. A standalone server is a cluster of one node. */
 export interface ClusterNode {
   readonly node: NodeId;

@@ -6,96 +6,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import {
-  createCluster,
-  createLinks,
-  fileState,
-  type CatalogueChange,
-  type ClusterNode,
-} from '../../src/cluster/index.ts';
+import { createCluster, type CatalogueChange, type ClusterNode } from '../../src/cluster/index.ts';
 import { createRaftHost, META_GROUP, openNodeStorage } from '../../src/raft/index.ts';
-import { freePorts } from '../harness/free-ports.ts';
 import { nodeId, until } from './link-harness.ts';
-
-class RealCluster {
-  readonly nodes = new Map<string, ClusterNode>();
-  readonly #directory: string;
-  readonly #ports: readonly number[];
-
-  private constructor(directory: string, ports: readonly number[]) {
-    this.#directory = directory;
-    this.#ports = ports;
-  }
-
-  static async run(size: number, body: (cluster: RealCluster) => Promise<void>): Promise<void> {
-    const directory = await mkdtemp(join(tmpdir(), 'millrace-cluster-'));
-    const cluster = new RealCluster(directory, await freePorts(size));
-    try {
-      await body(cluster);
-    } finally {
-      await Promise.all([...cluster.nodes.values()].map((node) => node.stop()));
-      await rm(directory, { recursive: true });
-    }
-  }
-
-  async start(number: number): Promise<ClusterNode> {
-    const name = `n${number}`;
-    const directory = join(this.#directory, name);
-    const listen = { host: '127.0.0.1', port: this.#ports[number - 1]! };
-    const parts = { node: nodeId(name), clusterName: 'test', runtime: new SystemRuntime(), logger: silentLogger };
-    const links = await createLinks({ ...parts, listen });
-    const storage = await openNodeStorage({ ...parts, directory, bootstrap: true });
-    const host = createRaftHost({ ...parts, transport: links.raft, storage });
-    const cluster = await createCluster({
-      ...parts,
-      host,
-      version: '0',
-      clientUrls: [],
-      peers: {
-        links,
-        routes: this.#ports.map((port) => `127.0.0.1:${port}`),
-        listenHost: '127.0.0.1',
-        jetstream: true,
-        state: fileState(join(directory, 'cluster-state')),
-        fatal: (error) => {
-          throw error;
-        },
-      },
-    });
-    this.nodes.set(name, cluster);
-    await cluster.start();
-    return cluster;
-  }
-
-  async stop(name: string): Promise<void> {
-    const node = this.nodes.get(name)!;
-    this.nodes.delete(name);
-    await node.stop();
-  }
-
-  async wipe(name: string): Promise<void> {
-    await rm(join(this.#directory, name), { recursive: true });
-  }
-
-  leader(): ClusterNode | undefined {
-    return [...this.nodes.values()].find((node) => {
-      const status = node.metaStatus();
-      return status?.role === 'leader' && status.ready;
-    });
-  }
-
-  async untilLeader(): Promise<ClusterNode> {
-    await until('the meta group has a leader', () => this.leader() !== undefined);
-    return this.leader()!;
-  }
-
-  async untilVoters(names: readonly string[]): Promise<void> {
-    await until(`${names.join(', ')} are the voters`, () => {
-      const status = this.leader()?.metaStatus();
-      return [...(status?.voters ?? [])].sort().join() === names.join() && status?.learners.length === 0;
-    });
-  }
-}
+import { RealCluster } from './real-cluster.ts';
 
 const create = (name: string): CatalogueChange => ({
   kind: 'createStream',

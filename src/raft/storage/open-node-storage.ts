@@ -41,6 +41,8 @@ export interface OpenNodeStorageOptions {
   readonly directory: string;
   readonly node: NodeId;
   readonly clusterName: string;
+  /** A store of a node without a cluster that has one of these names is taken over under the new names. */
+  readonly formerNodes?: readonly string[];
   readonly runtime: Runtime;
   readonly logger: Logger;
   /** True if an empty directory may be used for a new node. Never true for a node that should have data. */
@@ -69,7 +71,9 @@ export async function openNodeStorage(options: OpenNodeStorageOptions): Promise<
 async function open(options: OpenNodeStorageOptions): Promise<NodeStorage> {
   const { directory, runtime, logger, encryption } = options;
   const names = { cluster: options.clusterName, node: options.node };
-  const found = await readIdentity(directory);
+  const stored = await readIdentity(directory);
+  const isTakenOver = stored?.cluster === '' && options.formerNodes?.includes(stored.node) === true;
+  const found = isTakenOver ? { ...stored, ...names } : stored;
   if (found !== undefined) checkIdentity(found, names);
   else if (!options.bootstrap) {
     throw new StorageError('STORAGE_IDENTITY', `${directory} holds no data, and starting a new node was not asked for`);

@@ -11,6 +11,7 @@ import {
   createLinks,
   fileState,
   type GrpcLinks,
+  UNNAMED_NODE,
   volatileState,
 } from '../../cluster/index.ts';
 import {
@@ -28,8 +29,6 @@ import type { ServerLogger } from '../logging/log.ts';
 import type { ServerMetrics } from '../monitoring/metrics.ts';
 import { isOpenToStrangers, peerTls } from './server-tls.ts';
 
-/** Node name of a server without a name. It must not change, because the store depends on it. */
-const UNNAMED = 'standalone';
 /** File in the store's directory with the state of the cluster layer. */
 const NODE_STATE_FILE = 'cluster-state';
 /** A single server has no other nodes to send to. */
@@ -64,7 +63,7 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
   const { runtime, logger, metrics, fatal } = parts;
   const { jetStream, cluster: clusterOptions } = options;
   // A node without a store needs no lasting name, but its name must be unique in the cluster.
-  const unnamed = jetStream === undefined ? parts.serverId : UNNAMED;
+  const unnamed = jetStream === undefined ? parts.serverId : UNNAMED_NODE;
   const node = (options.serverName ?? unnamed) as NodeId;
   const named: Named = { node, clusterName: clusterOptions?.name ?? '', runtime, logger };
   const links = clusterOptions && (await openLinks(clusterOptions, named));
@@ -90,7 +89,16 @@ function openLinks(cluster: ClusterOptions, named: Named): Promise<GrpcLinks> {
 
 async function openStorage(jetStream: JetStreamOptions, named: Named): Promise<NodeStorage> {
   const { storeDir: directory, sync: syncInterval, encryption } = jetStream;
-  const storage = await openNodeStorage({ ...named, directory, bootstrap: true, syncInterval, encryption });
+  // The store of a single server may become that of a cluster's first node.
+  const formerNodes = named.clusterName === '' ? [] : [named.node, UNNAMED_NODE];
+  const storage = await openNodeStorage({
+    ...named,
+    directory,
+    formerNodes,
+    bootstrap: true,
+    syncInterval,
+    encryption,
+  });
   if (jetStream.storeDirIsTemporary) {
     const text = 'Streams are stored in a temporary directory, which a reboot may empty; set store_dir';
     named.logger.warn({ directory }, text);

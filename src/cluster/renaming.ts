@@ -1,0 +1,69 @@
+/**
+ * Owns giving a single server that had no name the one that a cluster needs. Its groups and its catalogue still list it
+ * as `UNNAMED_NODE`. That node is this one, so each group may continue alone under the new name, and the catalogue
+ * treats it as a move of each stream. Every step is derived from what is stored, and is repeated after a crash.
+ */
+import type { Runtime } from '../base/runtime.ts';
+import { META_GROUP, type GroupId, type GroupStatus, type RaftHost } from '../raft/index.ts';
+import type { MetaMember } from './meta-member.ts';
+import { type StreamAssignment, UNNAMED_NODE } from './types.ts';
+
+const POLL_MS = 5;
+
+export interface RenamingOptions {
+  readonly host: RaftHost;
+  readonly meta: MetaMember;
+  readonly runtime: Runtime;
+  /** See `ClusterNode.catalogueIsCurrent`. */
+  readonly catalogueIsCurrent: () => Promise<void>;
+}
+
+export class Renaming {
+  readonly #options: RenamingOptions;
+
+  constructor(options: RenamingOptions) {
+    this.#options = options;
+  }
+
+  /** Renames the node in the meta group and in the catalogue. Call it before any other node can join. */
+  async renameInCatalogue(): Promise<void> {
+    const { host, meta, runtime } = this.#options;
+    const { catalogue, writer } = meta;
+    const { voters, learners } = meta.status!;
+    const hasOthers = [...voters, ...learners].some((node) => node !== host.node && node !== UNNAMED_NODE);
+    if (hasOthers || catalogue.wasRemoved(UNNAMED_NODE)) return;
+    if (!voters.includes(host.node)) host.care(META_GROUP)?.continueAlone();
+    while (meta.status?.ready !== true) await new Promise<void>((resolve) => runtime.after(POLL_MS, resolve));
+    await writer.changeNode('admit', host.node);
+    const streams = catalogue.accounts().flatMap((account) => catalogue.streams(account));
+    await Promise.all(streams.map((stream) => this.#move(stream)));
+    await writer.changeNode('remove', UNNAMED_NODE);
+  }
+
+  /** Call it with every status of a stream's group. */
+  async renameIn(group: GroupId, status: GroupStatus): Promise<void> {
+    if (!hasOnlyOldName(status)) return;
+    const { host, meta, catalogueIsCurrent } = this.#options;
+    await catalogueIsCurrent();
+    const assignment = meta.catalogue.streamOfGroup(group);
+    const current = host.group(group)?.status;
+    if (assignment?.firstLeader !== UNNAMED_NODE || current === undefined || !hasOnlyOldName(current)) return;
+    // A group has no voters if the single server stopped before it had stored it, but also if this node joins it again.
+    if (current.voters.length > 0 || assignment.generation === 1) host.care(group)?.continueAlone();
+  }
+
+  /** The move is settled at once: a group would wait for ever to hear from a holder with the old name. */
+  async #move({ account, name, config, members, revision: expectedRevision }: StreamAssignment): Promise<void> {
+    const { host, meta } = this.#options;
+    if (members.includes(UNNAMED_NODE)) {
+      await meta.writer.change({ kind: 'updateStream', account, name, config, members: [host.node], expectedRevision });
+    }
+    const { reconfiguration, generation } = meta.catalogue.stream(account, name)!;
+    if (reconfiguration?.holders.includes(UNNAMED_NODE) !== true) return;
+    await meta.writer.change({ kind: 'settleStream', account, name, generation });
+  }
+}
+
+function hasOnlyOldName({ voters, learners }: GroupStatus): boolean {
+  return learners.length === 0 && voters.every((node) => node === UNNAMED_NODE);
+}
