@@ -69,6 +69,7 @@ export interface CatalogueWriterOptions {
 export interface NodeFacts {
   readonly online: boolean;
   readonly jetstream: boolean;
+  readonly isShortOfMemory?: boolean;
   readonly tags: readonly string[];
   readonly availableFileBytes?: number | undefined;
   readonly availableMemoryBytes?: number | undefined;

@@ -430,7 +430,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     const known = this.#knownNodes.descriptionOf(node);
     const online = node === this.node || this.#up.has(node);
     const { jetstream = true, tags = [], availableFileBytes, availableMemoryBytes } = known ?? {};
-    return { online, jetstream, tags, availableFileBytes, availableMemoryBytes };
+    const isShortOfMemory = (known?.memoryPressure ?? 'normal') !== 'normal';
+    return { online, jetstream, tags, isShortOfMemory, availableFileBytes, availableMemoryBytes };
   }
 
   async #settle({ account, name, generation }: StreamAssignment): Promise<void> {

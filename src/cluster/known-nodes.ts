@@ -198,6 +198,7 @@ export class KnownNodes {
       up: self || this.#options.links.isUp(node),
       lastContactMs: self ? 0 : this.#options.links.lastContactMs(node),
       full: fullStorages(known),
+      memoryPressure: known?.memoryPressure,
       limits: { file: known?.fileLimitBytes, memory: known?.memoryLimitBytes },
     };
   }

@@ -3,6 +3,7 @@
  * within one. Code above it doesn't know about connections; code below it doesn't know the meaning of frames.
  */
 import type { NodeId } from '../base/brand.ts';
+import type { MemoryPressure } from '../base/memory-pressure.ts';
 import type { RaftTransport } from '../raft/index.ts';
 
 /** Each link has its own connections, so that none can delay another. */
@@ -54,6 +55,8 @@ export interface Description {
   /** True if the node currently stores no further messages of this kind. */
   readonly filesFull?: boolean | undefined;
   readonly memoryFull?: boolean | undefined;
+  /** Undefined: normal. */
+  readonly memoryPressure?: MemoryPressure | undefined;
   /** Bytes that all streams on the node may reserve together; undefined: the node has not reported it. */
   readonly fileLimitBytes?: number | undefined;
   readonly memoryLimitBytes?: number | undefined;

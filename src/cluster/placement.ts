@@ -8,6 +8,7 @@ export interface Candidate {
   readonly node: NodeId;
   readonly online: boolean;
   readonly jetstream: boolean;
+  readonly isShortOfMemory?: boolean;
   readonly tags: readonly string[];
   /**
    * Number of streams of which the node holds a replica, of those among them with several replicas, and of streams that
@@ -88,6 +89,7 @@ function obstacle(candidate: Candidate, request: PlacementRequest, rules: Placem
   // A node that holds the stream already has the necessary room.
   if (request.keep.includes(candidate.node)) return undefined;
   if (request.maxBytes > (candidate.availableBytes ?? Infinity)) return 'storage';
+  if (candidate.isShortOfMemory === true) return 'storage';
   const crowded = rules.maxReplicated > 0 && request.replicas > 1 && candidate.replicated >= rules.maxReplicated;
   return crowded ? 'misc' : undefined;
 }

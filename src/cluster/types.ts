@@ -4,6 +4,7 @@
  * caller.
  */
 import type { NodeId, TimestampUs } from '../base/brand.ts';
+import type { MemoryPressure } from '../base/memory-pressure.ts';
 import type { JsonObject } from '../base/json-fields.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
 
@@ -28,6 +29,8 @@ export interface NodeInfo {
   readonly lastContactMs: number | undefined;
   /** Storage in which the node accepts no further messages now, as far as it has reported. */
   readonly full?: readonly ('file' | 'memory')[];
+  /** Undefined: normal, or not reported. */
+  readonly memoryPressure?: MemoryPressure | undefined;
   /** Bytes that all streams on the node may reserve together; a member is undefined if the node has not reported it. */
   readonly limits?: { readonly file: number | undefined; readonly memory: number | undefined };
 }
@@ -155,6 +158,7 @@ export interface AvailableRoom {
   /** True if no further messages are stored, even in reserved space. */
   readonly filesFull: boolean;
   readonly memoryFull: boolean;
+  readonly memoryPressure: MemoryPressure;
   /** Bytes that all streams may reserve together. */
   readonly fileLimitBytes: number;
   readonly memoryLimitBytes: number;

@@ -6,6 +6,7 @@
 import './protobuf-setup.ts';
 import { millrace } from './generated/cluster.js';
 import type { NodeId } from '../base/brand.ts';
+import { MEMORY_PRESSURES } from '../base/memory-pressure.ts';
 import { copyBytes, writeVarint } from '../base/byte-writing.ts';
 import type { GroupId, Term } from '../raft/index.ts';
 import type { Ballot, FormationReply, FormationRequest, MetaGroup } from './formation-protocol.ts';
@@ -194,7 +195,14 @@ function plainDescription(value: Description): millrace.Description.$Properties 
     leafUrls = [],
     ...others
   } = value;
-  const { filesFull = false, memoryFull = false, fileLimitBytes, memoryLimitBytes, ...rest } = others;
+  const {
+    filesFull = false,
+    memoryFull = false,
+    memoryPressure = 'normal',
+    fileLimitBytes,
+    memoryLimitBytes,
+    ...rest
+  } = others;
   const lists = {
     clientUrls: [...clientUrls],
     tags: [...tags],
@@ -205,6 +213,7 @@ function plainDescription(value: Description): millrace.Description.$Properties 
     ...rest,
     filesFull,
     memoryFull,
+    memoryPressure: MEMORY_PRESSURES.indexOf(memoryPressure),
     ...lists,
     ...told('availableFileBytes', file),
     ...told('availableMemoryBytes', memory),
@@ -233,6 +242,7 @@ function description(value: millrace.Description.$Properties): Description {
     ...told('memoryLimitBytes', value.memoryLimitBytes),
     ...(value.filesFull === true ? { filesFull: true } : {}),
     ...(value.memoryFull === true ? { memoryFull: true } : {}),
+    ...(value.memoryPressure ? { memoryPressure: MEMORY_PRESSURES[value.memoryPressure] ?? 'critical' } : {}),
   };
 }
 

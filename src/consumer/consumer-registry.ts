@@ -452,6 +452,11 @@ export class ConsumerRegistry {
     }
   }
 
+  /** See `StreamExtension.concernedBy`. */
+  concernedBy(subject: Buffer): number {
+    return this.#tracking.size + this.index.unfiltered.size + this.index.filteredFor(subject, 0, subject.length).length;
+  }
+
   needs(subject: Buffer, start: number, end: number): boolean {
     return this.index.wants(subject, start, end);
   }

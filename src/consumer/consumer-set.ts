@@ -346,6 +346,10 @@ class StreamConsumers implements ConsumerSet {
     this.#term?.continueSweep();
   }
 
+  concernedBy(subject: Buffer): number {
+    return this.#registry.concernedBy(subject);
+  }
+
   consumerCount(): number {
     return this.#registry.size;
   }

@@ -127,6 +127,10 @@ export class StreamReads implements StreamReader, CursorSource {
     return allLastSeqs(this.store, filter, this.runtime);
   }
 
+  mostSubjects(filter: SubjectFilter | undefined): number {
+    return this.store.subjects.mostMatching(filter);
+  }
+
   subjectCounts(
     filter: SubjectFilter,
     page: { readonly offset: number; readonly limit: number },

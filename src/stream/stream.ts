@@ -140,7 +140,7 @@ class Stream implements StateMachine {
       read: (seq, into, onReady) => this.access.read(seq, into, onReady),
       batches: options.batches ?? new BatchBudget(),
       purgeStep: options.purgeStep ?? MESSAGES_PER_PURGE_STEP,
-      consumerCount: () => this.#extension.consumerCount(),
+      extension,
       beforeBatch: () => {
         this.#extension.beforeProposal();
       },

@@ -204,6 +204,8 @@ export interface StreamReader {
   nextSeqOf(filter: SubjectFilter, from: Seq): Promise<Seq>;
   /** The last sequence that each matching subject has now. With many subjects, the list is ready only later. */
   allLastSeqs(filter: SubjectFilter | undefined): SeqList;
+  /** No more subjects than this match. Cheap, and close after `prepareFilter`. */
+  mostSubjects(filter: SubjectFilter | undefined): number;
   /** One page of the matching subjects, sorted by their bytes. */
   subjectCounts(
     filter: SubjectFilter,
@@ -374,6 +376,8 @@ export interface StreamExtension {
   beforeProposal(): void;
   configChanged(config: StreamConfig): void;
   consumerCount(): number;
+  /** About how many consumers must be told when a message with this subject is removed. Default: none. */
+  concernedBy?(subject: Buffer): number;
   digest(): number;
   beginCheckpoint(): void;
   writePages(sink: PageSink, maxBytes: number): boolean;

@@ -116,6 +116,7 @@ export class FakeNode implements ApiBackend {
   readonly systemAccount = 'SYS';
   strict = true;
   serverLimits: ServerLimits = NO_LIMITS;
+  memory: ApiBackend['memory'] = { pressureOf: () => 'normal', lend: (_, task) => task() };
   readonly node: NodeId;
   readonly api: Api;
   readonly #cluster: FakeCluster;

@@ -280,6 +280,10 @@ export class FakeStream implements ExtensionHost {
     return SeqList.of(this.lastSeqPerSubject(filter));
   }
 
+  mostSubjects(): number {
+    return this.#live;
+  }
+
   prepareFilter(): undefined {
     return undefined;
   }

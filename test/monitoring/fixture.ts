@@ -271,6 +271,7 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
       limitBytes: { file: 1000, memory: 100 },
       isFull: { file: false, memory: false },
     }),
+    memory: () => ({ used: { process: 90e6, heap: 20e6 }, limits: { process: 2 ** 28, heap: 2 ** 27 } }),
     accountQuotas: () => [],
     nodes: () => [
       { name: 'n1', version: '0.1.0', isUp: true, jetStream: true },

@@ -288,6 +288,7 @@ test('a time is mapped to the first message at or after it, and a new stream rep
 test('on a full disk, publishes are refused, but deletes and purges still work', async () => {
   let room = true;
   const { stream, group, publish, submit } = openFixture({}, undefined, undefined, {
+    isShortOfMemory: () => false,
     shortage: () => (room ? undefined : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 }),
     holds: () => undefined,
   });

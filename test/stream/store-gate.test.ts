@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INSUFFICIENT_RESOURCES } from '../../src/base/api-errors.ts';
 import type { StreamConfig } from '../../src/stream/index.ts';
-import { openFixture, type Fixture } from './stream-fixture.ts';
+import { openFixture, readAll, type Fixture, type Publish } from './stream-fixture.ts';
 
 const REFUSED = { code: 503, err_code: 10023, description: 'insufficient resources' };
 /** With a subject of one character, a message with this payload counts as 100 bytes on disk. */
@@ -17,6 +17,7 @@ interface Node extends Fixture {
 function onNode(roomBytes: number, config: Partial<StreamConfig> = {}): Node {
   let held = 0;
   const gate = {
+    isShortOfMemory: () => false,
     shortage: (bytes: number) => {
       const left = roomBytes - held;
       return bytes > 0 && bytes > left
@@ -69,4 +70,33 @@ test('on a full node, a stream at its own limit still accepts messages, because 
   const full = onNode(500, { maxBytes: 1000 });
   for (let count = 0; count < 5; count++) full.publish('a', {}, BODY);
   assert.ok(isRefused(full.publish('a', {}, BODY)));
+});
+
+test('while memory is short, a large stream takes only messages that add no subject and no id', () => {
+  let isShort = false;
+  const gate = { shortage: () => undefined, holds: () => undefined, isShortOfMemory: () => isShort };
+  const open = (config: Partial<StreamConfig>): Fixture => {
+    isShort = false;
+    const fixture = openFixture(config, undefined, undefined, gate);
+    fixture.submit(Array.from({ length: 1024 }, (_, i) => ({ subject: `k.${i}`, headers: { 'Nats-Msg-Id': `${i}` } })));
+    fixture.group.run();
+    isShort = true;
+    return fixture;
+  };
+  const { submit, group, stream } = open({ subjectTransform: { src: 'in.*', dest: 'k.$1' } });
+  const withId = (id: string): Publish => ({ subject: 'k.2', headers: { 'Nats-Msg-Id': id } });
+  const result = submit([{ subject: 'k.new' }, { subject: 'k.1' }, withId('new'), withId('5'), { subject: 'in.3' }]);
+  group.run();
+  assert.ok(result.outcome?.kind === 'applied');
+  assert.deepEqual(
+    result.outcome.exceptions.map(({ ordinal, reply }) => [ordinal, isRefused(JSON.parse(reply!))]),
+    [
+      [0, true],
+      [2, true],
+      [3, false],
+    ],
+  );
+  assert.deepEqual(readAll(stream, 1025), ['1025 k.1 ', '1026 k.3 ']);
+  assert.ok(!isRefused(open({ maxMsgs: 1024 }).publish('k.new')));
+  assert.ok(!isRefused(openFixture({}, undefined, undefined, gate).publish('k.new', { 'Nats-Msg-Id': 'new' })));
 });

@@ -136,6 +136,9 @@ export namespace millrace {
         /** Description leafUrls. */
         leafUrls: string[];
 
+        /** Description memoryPressure. */
+        memoryPressure: number;
+
         /**
          * Creates a new Description instance using the specified properties.
          * @param [properties] Properties to set
@@ -221,6 +224,9 @@ export namespace millrace {
 
             /** Description leafUrls */
             leafUrls?: (string[]|null);
+
+            /** Description memoryPressure */
+            memoryPressure?: (number|null);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];

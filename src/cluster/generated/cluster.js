@@ -169,6 +169,7 @@ export const millrace = $root.millrace = (() => {
          * @property {number|null} [memoryLimitBytes] Description memoryLimitBytes
          * @property {Array.<string>|null} [websocketUrls] Description websocketUrls
          * @property {Array.<string>|null} [leafUrls] Description leafUrls
+         * @property {number|null} [memoryPressure] Description memoryPressure
          * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
          */
 
@@ -348,6 +349,14 @@ export const millrace = $root.millrace = (() => {
          */
         Description.prototype.leafUrls = $util.emptyArray;
 
+        /**
+         * Description memoryPressure.
+         * @member {number} memoryPressure
+         * @memberof millrace.Description
+         * @instance
+         */
+        Description.prototype.memoryPressure = 0;
+
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
 
@@ -447,6 +456,8 @@ export const millrace = $root.millrace = (() => {
             if (message.leafUrls != null && message.leafUrls.length)
                 for (let i = 0; i < message.leafUrls.length; ++i)
                     writer.uint32(/* id 18, wireType 2 =*/146).string(message.leafUrls[i]);
+            if (message.memoryPressure != null && $Object.hasOwnProperty.call(message, "memoryPressure") && message.memoryPressure !== 0)
+                writer.uint32(/* id 19, wireType 0 =*/152).uint32(message.memoryPressure);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -639,6 +650,15 @@ export const millrace = $root.millrace = (() => {
                         if (!(message.leafUrls && message.leafUrls.length))
                             message.leafUrls = [];
                         message.leafUrls.push(reader.stringVerify());
+                        continue;
+                    }
+                case 19: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.uint32())
+                            message.memoryPressure = value;
+                        else
+                            delete message.memoryPressure;
                         continue;
                     }
                 }

@@ -3,6 +3,7 @@
  * are.
  */
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
+import type { MemoryPressure } from '../../base/memory-pressure.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type {
   Catalogue,
@@ -123,6 +124,13 @@ export interface RestoreRequest {
   refuse(problem: string): Buffer;
 }
 
+export interface ApiMemory {
+  /** `normal` for a node that is down. */
+  pressureOf(node: NodeId): MemoryPressure;
+  /** Runs `task`, which needs about `bytes` on this node. Returns undefined instead if the node can't spare them. */
+  lend<T>(bytes: number, task: () => Promise<T>): Promise<T> | undefined;
+}
+
 export interface ApiBackend {
   readonly runtime: Runtime;
   readonly node: NodeId;
@@ -136,6 +144,7 @@ export interface ApiBackend {
   /** True if unknown members of requests are errors. */
   readonly strict: boolean;
   readonly serverLimits: ServerLimits;
+  readonly memory: ApiMemory;
   readonly catalogue: Catalogue;
   /** Undefined if the account has no JetStream. */
   accountLimits(account: string): AccountLimits | undefined;

@@ -12,6 +12,7 @@ import {
   DURABLE_NAME_NOT_SET,
   EPHEMERAL_WITH_DURABLE_NAME,
   FILTER_MISMATCH,
+  INSUFFICIENT_RESOURCES,
   STREAM_NAME_MISMATCH,
   streamIdentityMismatch,
   SUBJECT_FILTER_WITH_MANY,
@@ -28,9 +29,11 @@ import type {
   ConsumerConfig,
   ConsumerConfigRequest,
   ConsumerInfo,
+  ConsumerResult,
   ConsumerSurroundings,
 } from '../../consumer/index.ts';
 import { limitsFor } from './account-tiers.ts';
+import { subjectFilter } from '../../stream/index.ts';
 import { decodeBody, failure, flawOf, success } from './call.ts';
 import type { Answer, Call, Endpoint, StreamCall } from './call.ts';
 import { describeConsumer } from './consumer-answers.ts';
@@ -140,11 +143,27 @@ async function create(call: StreamCall): Promise<Answer> {
   if (existing !== undefined && action === 'create') return success(describeConsumer(call, existing));
   const crowded = checkSharing(normalised.config, surroundings);
   if (crowded !== undefined) return failure(crowded);
-  const result = await consumers.create(normalised.config, action, sentTimes);
+  const change = (): Promise<ConsumerResult<ConsumerInfo>> => consumers.create(normalised.config, action, sentTimes);
+  const result = await (existing === undefined ? ifMemoryAllows(call, normalised.config, change) : change());
+  if (result === undefined) return failure(INSUFFICIENT_RESOURCES);
   if (!result.ok) return failure(result.error);
   if (!sourcing) return success(describeConsumer(call, result.value));
   const headers = Buffer.from(`NATS/1.0\r\n${IDENTITY_HEADER}: ${identity}\r\n\r\n`);
   return success(describeConsumer(call, (await restarted(call, existing)) ?? result.value), headers);
+}
+
+/** Runs `add`, unless a replica is short of memory, or this node has no room for the list that the consumer starts with. */
+function ifMemoryAllows<T>(
+  { backend, assignment, stream }: StreamCall,
+  config: ConsumerConfig,
+  add: () => Promise<T>,
+): Promise<T> | undefined {
+  if (assignment.members.some((member) => backend.memory.pressureOf(member) !== 'normal')) return undefined;
+  if (config.deliverPolicy !== 'last_per_subject') return add();
+  return backend.memory.lend(
+    stream.mostSubjects(subjectFilter(config.filterSubjects)) * Float64Array.BYTES_PER_ELEMENT,
+    add,
+  );
 }
 
 /**

@@ -51,6 +51,7 @@ export function checkRoom(
   const before = previous && assignedConfig(previous);
   const refusal = checkAccount(backend, account, config, before);
   if (refusal !== undefined) return refusal;
+  if (previous === undefined && !haveMemory(backend, config)) return INSUFFICIENT_MEMORY;
   if (before !== undefined && claim(config) * config.numReplicas <= claim(before) * before.numReplicas)
     return undefined;
   if (haveRoom(backend, config, previous)) return undefined;
@@ -107,6 +108,13 @@ function haveRoom(backend: ApiBackend, config: StreamConfig, previous: StreamAss
   // If the cluster has too few nodes at all, placing the stream reports that.
   if (previous === undefined) return fitting.length >= Math.min(numReplicas, storing.length);
   return previous.members.every((member) => fitting.some(({ node }) => node === member));
+}
+
+/** Whether enough nodes for a new stream are free of memory pressure. */
+function haveMemory(backend: ApiBackend, { numReplicas }: StreamConfig): boolean {
+  const storing = backend.nodes().filter(({ jetstream }) => jetstream);
+  const relaxed = storing.filter(({ node }) => backend.memory.pressureOf(node) === 'normal');
+  return relaxed.length >= Math.min(numReplicas, storing.length);
 }
 
 /** A stream without a limit reserves nothing. */

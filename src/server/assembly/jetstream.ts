@@ -13,6 +13,7 @@ import type {
   StorageBudget,
 } from '../config/index.ts';
 import { JetStreamService, WHOLE_API } from '../jetstream/jetstream-service.ts';
+import { ProcessMemory } from '../jetstream/upkeep/process-memory.ts';
 import type { ServerLogger } from '../logging/log.ts';
 import type { OpenNode } from './node.ts';
 import type { ServerState } from './server-state.ts';
@@ -85,6 +86,7 @@ export function createJetStream(
       },
     },
     lowOnSpace: () => storage.lowOnSpace,
+    memoryMeter: new ProcessMemory(),
     hasFileLimit: jetStream === undefined || jetStream.maxFileBytes !== undefined,
     batchLimits: limits.batch,
     refusals: parts.refusals,

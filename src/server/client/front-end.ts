@@ -240,6 +240,20 @@ export class FrontEnd {
     return sum;
   }
 
+  /** Like `traffic` for each account, but reads the connections only once. */
+  trafficByAccount(): (account: string) => AccountTraffic {
+    const sums = new Map<string | undefined, AccountTraffic>(
+      Array.from(this.#past, ([name, past]) => [name, { ...past }]),
+    );
+    for (const { account, traffic } of this.#connections.values()) {
+      const sum = sums.get(account) ?? noTraffic();
+      sums.set(account, sum);
+      sum.connections++;
+      addTraffic(sum, traffic);
+    }
+    return (account) => sums.get(account) ?? noTraffic();
+  }
+
   /** Returns a number for a new connection of any kind, including internal ones. */
   nextConnectionId(): number {
     return ++this.#lastConnectionId;

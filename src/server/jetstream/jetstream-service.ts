@@ -16,6 +16,7 @@ import {
   replicasOf,
   shrinkTo,
   type AccountLimits,
+  type ApiMemory,
   type ServerLimits,
 } from '../api/index.ts';
 import type { RefusalCounts } from '../client/refusal-counts.ts';
@@ -24,6 +25,7 @@ import type { Router } from '../router/types.ts';
 import { AwaitedStreams } from './awaited-streams.ts';
 import { AccountQuotas } from './upkeep/account-quotas.ts';
 import { Advisories } from './upkeep/advisories.ts';
+import { ClusterPressure } from './upkeep/cluster-pressure.ts';
 import { ClusterRescue } from './upkeep/cluster-rescue.ts';
 import { ApiGateway } from './requests/api-gateway.ts';
 import { ConsumerGateway } from './consume/consumer-gateway.ts';
@@ -31,6 +33,8 @@ import { DomainGateway, domainPrefix } from './requests/domain-gateway.ts';
 import { LeaderRoute, PATIENCE_MS } from './leader-route.ts';
 import { LocalStreams } from './local-streams.ts';
 import { NodeBackend } from './requests/node-backend.ts';
+import { MemoryGuard } from './upkeep/memory-guard.ts';
+import type { MemoryMeter } from './upkeep/process-memory.ts';
 import { NodeSpace } from './upkeep/node-space.ts';
 import { Rehoming } from './upkeep/rehoming.ts';
 import { type Storage, StoreLedger } from './upkeep/store-ledger.ts';
@@ -71,6 +75,7 @@ export interface JetStreamServiceOptions {
   readonly hasFileLimit: boolean;
   /** Whether the disk is almost full. */
   readonly lowOnSpace: () => boolean;
+  readonly memoryMeter: MemoryMeter;
   readonly batchLimits: Partial<BatchLimits>;
   /** Counts refused publishes. */
   readonly refusals: RefusalCounts;
@@ -82,6 +87,7 @@ export class JetStreamService {
   readonly backend: NodeBackend;
   /** Rebuilds the cluster if too many nodes are lost permanently. */
   readonly rescue: ClusterRescue;
+  readonly memory: MemoryGuard;
   readonly #route: LeaderRoute;
   readonly #captures: StreamCaptures;
   readonly #gateway: ApiGateway;
@@ -108,6 +114,11 @@ export class JetStreamService {
     });
     this.#route = route;
     const ledger = new StoreLedger();
+    const changed = (): void => {
+      this.#space.review();
+    };
+    this.memory = new MemoryGuard({ meter: options.memoryMeter, runtime, logger, changed });
+    const pressure = new ClusterPressure(cluster, this.memory, runtime);
     const { node, clusterName } = cluster;
     const advisories = new Advisories({ ...options, node, clusterName: cluster.clustered ? clusterName : '' });
     this.streams = new LocalStreams({
@@ -177,7 +188,11 @@ export class JetStreamService {
       runtime,
       localConsumers: (group) => this.streams.get(group)?.consumers,
     });
-    this.backend = new NodeBackend({ ...options, route, streams: this.streams, advisories, told });
+    const memory: ApiMemory = {
+      pressureOf: (member) => pressure.ofNode(member),
+      lend: (bytes, task) => this.memory.lend(bytes, task),
+    };
+    this.backend = new NodeBackend({ ...options, memory, route, streams: this.streams, advisories, told });
     this.api = new Api(this.backend, logger);
     this.backend.serve(this.api);
     this.rescue = new ClusterRescue({
@@ -197,6 +212,7 @@ export class JetStreamService {
       ...options,
       ledger,
       quotas: this.#quotas,
+      pressureOf: (group) => pressure.ofGroup(group),
       seekRoom: (group, storage) => handover.seekRoom(group, storage),
     });
     this.#rehoming = this.#makeRehoming();
@@ -204,6 +220,7 @@ export class JetStreamService {
       ...options,
       streams: this.streams,
       isFull: (storage) => this.#limits.isFull(storage),
+      memoryPressure: () => this.memory.pressure,
       outOfSpace: () => {
         advisories.outOfStorage();
       },
@@ -285,6 +302,7 @@ export class JetStreamService {
   stop(): void {
     this.#rehoming.stop();
     this.#space.stop();
+    this.memory.stop();
     this.#quotas.stop();
   }
 
@@ -332,6 +350,7 @@ export class JetStreamService {
     this.#captures.start();
     this.#rehoming.start();
     this.#space.start();
+    this.memory.start();
     this.#quotas.start();
     this.backend.start();
   }

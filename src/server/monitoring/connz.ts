@@ -1,6 +1,7 @@
 /** Owns the document `/connz`: client connections, sorted and in pages. */
 import { signedUserJson } from '../../base/signed-user.ts';
 import { accountTitle } from './account-titles.ts';
+import { LazyList } from './document-text.ts';
 import { formatRtt, formatTime, formatUptime, unlessEmpty } from './format.ts';
 import { BadParameter, cut, type Query } from './query.ts';
 import type { ClientCertificate } from '../tls/index.ts';
@@ -52,7 +53,7 @@ export function connz(sources: MonitoringSources, query: Query) {
   const cid = query.id('cid');
   const page = cid > 0 ? { offset: 0, limit: 1 } : query.page();
   const matching = select(sources, query, cid);
-  const shown = cut(matching, page).map((connection) => describe(connection, nowUs, options));
+  const shown = cut(matching, page);
   return {
     server_id: sources.identity.serverId,
     now: formatTime(nowUs),
@@ -60,7 +61,7 @@ export function connz(sources: MonitoringSources, query: Query) {
     total: matching.length,
     offset: page.offset,
     limit: page.limit,
-    connections: shown,
+    connections: LazyList.of(shown, (connection) => describe(connection, nowUs, options)),
   };
 }
 

@@ -2,6 +2,7 @@
 import type { ServerMetrics } from './metrics.ts';
 import { accountz, accstatz } from './accounts.ts';
 import { connz } from './connz.ts';
+import { documentText, TOO_LONG } from './document-text.ts';
 import { formatTime } from './format.ts';
 import { healthz } from './healthz.ts';
 import { indexPage } from './index-page.ts';
@@ -31,7 +32,7 @@ interface DocumentAnswer {
   readonly indent: number;
 }
 
-type Endpoint = (query: Query) => Answer | DocumentAnswer | Promise<Answer>;
+type Endpoint = (query: Query) => Answer | DocumentAnswer | Promise<Answer | DocumentAnswer>;
 
 const JSON_TYPE = 'application/json';
 const TEXT_TYPE = 'text/plain; charset=utf-8';
@@ -67,7 +68,8 @@ export class MonitoringEndpoints {
     try {
       const answer = await endpoint(new Query(parameters));
       if (!('value' in answer)) return answer;
-      const body = JSON.stringify(answer.value, undefined, answer.indent);
+      const body = await documentText(answer.value, answer.indent, this.#sources);
+      if (body === undefined) return { status: 503, contentType: TEXT_TYPE, body: TOO_LONG };
       return { status: answer.status, contentType: JSON_TYPE, body };
     } catch (error) {
       if (!(error instanceof BadParameter)) throw error;
@@ -87,7 +89,7 @@ export class MonitoringEndpoints {
 
   #table(): ReadonlyMap<string, Endpoint> {
     const sources = this.#sources;
-    const subscriptions: Endpoint = (query) => document(subsz(sources, query));
+    const subscriptions: Endpoint = async (query) => document(await subsz(sources, query));
     return new Map<string, Endpoint>([
       ['/', () => ({ status: 200, contentType: HTML_TYPE, body: this.#index() })],
       ['/varz', () => document(varz(sources, this.#cpu, this.#requestCounts))],

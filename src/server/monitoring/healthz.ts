@@ -16,7 +16,12 @@ interface HealthError {
 
 export interface Health {
   readonly status: number;
-  readonly body: { readonly status: string; readonly error?: string; readonly errors?: readonly object[] };
+  readonly body: {
+    readonly status: string;
+    readonly warning?: string;
+    readonly error?: string;
+    readonly errors?: readonly object[];
+  };
 }
 
 interface Scope {
@@ -33,13 +38,21 @@ export function healthz(sources: MonitoringSources, query: Query): Health {
   const details = query.boolean('details');
   const errors = findErrors(sources, query).slice(0, MAX_ERRORS);
   const [first] = errors;
-  if (first === undefined) return { status: 200, body: { status: 'ok' } };
+  if (first === undefined) return { status: 200, body: { status: 'ok', ...unlessEmpty('warning', warning(sources)) } };
   const shown = details ? `${errors.length} errors` : JSON.stringify(first.error);
   sources.logger.warn({}, `Healthcheck failed: ${shown}`);
   if (details) return { status: first.code, body: { status: 'error', errors: errors.map(describe) } };
   // "unavailable" may end by itself. "error" means that the request is wrong, or a listener is closed.
   const unavailable = first.code === 503 || first.code === 404;
   return { status: first.code, body: { status: unavailable ? 'unavailable' : 'error', error: first.error } };
+}
+
+/** Memory pressure is no error: a probe would restart the node or take its clients away, and only they can purge. */
+function warning(sources: MonitoringSources): string | undefined {
+  const { memoryPressure = 'normal' } = sources.readiness();
+  return memoryPressure === 'normal'
+    ? undefined
+    : `memory pressure is ${memoryPressure}: requests that need more memory are refused`;
 }
 
 function describe({ type, account, stream, consumer, error }: HealthError): object {

@@ -34,3 +34,4 @@ export type {
   WireObject,
 } from './sources.ts';
 export { CpuMeter, jetStreamFields } from './varz.ts';
+export { documentText, TOO_LONG } from './document-text.ts';

@@ -1,6 +1,7 @@
 /** Owns the document `/jsz`: JetStream's usage, and on request accounts, streams and consumers. */
 import { accountTitle } from './account-titles.ts';
-import { formatTime, unlessEmpty } from './format.ts';
+import { LazyList } from './document-text.ts';
+import { formatTime } from './format.ts';
 import { jetStreamAccounts, jetStreamConfig, jetStreamLimits, jetStreamUsage, metaCluster } from './jetstream-facts.ts';
 import { BadParameter, cut, type Query } from './query.ts';
 import type { JetStreamFacts, MonitoringSources, StreamFacts, WireObject } from './sources.ts';
@@ -49,7 +50,7 @@ export function jsz(sources: MonitoringSources, query: Query) {
     ...(facts.meta === undefined ? {} : { meta_cluster: metaCluster(facts.meta) }),
     ...(detail.accounts
       ? {
-          account_details: cut(shown, page).map((name) =>
+          account_details: LazyList.of(cut(shown, page), (name) =>
             accountDetail({ name, title: accountTitle(sources, name) }, boundsOf(name), facts, streams, detail),
           ),
         }
@@ -139,27 +140,23 @@ function accountDetail(
     accounts: 0,
     ha_assets: 0,
     api: { level: 0, ...facts.apiOf(name) },
-    ...(detail.streams
-      ? unlessEmpty(
-          'stream_detail',
-          own.map((stream) => streamDetail(stream, detail)),
-        )
+    ...(detail.streams && own.length > 0
+      ? { stream_detail: LazyList.of(own, (stream) => streamDetail(stream, detail)) }
       : {}),
   };
 }
 
 function streamDetail(stream: StreamFacts, detail: Detail) {
   const { config, ...info } = stream.info();
-  const consumers = detail.consumers ? stream.consumers() : [];
+  const listsConsumers = detail.consumers && stream.consumerCount > 0;
   return {
     name: stream.name,
     ...info,
     ...(detail.config ? { config } : {}),
-    ...unlessEmpty(
-      'consumer_detail',
-      consumers.map((consumer) => consumerDetail(consumer, detail)),
-    ),
-    ...(detail.raft && stream.replicated ? raftGroups(stream, consumers) : {}),
+    ...(listsConsumers
+      ? { consumer_detail: LazyList.of(stream.consumers(), (consumer) => consumerDetail(consumer, detail)) }
+      : {}),
+    ...(detail.raft && stream.replicated ? raftGroups(stream, listsConsumers) : {}),
   };
 }
 
@@ -169,12 +166,10 @@ function consumerDetail(consumer: WireObject, detail: Detail): WireObject {
 }
 
 /** Consumers have no group of their own, but belong to that of their stream. */
-function raftGroups(stream: StreamFacts, consumers: readonly WireObject[]) {
+function raftGroups(stream: StreamFacts, listsConsumers: boolean) {
+  const groupOf = (consumer: WireObject): object => ({ name: consumer['name'], raft_group: stream.groupName });
   return {
     stream_raft_group: stream.groupName,
-    ...unlessEmpty(
-      'consumer_raft_groups',
-      consumers.map((consumer) => ({ name: consumer['name'], raft_group: stream.groupName })),
-    ),
+    ...(listsConsumers ? { consumer_raft_groups: LazyList.of(stream.consumers(), groupOf) } : {}),
   };
 }

@@ -17,6 +17,8 @@ export interface LoadSources {
   refusedPublishes(): Readonly<Record<PublishRefusal, number>>;
   /** Undefined: JetStream is not configured, or not running yet. */
   storage(): StorageLoad | undefined;
+  /** Undefined while the node starts. */
+  memory(): MemoryLoad | undefined;
   /** Usage of the accounts that have a storage limit. */
   accountQuotas(): readonly QuotaLoad[];
   /** All known servers of the cluster, including this one. Empty on a standalone server. */
@@ -40,6 +42,12 @@ export interface StorageLoad {
   readonly limitBytes: Readonly<Record<'file' | 'memory', number>>;
   /** Whether publishes to streams with this storage are refused, unless another replica has room. */
   readonly isFull: Readonly<Record<'file' | 'memory', boolean>>;
+}
+
+/** Bytes of the whole process, and of its JavaScript heap. */
+export interface MemoryLoad {
+  readonly used: Readonly<Record<'process' | 'heap', number>>;
+  readonly limits: Readonly<Record<'process' | 'heap', number>>;
 }
 
 export interface QuotaLoad {

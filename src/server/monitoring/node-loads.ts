@@ -55,6 +55,10 @@ export function createLoadSources(parts: NodeParts): LoadSources {
         isFull: { file: service.isFull('file'), memory: service.isFull('memory') },
       };
     },
+    memory: () => {
+      const guard = running()?.service.memory;
+      return guard && { used: guard.used(), limits: guard.limits };
+    },
     accountQuotas: () => [...(running()?.service.accountUsage() ?? [])],
     nodes: () => {
       const cluster = running()?.cluster;

@@ -202,14 +202,17 @@ function accounts(parts: NodeParts) {
   const { frontEnd, identity } = parts;
   const { systemAccount } = parts.options().security;
   const running = parts.options().jetStream !== undefined;
+  const clients = countByAccount(frontEnd.connections());
+  const links = countByAccount(parts.leafNodes()?.links() ?? []);
+  const trafficOf = frontEnd.trafficByAccount();
   return parts.accounts().map(({ name, jetStream }) => {
-    const { connections, inMessages, inBytes, outMessages, outBytes } = frontEnd.traffic(name);
+    const { connections, inMessages, inBytes, outMessages, outBytes } = trafficOf(name);
     return {
       name,
       isSystem: name === systemAccount,
       jetStream: running && jetStream !== undefined,
-      connections: [...frontEnd.connections()].filter(({ account }) => account === name).length,
-      leafNodes: [...(parts.leafNodes()?.links() ?? [])].filter(({ account }) => account === name).length,
+      connections: clients.get(name) ?? 0,
+      leafNodes: links.get(name) ?? 0,
       totalConnections: connections,
       subscriptions: frontEnd.router.account(name).subscriptions,
       sentMsgs: outMessages,
@@ -220,6 +223,12 @@ function accounts(parts: NodeParts) {
       updatedUs: identity.startedUs,
     };
   });
+}
+
+function countByAccount(items: Iterable<{ readonly account: string | undefined }>): Map<string | undefined, number> {
+  const counts = new Map<string | undefined, number>();
+  for (const { account } of items) counts.set(account, (counts.get(account) ?? 0) + 1);
+  return counts;
 }
 
 function jetStreamFacts(parts: NodeParts): JetStreamFacts | undefined {
@@ -343,24 +352,27 @@ function streamFacts({ service, cluster }: RunningJetStream, local: LocalStream)
   };
 }
 
-function consumerJson(
+function* consumerJson(
   service: JetStreamService,
   cluster: ClusterNode,
   assignment: StreamAssignment,
   { instance, consumers, leaderSinceUs }: LocalStream,
 ) {
   const view = { status: instance.status, leaderSinceUs };
-  const infos = consumers.names().flatMap((name) => consumers.info(name) ?? []);
-  return infos.map((info) => ({
-    ...consumerInfoJson(info, {
-      stream: assignment.name,
-      metadata: dynamicMetadata(info.config.metadata, service.backend.serverVersion),
-      cluster: cluster.clustered
-        ? consumerClusterJson({ backend: service.backend, assignment, view }, info)
-        : undefined,
-      nowUs: service.backend.runtime.wallUs(),
-    }),
-  }));
+  for (const name of consumers.names()) {
+    const info = consumers.info(name);
+    if (info === undefined) continue;
+    yield {
+      ...consumerInfoJson(info, {
+        stream: assignment.name,
+        metadata: dynamicMetadata(info.config.metadata, service.backend.serverVersion),
+        cluster: cluster.clustered
+          ? consumerClusterJson({ backend: service.backend, assignment, view }, info)
+          : undefined,
+        nowUs: service.backend.runtime.wallUs(),
+      }),
+    };
+  }
 }
 
 const RAFT_ROLES = {
@@ -409,6 +421,7 @@ function readiness(parts: NodeParts): Readiness {
     missingListeners: missingListeners(parts),
     jetStream: !configured ? 'off' : running === undefined ? 'down' : 'running',
     meta: metaReadiness(running),
+    memoryPressure: running?.service.memory.pressure,
     assets: () => (running === undefined ? [] : assetReadiness(running)),
   };
 }

@@ -4,6 +4,7 @@
  */
 import type { AccountOptions, ServerOptions } from '../config/index.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { MemoryPressure } from '../../base/memory-pressure.ts';
 import type { ConnectionFacts, SubscriptionFacts } from './connection-facts.ts';
 import type { LoadSources } from './loads.ts';
 
@@ -215,7 +216,7 @@ export interface StreamFacts {
   /**
    * Returns the consumers as in `CONSUMER.INFO`. Of consumers without data on this replica only the names are known.
    */
-  consumers(): readonly WireObject[];
+  consumers(): Iterable<WireObject>;
 }
 
 export interface RaftGroupFacts {
@@ -250,6 +251,8 @@ export interface Readiness {
   readonly jetStream: 'off' | 'down' | 'running';
   /** Whether this server's copy of the cluster's catalogue is known to be up to date. */
   readonly meta: 'standalone' | 'recovering' | 'leaderless' | 'behind' | 'current';
+  /** Undefined: normal. */
+  readonly memoryPressure?: MemoryPressure | undefined;
   /** Returns all streams that are assigned to this server. */
   assets(): readonly AssetReadiness[];
 }

@@ -6,7 +6,14 @@
 import type { Logger } from '../../base/logger.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
-import { BadParameter, CpuMeter, type MonitoringEndpoints, type MonitoringSources } from '../monitoring/index.ts';
+import {
+  BadParameter,
+  documentText,
+  TOO_LONG,
+  CpuMeter,
+  type MonitoringEndpoints,
+  type MonitoringSources,
+} from '../monitoring/index.ts';
 import type { ReceivedMessage, Router } from '../router/types.ts';
 import { BadRequest, connectionId, isMeant, list, parametersOf, parseBody } from './request.ts';
 import type { ServerHeader } from './server-header.ts';
@@ -152,7 +159,8 @@ export class SystemServices {
       answer = this.#failure(error, message.subject);
     }
     if (answer === undefined || message.reply === '') return;
-    this.#router.publish(account, { subject: message.reply, payload: Buffer.from(JSON.stringify(answer)) });
+    const text = (await documentText(answer, 0, this.#options.sources)) ?? JSON.stringify(this.#failed(503, TOO_LONG));
+    this.#router.publish(account, { subject: message.reply, payload: Buffer.from(text) });
     this.#router.flushSoon();
   }
 
@@ -201,7 +209,8 @@ export class SystemServices {
       case 'JSZ': {
         parameters.set('accounts', 'true');
         const { value } = await endpoints.document('/jsz', parameters);
-        return this.#enveloped((value as { account_details?: object[] }).account_details?.[0]);
+        const [detail] = (value as { account_details?: Iterable<object> }).account_details ?? [];
+        return this.#enveloped(detail);
       }
       default:
         if (document === 'SUBSZ') parameters.set('subs', 'true');

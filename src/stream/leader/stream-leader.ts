@@ -31,7 +31,14 @@ import { MessageReader } from '../records/message-reader.ts';
 import { PurgeKeeper } from '../removal/purge-keeper.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import type { StreamClock } from '../stream-clock.ts';
-import type { OperationResult, StreamConfig, StreamOperation, StreamReader, Submission } from '../types.ts';
+import type {
+  OperationResult,
+  StreamConfig,
+  StreamExtension,
+  StreamOperation,
+  StreamReader,
+  Submission,
+} from '../types.ts';
 import type { UpkeepContext } from './upkeep-context.ts';
 import { Upkeep } from './upkeep.ts';
 
@@ -52,7 +59,7 @@ export interface LeaderSurroundings {
   readonly gate: StoreGate | undefined;
   /** Number of messages per step of a purge. */
   readonly purgeStep: number;
-  readonly consumerCount: () => number;
+  readonly extension: () => StreamExtension;
   /** Returns whether all members know the rules of an apply level. */
   readonly rulesAreKnown: (level: number) => boolean;
   /** Called before messages are proposed to an idle group. */
@@ -196,7 +203,7 @@ export class StreamLeader {
   }
 
   #newPurgeKeeper(): PurgeKeeper {
-    const { runtime, purgeStep, consumerCount, rulesAreKnown } = this.#surroundings;
+    const { runtime, purgeStep, extension, rulesAreKnown } = this.#surroundings;
     const { store, purges } = this.#state;
     return new PurgeKeeper(
       {
@@ -204,7 +211,7 @@ export class StreamLeader {
         propose: (step) => this.#log(rulesAreKnown(LEVEL_2) ? { ...step, freesIds: true } : step),
         pause: () => yieldToEventLoop(runtime),
         messagesPerStep: purgeStep,
-        consumerCount,
+        consumers: extension(),
       },
       purges,
     );

@@ -1,12 +1,13 @@
 /**
- * Owns the refusal of publishes when the leader's node has too little storage for them. They are refused before they
+ * Owns the refusal of publishes when the leader's node has too little storage for them, or a replica's node too little memory. They are refused before they
  * are proposed, so that all replicas apply the same entries.
  */
-import type { ApiError } from '../../base/api-errors.ts';
+import { INSUFFICIENT_RESOURCES, type ApiError } from '../../base/api-errors.ts';
 import { NoRoomError, UnavailableError } from '../../base/errors.ts';
 import { emptyMessageView, readMessage } from '../messages/message-format.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import type { Submission } from '../types.ts';
+import { IndexGrowth } from './index-growth.ts';
 import type { Proposer } from './proposer.ts';
 import type { PublishReplies } from './publish-replies.ts';
 import { SplitSubmission } from './split-submission.ts';
@@ -19,6 +20,8 @@ export type Shortage =
 export interface StoreGate {
   /** Called before the stream grows by up to `bytes`. Undefined if that is allowed. */
   shortage(bytes: number): Shortage | undefined;
+  /** True while the stream must not get many more subjects or message ids. */
+  isShortOfMemory(): boolean;
   /** Reports the bytes that the stream contains now, including those being stored. */
   holds(bytes: number): void;
 }
@@ -46,7 +49,7 @@ export class StoreAdmission {
   submit(submission: Submission): void {
     const { messages, count } = submission;
     const shortage = this.#shortage(messages.length + count * MAX_EXTRA_BYTES);
-    if (shortage === undefined) this.#options.take(submission);
+    if (shortage === undefined) this.#take(submission);
     else if (shortage.kind === 'moving') submission.settle({ kind: 'refused', reason: 'notLeader' });
     else this.#takeWhatFits(submission, shortage);
     this.noteHeld();
@@ -58,6 +61,7 @@ export class StoreAdmission {
     if (shortage?.kind === 'refused') throw new NoRoomError(shortage.error.description);
     if (shortage?.kind === 'moving')
       throw new UnavailableError('notLeader', 'the stream moves to a node that has room');
+    if (this.#forbiddenGrowth(bytes) !== undefined) throw new NoRoomError(INSUFFICIENT_RESOURCES.description);
   }
 
   /** Reports the stream's size. Call it when stored messages, or those being stored, have changed. */
@@ -82,6 +86,49 @@ export class StoreAdmission {
     return maxBytes > 0 ? Math.max(0, Math.min(bytes, maxBytes - this.#heldBytes())) : bytes;
   }
 
+  /** Undefined if the indexes may grow. */
+  #forbiddenGrowth(bytes: number): IndexGrowth | undefined {
+    if (this.#options.gate?.isShortOfMemory() !== true) return undefined;
+    const growth = new IndexGrowth(this.#options.state, this.#growth(bytes) === 0);
+    return growth.isPossible ? growth : undefined;
+  }
+
+  #take(submission: Submission): void {
+    const growth = this.#forbiddenGrowth(submission.messages.length);
+    if (growth === undefined) this.#options.take(submission);
+    else this.#takeKnown(submission, growth);
+  }
+
+  /** Accepts the messages that add nothing to the indexes, and answers the others with an error. */
+  #takeKnown(submission: Submission, growth: IndexGrowth): void {
+    const { messages, count, isSourced = false, batchReplies } = submission;
+    const known = new Map<number, Buffer>();
+    for (
+      let ordinal = 0, at = 0;
+      ordinal < count && readMessage(messages, at, messages.length, this.#view);
+      ordinal++
+    ) {
+      if (!growth.grows(this.#view)) known.set(ordinal, messages.subarray(at, this.#view.end));
+      // A source continues after the last message that was stored, so none may be left out.
+      else if (isSourced) break;
+      at = this.#view.end;
+    }
+    if (known.size === count) {
+      this.#options.take(submission);
+      return;
+    }
+    // A fast batch's replies refer to messages by position, so its submission can't be split.
+    if (batchReplies !== undefined) known.clear();
+    const split = new SplitSubmission(submission, this.#options.replies);
+    const reply = this.#options.replies.error(INSUFFICIENT_RESOURCES);
+    for (let ordinal = 0; ordinal < count; ordinal++) if (!known.has(ordinal)) split.answer(ordinal, reply);
+    if (known.size > 0) {
+      const settle = split.part([...known.keys()]);
+      this.#options.take({ messages: Buffer.concat([...known.values()]), count: known.size, isSourced, settle });
+    }
+    split.close();
+  }
+
   /** Accepts the first messages as long as there is room, and answers the others with the error. */
   #takeWhatFits(submission: Submission, { error, roomBytes }: Extract<Shortage, { readonly kind: 'refused' }>): void {
     const { messages, count, isSourced = false } = submission;
@@ -91,7 +138,7 @@ export class StoreAdmission {
     for (let ordinal = ordinals.length; ordinal < count; ordinal++) split.answer(ordinal, reply);
     if (ordinals.length > 0) {
       const settle = split.part(ordinals);
-      this.#options.take({ messages: messages.subarray(0, end), count: ordinals.length, isSourced, settle });
+      this.#take({ messages: messages.subarray(0, end), count: ordinals.length, isSourced, settle });
     }
     split.close();
   }

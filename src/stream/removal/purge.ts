@@ -16,8 +16,10 @@ import type { OperationResult, StreamExtension, StreamOperation, SubjectFilter }
 
 /** Number of live messages that one step covers. */
 export const MESSAGES_PER_PURGE_STEP = 16_384;
-/** Most messages that one step removes, times the consumers of the stream. */
+/** Most notifications of consumers that one step causes. */
 const NOTIFICATIONS_PER_STEP = 131_072;
+/** Finding the consumers of a message takes about as long as this many notifications. */
+const LOOKUP_COST = 64;
 
 export type Purge = Extract<StreamOperation, { readonly op: 'purge' }>;
 
@@ -75,7 +77,7 @@ export interface PurgeContext {
   propose(step: PurgeStep): Promise<OperationResult>;
   readonly pause: YieldTurn;
   readonly messagesPerStep: number;
-  readonly consumerCount: () => number;
+  readonly consumers: Pick<StreamExtension, 'consumerCount' | 'concernedBy'>;
 }
 
 /**
@@ -128,10 +130,15 @@ function shortened(
   step: { readonly filter: string; readonly from: number; readonly below: number },
   context: PurgeContext,
 ): number {
-  const limit = Math.ceil(NOTIFICATIONS_PER_STEP / context.consumerCount());
-  if (limit >= context.messagesPerStep) return step.below;
-  const seqs = collectMatching(context.store, requestedFilter([step.filter]), { ...step, limit: limit + 1 });
-  return seqs[limit] ?? step.below;
+  const { store, consumers, messagesPerStep } = context;
+  if (consumers.consumerCount() * messagesPerStep <= NOTIFICATIONS_PER_STEP) return step.below;
+  let left = NOTIFICATIONS_PER_STEP;
+  const limit = NOTIFICATIONS_PER_STEP / LOOKUP_COST + 1;
+  for (const seq of collectMatching(store, requestedFilter([step.filter]), { ...step, limit })) {
+    if (left <= 0) return seq;
+    left -= LOOKUP_COST + (consumers.concernedBy?.(store.subjects.bytesOf(store.subjectOf(seq))) ?? 0);
+  }
+  return step.below;
 }
 
 /** The sequence after the next `messages` live messages from `from` on; `end` if no others follow before it. */

@@ -9,7 +9,7 @@ const FIRST_SLOTS = 32;
 /** The table is divided at this many ids, and joined again at an eighth of it. */
 const SHARD_AT = 16_384;
 const SHARD_BITS = 10;
-/** A shard is at most half full, and is halved if fewer than one of this many slots is in use. */
+/** A shard is at most half full, and is halved if fewer than one of about this many slots is in use. */
 const SPARSE = 8;
 
 export class SlotTable {
@@ -61,7 +61,8 @@ export class SlotTable {
     }
     slots[gap] = NONE;
     this.#size--;
-    if (--this.#held[number]! * SPARSE < slots.length && slots.length > FIRST_SLOTS) {
+    // Shards empty at the same rate. Different limits keep them from all shrinking in the same step of a purge.
+    if (--this.#held[number]! * (SPARSE + (number & 7)) < slots.length && slots.length > FIRST_SLOTS) {
       this.#resize(number, slots.length / 2);
     }
     if (this.#bits !== 0 && this.#size * SPARSE < SHARD_AT) this.#divide(0);

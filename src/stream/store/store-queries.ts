@@ -11,8 +11,10 @@ import { sortDistinct } from './sorted-distinct.ts';
 import { SubjectIdMatcher } from './subject-id-matcher.ts';
 import type { SubjectFilter } from '../types.ts';
 
-/** Sequences checked between two pauses: about a millisecond of work. */
-const SEQS_PER_TURN = 250_000;
+/** Sequences checked between two pauses: a few milliseconds of work. */
+const SEQS_PER_TURN = 100_000;
+/** If a filter may match more subjects than this, collecting them would take longer than finding a message. */
+const MAX_SELECTED = 250_000;
 
 /** Lets other work run. Afterwards the store may have been replaced. */
 export type YieldTurn = () => Promise<void>;
@@ -60,7 +62,7 @@ export async function nextSeqOf(
       const next = store.nextLive(position);
       return next > store.lastSeq ? 0 : next;
     }
-    const found = scanForNext(store, store.subjects.select(filter), position);
+    const found = findNext(store, filter, position);
     if (!found.unfinished) return found.seq;
     position = found.seq;
     await pause();
@@ -71,7 +73,12 @@ export async function nextSeqOf(
  * `unfinished`: no match below `seq`, where the search must continue. Otherwise `seq` is the result, 0 if there is
  * none.
  */
-function scanForNext(store: MessageStore, wanted: IdSet, from: number): { seq: number; unfinished: boolean } {
+function findNext(store: MessageStore, filter: SubjectFilter, from: number): { seq: number; unfinished: boolean } {
+  if (store.subjects.mostMatching(filter) > MAX_SELECTED) {
+    const matcher = new SubjectIdMatcher(store.subjects, filter);
+    return scanForNext(store, { has: (id) => matcher.matches(id) }, from);
+  }
+  const wanted = store.subjects.select(filter);
   if (wanted.isFew) {
     let least = Infinity;
     for (const id of wanted.few) {
@@ -80,6 +87,10 @@ function scanForNext(store: MessageStore, wanted: IdSet, from: number): { seq: n
     }
     return { seq: least === Infinity ? 0 : least, unfinished: false };
   }
+  return scanForNext(store, wanted, from);
+}
+
+function scanForNext(store: MessageStore, wanted: Pick<IdSet, 'has'>, from: number): ReturnType<typeof findNext> {
   let looked = 0;
   for (let block = store.table.from(from); block !== undefined; block = store.table.after(block)) {
     if (looked > SEQS_PER_TURN) return { seq: block.firstSeq, unfinished: true };

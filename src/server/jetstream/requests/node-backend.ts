@@ -19,6 +19,7 @@ import type {
   AccountUsage,
   Api,
   ApiBackend,
+  ApiMemory,
   ApiRequest,
   ApiResponse,
   JsonResponse,
@@ -81,6 +82,7 @@ export interface NodeBackendOptions {
   /** See `ApiBackend.strict`. */
   readonly strict: boolean;
   readonly serverLimits: ServerLimits;
+  readonly memory: ApiMemory;
 }
 
 export class NodeBackend implements ApiBackend {
@@ -90,6 +92,7 @@ export class NodeBackend implements ApiBackend {
   readonly systemAccount: string;
   readonly strict: boolean;
   readonly serverLimits: ServerLimits;
+  readonly memory: ApiMemory;
   readonly catalogue: Catalogue;
   readonly #archives: ArchiveService;
   readonly #mirrors: DirectMirrors;
@@ -109,6 +112,7 @@ export class NodeBackend implements ApiBackend {
     this.#accounts = options.accounts;
     this.strict = options.strict;
     this.serverLimits = options.serverLimits;
+    this.memory = options.memory;
     this.#cluster = options.cluster;
     this.#route = options.route;
     this.#streams = options.streams;

@@ -2,6 +2,7 @@
  * Owns watching the free space of this node. Reports it to the other nodes, so that new replicas are placed where there
  * is room. If it runs low, tells the operator and transfers leadership of the meta group.
  */
+import type { MemoryPressure } from '../../../base/memory-pressure.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { ClusterNode } from '../../../cluster/index.ts';
 import { META_GROUP } from '../../../raft/index.ts';
@@ -22,6 +23,7 @@ export interface NodeSpaceOptions {
   readonly lowOnSpace: () => boolean;
   /** True if this node stores no further data of this kind. */
   readonly isFull: (storage: Storage) => boolean;
+  readonly memoryPressure: () => MemoryPressure;
   /** Called once when space runs low. */
   readonly outOfSpace: () => void;
 }
@@ -29,6 +31,7 @@ export interface NodeSpaceOptions {
 export class NodeSpace {
   readonly #options: NodeSpaceOptions;
   #told = { fileBytes: -Infinity, memoryBytes: -Infinity, filesFull: false, memoryFull: false };
+  #toldPressure: MemoryPressure = 'normal';
   #wasLow = false;
   #timer: Timer | undefined;
 
@@ -60,14 +63,22 @@ export class NodeSpace {
     const fileBytes = isLow ? 0 : Math.max(0, maxFileBytes - taken.file);
     const memoryBytes = Math.max(0, maxMemoryBytes - taken.memory);
     const [filesFull, memoryFull] = [isFull('file'), isFull('memory')];
+    const memoryPressure = this.#options.memoryPressure();
     const isNews =
+      memoryPressure !== this.#toldPressure ||
       filesFull !== this.#told.filesFull ||
       memoryFull !== this.#told.memoryFull ||
       Math.abs(fileBytes - this.#told.fileBytes) > maxFileBytes * WORTH_TELLING ||
       Math.abs(memoryBytes - this.#told.memoryBytes) > maxMemoryBytes * WORTH_TELLING;
     if (!isNews) return;
     this.#told = { fileBytes, memoryBytes, filesFull, memoryFull };
-    cluster.setAvailable({ ...this.#told, fileLimitBytes: maxFileBytes, memoryLimitBytes: maxMemoryBytes });
+    this.#toldPressure = memoryPressure;
+    cluster.setAvailable({
+      ...this.#told,
+      memoryPressure,
+      fileLimitBytes: maxFileBytes,
+      memoryLimitBytes: maxMemoryBytes,
+    });
   }
 
   /** For each stream on this node, what it stores or what it may reserve, whichever is more. */

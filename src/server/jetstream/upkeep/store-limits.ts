@@ -1,14 +1,18 @@
 /**
  * Owns limiting what leaders of streams may store on this node: nothing if the disk is almost full, and otherwise up to
  * the limits of server and account. Deletes, purges and acks are always possible. A stream without room is led by
- * another member with room: publishes wait for that, and are refused only if there is no such member.
+ * another member with room: publishes wait for that, and are refused only if there is no such member. Memory is
+ * different: every replica needs it, so the member with the highest pressure decides.
  */
 import { INSUFFICIENT_RESOURCES } from '../../../base/api-errors.ts';
+import type { MemoryPressure } from '../../../base/memory-pressure.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { Shortage, StoreGate } from '../../../stream/index.ts';
 import type { ServerLimits } from '../../api/index.ts';
 import type { AccountQuotas } from './account-quotas.ts';
 import type { Storage, StoreLedger } from './store-ledger.ts';
+
+const NO_MEMORY: Shortage = { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 };
 
 export interface StoreLimitsOptions {
   readonly ledger: StoreLedger;
@@ -19,6 +23,8 @@ export interface StoreLimitsOptions {
   readonly hasFileLimit: boolean;
   /** True if the disk is almost full. */
   readonly lowOnSpace: () => boolean;
+  /** The highest memory pressure among the connected members of a stream. */
+  readonly pressureOf: (group: GroupId) => MemoryPressure;
   /** Returns true if another member with room is about to lead the stream. */
   readonly seekRoom: (group: GroupId, storage: Storage) => boolean;
 }
@@ -43,9 +49,13 @@ export class StoreLimits {
     readonly replicas: () => number;
   }): StoreGate {
     const { account, group, storage } = stream;
+    const { pressureOf } = this.#options;
     return {
       holds: this.#options.ledger.stream(account, storage, stream.replicas),
+      isShortOfMemory: () => pressureOf(group) !== 'normal',
       shortage: (bytes) => {
+        const pressure = pressureOf(group);
+        if (bytes > 0 && (pressure === 'critical' || (pressure === 'high' && storage === 'memory'))) return NO_MEMORY;
         const isLow = this.#isLow(storage);
         const roomBytes = isLow ? 0 : this.#roomBytes(storage);
         // A stream that removes as much as it stores needs no additional room.

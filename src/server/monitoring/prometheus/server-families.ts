@@ -1,4 +1,5 @@
 /** Owns the metrics of the server itself: its version, its clients, and refused requests. */
+import { MEMORY_PRESSURES } from '../../../base/memory-pressure.ts';
 import { healthOfNode } from '../healthz.ts';
 import { byWord, single, type Family } from './family.ts';
 
@@ -28,6 +29,22 @@ export const SERVER_FAMILIES: readonly Family[] = [
     'Replicas of streams on this server that /healthz reports as unhealthy.',
     ({ survey }) => survey.totals.unhealthy,
   ),
+  single(
+    'gauge',
+    'millrace_memory_pressure',
+    '0: normal. 1: new subjects, message ids, consumers and streams are refused. 2: all growth is refused.',
+    ({ sources }) => MEMORY_PRESSURES.indexOf(sources.readiness().memoryPressure ?? 'normal'),
+  ),
+  byWord('gauge', 'millrace_memory_used_bytes', {
+    help: 'Memory that counts towards the limit, of the whole process or of its heap.',
+    label: 'of',
+    values: ({ sources }) => sources.loads.memory()?.used ?? {},
+  }),
+  byWord('gauge', 'millrace_memory_limit_bytes', {
+    help: 'Memory at which the process would end.',
+    label: 'of',
+    values: ({ sources }) => sources.loads.memory()?.limits ?? {},
+  }),
   single('gauge', 'millrace_connections', 'Open client connections.', ({ sources }) => sources.loads.connectionCount()),
   single('gauge', 'millrace_connections_limit', 'Client connections that may be open at once.', ({ sources }) => {
     const { maxConnections } = sources.options();

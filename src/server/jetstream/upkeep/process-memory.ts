@@ -1,0 +1,66 @@
+/** Owns measuring the memory of this process, and asking V8 to collect its garbage. */
+import { readFileSync } from 'node:fs';
+import { getHeapStatistics } from 'node:v8';
+import { measureMemory } from 'node:vm';
+import { memoryLimitBytes } from '../../../base/memory-limit.ts';
+
+const MIB = 2 ** 20;
+/** Allowance for memory that V8 doesn't count: LevelDB, stacks, and gaps between allocations. */
+const UNCOUNTED_BYTES = 64 * MIB;
+const UNCOUNTED_SHARE = 0.25;
+/** If no option sets the limit of the old generation, V8 gives it at least this share of the whole heap's limit. */
+const OLD_SHARE = 0.95;
+
+/** Bytes of the whole process, and of the JavaScript heap. Each has a limit that ends the process. */
+export interface MemoryAmounts {
+  readonly process: number;
+  readonly heap: number;
+}
+
+export interface MemoryMeter {
+  readonly limits: MemoryAmounts;
+  /** What is in use now, including garbage. */
+  read(): MemoryAmounts;
+  /** Resolves after a full collection, most of which runs in small steps. */
+  collect(): Promise<unknown>;
+}
+
+export class ProcessMemory implements MemoryMeter {
+  readonly limits = { process: memoryLimitBytes(), heap: heapLimitBytes() };
+
+  read(): MemoryAmounts {
+    const { heapUsed, heapTotal, arrayBuffers, rss } = process.memoryUsage();
+    // Memory that was freed may stay resident in the allocator, which uses it again. Counting all of that could keep a node
+    // refusing after a purge.
+    const most = (heapTotal + arrayBuffers) * (1 + UNCOUNTED_SHARE) + UNCOUNTED_BYTES;
+    return { process: Math.min(anonymousBytes() ?? rss, most), heap: heapUsed };
+  }
+
+  /** No other interface of Node.js starts an incremental collection. Its warning about being experimental is dropped. */
+  collect(): Promise<unknown> {
+    const emitWarning = process.emitWarning.bind(process);
+    process.emitWarning = () => undefined;
+    try {
+      return measureMemory({ execution: 'eager' });
+    } finally {
+      process.emitWarning = emitWarning;
+    }
+  }
+}
+
+/** Resident memory without the pages of files, which the kernel can take back. Undefined on systems other than Linux. */
+function anonymousBytes(): number | undefined {
+  try {
+    const kibibytes = /^RssAnon:\s+(\d+)/m.exec(readFileSync('/proc/self/status', 'latin1'))?.[1];
+    return kibibytes === undefined ? undefined : Number(kibibytes) * 1024;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The limit of the old generation. V8 reports only its sum with that of the young one. */
+function heapLimitBytes(): number {
+  const options = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
+  const mebibytes = [...options.matchAll(/--max[-_]old[-_]space[-_]size=([1-9]\d*)/g)].at(-1)?.[1];
+  return mebibytes === undefined ? getHeapStatistics().heap_size_limit * OLD_SHARE : Number(mebibytes) * MIB;
+}

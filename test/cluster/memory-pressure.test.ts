@@ -1,0 +1,85 @@
+/** A real cluster in which one follower runs short of memory. A buffer in its process stands for other streams. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { connect } from 'nats';
+import { startServers, type ServerProcess } from '../harness/server-process.ts';
+import { waitFor } from '../harness/wait-for.ts';
+
+const LIMIT_BYTES = 400 * 2 ** 20;
+/** Each signal fills the process up to 325 MiB, or frees that memory again. The pressure is high from 300 to 350. */
+const BALLAST = `
+  let ballast;
+  process.on('SIGWINCH', () => {
+    const kibibytes = /RssAnon:\\s+(\\d+)/.exec(require('node:fs').readFileSync('/proc/self/status', 'utf8'))[1];
+    ballast = ballast === undefined ? Buffer.alloc(325 * 2 ** 20 - kibibytes * 1024, 1) : undefined;
+  });
+`;
+
+async function page({ monitorPort }: ServerProcess, path: string): Promise<string> {
+  const response = await fetch(`http://127.0.0.1:${monitorPort}${path}`);
+  return `${response.status} ${await response.text()}`;
+}
+
+test(
+  'a leader refuses growth while a follower is short of memory, serves the rest, and then recovers',
+  { skip: process.platform !== 'linux' },
+  async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'millrace-ballast-'));
+    t.after(() => {
+      rmSync(directory, { recursive: true });
+    });
+    writeFileSync(join(directory, 'ballast.cjs'), BALLAST);
+    const env = {
+      MILLRACE_MEMORY_LIMIT: String(LIMIT_BYTES),
+      NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --require "${join(directory, 'ballast.cjs')}"`,
+    };
+    const servers = await startServers({ nodes: 3, env });
+    const connection = await connect({ servers: servers.urls, reconnect: false });
+    t.after(async () => {
+      await connection.close();
+      await servers.stop('SIGKILL');
+    });
+    const ask = async (subject: string, body: object = {}): Promise<number | 'ok'> => {
+      const reply = await connection.request(subject, JSON.stringify(body), { timeout: 60_000 });
+      return reply.json<{ error?: { err_code: number } }>().error?.err_code ?? 'ok';
+    };
+    const addStream = (name: string, config: object): Promise<number | 'ok'> =>
+      ask(`$JS.API.STREAM.CREATE.${name}`, { name, subjects: [`${name}.>`], num_replicas: 3, ...config });
+    const addConsumer = (name: string): Promise<number | 'ok'> =>
+      ask(`$JS.API.CONSUMER.CREATE.KEYS.${name}`, { stream_name: 'KEYS', config: { durable_name: name } });
+    await waitFor('a stream', async () => (await addStream('KEYS', {})) === 'ok');
+    assert.deepEqual([await addStream('RAM', { storage: 'memory' }), await addConsumer('early')], ['ok', 'ok']);
+    await Promise.all(Array.from({ length: 1100 }, (_, key) => ask(`KEYS.${key}`)));
+
+    const jsm = await connection.jetstreamManager();
+    const { cluster } = await jsm.streams.info('KEYS');
+    const follower = servers.nodes.find(({ name }) => name !== cluster?.leader)!;
+    process.kill(follower.pid!, 'SIGWINCH');
+    let key = 2000;
+    await waitFor('a refusal', async () => (await ask(`KEYS.${key++}`)) === 10023);
+    await waitFor('a refusal in memory', async () => (await ask('RAM.a')) === 10023);
+    await waitFor('a refused stream', async () => (await addStream(`LATE${key++}`, {})) === 10028);
+    await waitFor('high pressure', async () =>
+      (await page(follower, '/metrics')).includes('\nmillrace_memory_pressure 1\n'),
+    );
+    await waitFor('a write to a known subject', async () => (await ask('KEYS.7')) === 'ok');
+    assert.deepEqual([await addConsumer('late'), await addConsumer('early')], [10023, 'ok']);
+    assert.equal(await ask('$JS.API.STREAM.MSG.GET.KEYS', { last_by_subj: 'KEYS.7' }), 'ok');
+    assert.equal(await ask('$JS.API.STREAM.PURGE.KEYS', { filter: 'KEYS.8' }), 'ok');
+    assert.match(
+      await page(follower, '/healthz?js-server-only=1'),
+      /^200 \{"status":"ok","warning":"memory pressure is high/,
+    );
+    assert.equal(await addStream('ELSEWHERE', { num_replicas: 2 }), 'ok');
+    const placed = (await jsm.streams.info('ELSEWHERE')).cluster;
+    assert.ok(placed?.leader !== follower.name && placed?.replicas?.every(({ name }) => name !== follower.name));
+
+    process.kill(follower.pid!, 'SIGWINCH');
+    await waitFor('a new subject', async () => (await ask('KEYS.new')) === 'ok');
+    assert.equal(await addConsumer('late'), 'ok');
+    assert.match(await follower.log(), /\[WRN\] memory\.high .*\[INF\] memory\.normal /s);
+  },
+);

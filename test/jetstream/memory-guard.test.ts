@@ -1,0 +1,96 @@
+/** Tests the decision about memory pressure, with a meter whose live bytes and garbage the test sets. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { silentLogger } from '../../src/base/logger.ts';
+import { MemoryGuard } from '../../src/server/jetstream/upkeep/memory-guard.ts';
+import { FakeRuntime } from '../stream/stream-fixture.ts';
+
+const MIB = 2 ** 20;
+
+/** A node with 256 MiB, so its reserve begins at 192, and with a heap of 100 MiB. All amounts are in MiB. */
+class Node {
+  live = { process: 50, heap: 20 };
+  garbage = { process: 0, heap: 0 };
+  collections = 0;
+  readonly changes: string[] = [];
+  readonly guard: MemoryGuard;
+  readonly #runtime = new FakeRuntime();
+
+  constructor() {
+    const amount = (kind: 'process' | 'heap'): number => (this.live[kind] + this.garbage[kind]) * MIB;
+    this.guard = new MemoryGuard({
+      runtime: this.#runtime,
+      logger: silentLogger,
+      changed: () => this.changes.push(this.guard.pressure),
+      meter: {
+        limits: { process: 256 * MIB, heap: 100 * MIB },
+        read: () => ({ process: amount('process'), heap: amount('heap') }),
+        collect: () => {
+          this.collections++;
+          this.garbage = { process: 0, heap: 0 };
+          return Promise.resolve();
+        },
+      },
+    });
+    this.guard.start();
+  }
+
+  /** Returns the pressure after `ms`. */
+  async after(ms: number): Promise<string> {
+    for (let passed = 0; passed < ms; passed += 100) {
+      this.#runtime.advance(100);
+      await Promise.resolve();
+    }
+    return this.guard.pressure;
+  }
+}
+
+test('garbage is collected instead of raising the pressure, and a node far from its limit collects nothing', async () => {
+  const node = new Node();
+  assert.deepEqual([await node.after(5000), node.collections], ['normal', 0]);
+  node.garbage = { process: 170, heap: 75 };
+  assert.deepEqual([await node.after(5000), node.collections, node.changes], ['normal', 1, []]);
+});
+
+test('the pressure follows live memory up, and falls only well below where it rose', async () => {
+  const node = new Node();
+  const pressures: string[] = [];
+  for (const process of [191, 193, 225, 220, 215, 188, 185]) {
+    node.live.process = process;
+    pressures.push(await node.after(1000));
+  }
+  assert.deepEqual(pressures, ['normal', 'high', 'critical', 'critical', 'high', 'high', 'normal']);
+  assert.deepEqual(node.changes, ['high', 'critical', 'high', 'normal']);
+});
+
+test('a full heap counts by itself, and an idle node notices when its content has become garbage', async () => {
+  const node = new Node();
+  node.live.heap = 75;
+  assert.equal(await node.after(1500), 'high');
+  node.live.heap = 20;
+  node.garbage.heap = 55;
+  assert.equal(await node.after(2500), 'normal');
+});
+
+test('a process close to being killed is critical until a collection has freed its garbage', async () => {
+  const node = new Node();
+  node.garbage.process = 190;
+  await node.after(1500);
+  assert.deepEqual(node.changes, ['critical', 'normal']);
+});
+
+test('large requests get memory only while all of them together fit, and small ones always do', async () => {
+  const node = new Node();
+  const ask = (mebibytes: number): Promise<string> | undefined =>
+    node.guard.lend(mebibytes * MIB, () => Promise.resolve('ran'));
+  const together = [ask(80), ask(80), ask(80), ask(0.5)];
+  assert.deepEqual(
+    together.map((answer) => answer !== undefined),
+    [true, true, false, true],
+  );
+  await together[0];
+  assert.equal(await ask(80), 'ran');
+  node.live.process = 195;
+  await node.after(1000);
+  assert.deepEqual([await ask(2), await ask(0.5)], [undefined, 'ran']);
+});
