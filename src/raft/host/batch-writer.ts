@@ -52,7 +52,11 @@ export class BatchWriter {
    * turn. A commit waits for a follower's disk, and that can't begin before the frame has left.
    */
   letFramesGoFirst(): void {
-    if (this.#isPostponed || this.#waiting.size === 0 || this.#batchesInFlight > 0) return;
+    if (this.#waiting.size > 0) this.#postpone();
+  }
+
+  #postpone(): void {
+    if (this.#isPostponed || this.#batchesInFlight > 0) return;
     this.#isPostponed = true;
     this.#options.runtime.defer(this.#resume);
   }
@@ -106,6 +110,8 @@ export class BatchWriter {
       if (!(error instanceof StorageError)) throw error;
     }
     if (--this.#batchesInFlight === 0) this.#release();
+    // A write without sync ends at once. Every other group of this turn would get a batch, and a page, of its own.
+    if (this.#storage.hasUnsyncedWrites) this.#postpone();
     free();
   }
 

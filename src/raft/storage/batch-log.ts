@@ -24,7 +24,9 @@ import type { SegmentFile, SegmentFiles } from './segment-files.ts';
 
 const SCAN_WINDOW_BYTES = 1024 * 1024;
 const GLANCE_WINDOW_BYTES = 32 * 1024;
-const SEGMENTS_REMEMBERED = 3;
+/** The large values of the latest segments are remembered, up to these numbers. */
+const SEGMENTS_REMEMBERED = 32;
+const VALUES_REMEMBERED = 16_384;
 
 export interface LogPosition {
   readonly segment: number;
@@ -219,12 +221,20 @@ export class BatchLog {
     this.#next = undefined;
     this.#highest = active.segment;
     this.#ends.set(active.segment, 0);
+    this.#forgetOldValues();
     this.#values.set(active.segment, []);
-    this.#values.delete(active.segment - SEGMENTS_REMEMBERED);
     this.#mustRoll = false;
     this.#active = active;
     if (full !== undefined) {
       this.#keepOpen(full.segment, { file: Promise.resolve(full.file), users: 0, unwanted: false });
+    }
+  }
+
+  #forgetOldValues(): void {
+    let count = 0;
+    for (const [age, [segment, values]] of [...this.#values].reverse().entries()) {
+      count += values.length;
+      if (age >= SEGMENTS_REMEMBERED || count > VALUES_REMEMBERED) this.#values.delete(segment);
     }
   }
 
@@ -257,6 +267,8 @@ export class BatchLog {
         continue;
       }
       const end = at + header.bytes;
+      // A glance jumps over large values, and reads small batches many at a time.
+      if (glance) window.bytes = header.bytes > GLANCE_WINDOW_BYTES ? GLANCE_WINDOW_BYTES : SCAN_WINDOW_BYTES / 4;
       const { number } = header;
       yield { number, durableNumber: takeDurableNumber(changes, number), segment, offset: at, end, changes };
       at = end;
@@ -348,13 +360,14 @@ async function readChanges(
 /** Reads a file forwards, in large pieces. */
 class Window {
   readonly #read: (offset: number, bytes: number) => Promise<Buffer>;
-  readonly #bytes: number;
+  /** Size of the next pieces. */
+  bytes: number;
   #start = 0;
   #content: Buffer = Buffer.alloc(0);
 
   constructor(read: (offset: number, bytes: number) => Promise<Buffer>, bytes: number) {
     this.#read = read;
-    this.#bytes = bytes;
+    this.bytes = bytes;
   }
 
   /** Returns a view that is valid until the next call. Shorter than requested at the end of the file. */
@@ -362,7 +375,7 @@ class Window {
     const from = offset - this.#start;
     if (from >= 0 && from + bytes <= this.#content.length) return this.#content.subarray(from, from + bytes);
     this.#start = offset;
-    this.#content = await this.#read(offset, Math.max(bytes, this.#bytes));
+    this.#content = await this.#read(offset, Math.max(bytes, this.bytes));
     return this.#content.subarray(0, bytes);
   }
 }

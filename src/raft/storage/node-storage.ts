@@ -205,6 +205,10 @@ export class NodeStorage {
     if (sync) this.#lastSyncMs = this.#options.runtime.monotonicMs();
   }
 
+  get hasUnsyncedWrites(): boolean {
+    return this.#unsynced;
+  }
+
   /** True if the sync interval has passed, and some data is not durable yet. */
   get needsSync(): boolean {
     return this.#unsynced && this.#writesInFlight === 0 && this.#failure === undefined && this.#syncIsDue();
