@@ -332,6 +332,8 @@ export interface StoreUsage {
   readonly garbageBytes: number;
   /** Memory for finding records. */
   readonly indexBytes: number;
+  /** Memory for the large records and packs of memory groups, garbage included. */
+  readonly memoryBytes: number;
 }
 
 /** All groups of this node. They share one timer, one disk write per turn, and one frame per peer and turn. */

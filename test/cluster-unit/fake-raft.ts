@@ -167,7 +167,7 @@ export class FakeHost implements RaftHost {
   }
 
   usage(): ReturnType<RaftHost['usage']> {
-    return { fileBytes: 0, garbageBytes: 0, indexBytes: 0 };
+    return { fileBytes: 0, garbageBytes: 0, indexBytes: 0, memoryBytes: 0 };
   }
 
   storedGroups(): Promise<readonly GroupId[]> {

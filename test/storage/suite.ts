@@ -7,10 +7,9 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import { NodeStorage, type GroupId, type KeyValueDisk, type LogIndex, type Term } from '../../src/raft/index.ts';
 import { makeMembership } from '../../src/raft/core/membership.ts';
 import { allocateRecord, chainChecksum, openRecord, sealRecord } from '../../src/raft/record.ts';
-import { GroupStorage, type RecordCaches } from '../../src/raft/storage/group-storage.ts';
+import { GroupStorage } from '../../src/raft/storage/group-storage.ts';
 import { groupRange } from '../../src/raft/storage/keys.ts';
-import { PackCache } from '../../src/raft/storage/packs/pack-cache.ts';
-import { RecordCache } from '../../src/raft/storage/record-cache.ts';
+import { RecordMemory } from '../../src/raft/storage/record-memory.ts';
 import { recoverGroup, type RecoveredGroup } from '../../src/raft/storage/recovery.ts';
 import type { Entry } from '../../src/raft/types.ts';
 import { compacted } from '../raft/compacted-record.ts';
@@ -57,8 +56,8 @@ export function entriesOf(texts: readonly string[], from = 1, previousChecksum =
   });
 }
 
-export function noCaches(): RecordCaches {
-  return { records: new RecordCache(0), packs: new PackCache(0) };
+function noCaches(): RecordMemory {
+  return new RecordMemory({ recordBytes: 0, packBytes: 0 });
 }
 
 function groupOn(storage: NodeStorage): GroupStorage {

@@ -115,7 +115,7 @@ export class Handle implements GroupHandle {
 
   cachedRecord(index: LogIndex): Buffer | undefined {
     // A leader may apply an entry that a majority has stored before it has begun to write it itself.
-    return this.#group.storage.cachedRecord(index) ?? this.#group.core.cachedEntry(index)?.record;
+    return this.#group.core.cachedEntry(index)?.record ?? this.#group.storage.cachedRecord(index);
   }
 
   async readRecord(index: LogIndex): Promise<Buffer> {

@@ -6,7 +6,6 @@ import type { NodeId } from '../../base/brand.ts';
 import { renewedIfEmpty } from '../../base/collections.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import { cacheBytes } from '../../base/memory-limit.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { Amnesia } from './amnesia.ts';
 import { CaredGroup } from './cared-group.ts';
@@ -29,8 +28,7 @@ import { RecordRepair } from './record-repair.ts';
 import { GroupStorage } from '../storage/group-storage.ts';
 import { INITIAL_HARD_STATE } from '../storage/hard-state.ts';
 import type { NodeStorage } from '../storage/node-storage.ts';
-import { PackCache } from '../storage/packs/pack-cache.ts';
-import { RecordCache } from '../storage/record-cache.ts';
+import { RecordMemory } from '../storage/record-memory.ts';
 import { recoverGroup } from '../storage/recovery.ts';
 import { TickTimer } from './tick-timer.ts';
 import { DEFAULT_TIMING, TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
@@ -46,10 +44,8 @@ import type {
 } from '../types.ts';
 import { UnopenedGroups } from './unopened-groups.ts';
 
-/** Memory for recent records of all groups, so that consumers at the end of a stream need no disk access. */
-const RECORD_CACHE_BYTES = cacheBytes(48);
-/** Memory for the packs that were read last. It must hold what all readers have loaded ahead. */
-const PACK_CACHE_BYTES = cacheBytes(24);
+/** Most slabs of memory groups that a review empties. */
+const SLABS_PER_REVIEW = 24;
 /** Applying entries stops after this time per turn, so that sockets get their share. */
 const APPLY_BUDGET_MS = 4;
 /** A candidate waits for votes for this fraction (1/3) of the time for which a leader may be silent. */
@@ -95,7 +91,7 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly #transport: RaftTransport;
   readonly #groups = new Map<GroupId, Group>();
   readonly #opening = new Set<GroupId>();
-  readonly #caches = { records: new RecordCache(RECORD_CACHE_BYTES), packs: new PackCache(PACK_CACHE_BYTES) };
+  readonly #memory = new RecordMemory();
   readonly #outbox: MessageOutbox;
   readonly #peers: Peers;
   readonly #repair: RecordRepair;
@@ -205,7 +201,7 @@ class Host implements RaftHost, GroupHost<Group> {
   }
 
   async #open(options: GroupOptions): Promise<GroupHandle> {
-    const storage = new GroupStorage(this.#storage, options.id, options.storage, this.#caches);
+    const storage = new GroupStorage(this.#storage, options.id, options.storage, this.#memory);
     const { voters, learners, firstLeader } = options.bootstrap;
     const membership = makeMembership({ voters, learners });
     const recovered = await recoverGroup(storage, {
@@ -261,7 +257,7 @@ class Host implements RaftHost, GroupHost<Group> {
   }
 
   usage(): StoreUsage {
-    const usage = { fileBytes: 0, garbageBytes: 0, indexBytes: 0, ...this.#storage.disk.usage?.() };
+    const usage = { fileBytes: 0, garbageBytes: 0, indexBytes: 0, memoryBytes: this.#memory.arena.bytes, ...this.#storage.disk.usage?.() };
     for (const { storage, machine } of this.#groups.values()) {
       usage.indexBytes += storage.cold.packs.residentBytes;
       if (storage.storage === 'file') usage.garbageBytes += machine.records?.releasedBytes ?? 0;
@@ -516,6 +512,7 @@ class Host implements RaftHost, GroupHost<Group> {
     const upkeeps = [...this.#groups.values()].map(({ upkeep }) => upkeep);
     for (const upkeep of upkeeps) upkeep.review();
     for (const [upkeep, how] of worthReleasing(upkeeps)) upkeep.release(how);
+    this.#memory.arena.tidy(SLABS_PER_REVIEW);
   }
 
   // --- Peers ---

@@ -16,15 +16,12 @@ import { glanceAt, type DiskBatch, type KeyRange, type KeyValueDisk } from './ke
 import { MemoryDisk } from './memory-disk.ts';
 import { LastingStore, type LastingPoint } from './lasting-store.ts';
 import type { NodeStorage } from './node-storage.ts';
-import type { PackCache } from './packs/pack-cache.ts';
 import type { CachedGroup, RecordCache } from './record-cache.ts';
+import type { RecordMemory } from './record-memory.ts';
 import { openJson, sealJson } from './sealed-value.ts';
 
-/** The caches that all groups of a node share. */
-export interface RecordCaches {
-  readonly records: RecordCache;
-  readonly packs: PackCache;
-}
+/** A replacement in a memory group frees about two slabs, so the arena keeps up. */
+const SLABS_PER_REPLACEMENT = 2;
 
 /** Entries that have arrived with a checkpoint that is not in effect yet. */
 export interface Staged {
@@ -51,6 +48,8 @@ export class GroupStorage {
   /** Pages of a memory group that survive the loss of all memory. */
   readonly lasting: LastingStore;
   readonly node: NodeStorage;
+  readonly #shared: RecordMemory;
+  /** Only for a file group. */
   readonly #cache: RecordCache;
   #cached: CachedGroup = new Map();
   readonly #memory: MemoryDisk | undefined;
@@ -63,15 +62,16 @@ export class GroupStorage {
   #hardState = INITIAL_HARD_STATE;
   #repairing = false;
 
-  constructor(node: NodeStorage, group: GroupId, storage: 'file' | 'memory', caches: RecordCaches) {
+  constructor(node: NodeStorage, group: GroupId, storage: 'file' | 'memory', shared: RecordMemory) {
     this.node = node;
     this.group = group;
     this.storage = storage;
-    this.#cache = caches.records;
-    this.#memory = storage === 'memory' ? new MemoryDisk() : undefined;
+    this.#shared = shared;
+    this.#cache = shared.records;
+    this.#memory = storage === 'memory' ? new MemoryDisk(shared.arena) : undefined;
     this.#data = this.#memory ?? node.disk;
     this.checkpoints = new CheckpointStore(group, this.#data);
-    this.cold = new ColdRecords(group, this.#data, caches.packs);
+    this.cold = new ColdRecords(group, this.#data, shared.packs);
     this.lasting = new LastingStore(group, node.disk);
   }
 
@@ -148,7 +148,7 @@ export class GroupStorage {
     const data = this.dataBatch(batch);
     for (const entry of entries) {
       data.put(entryKey(this.group, entry.index), entry.record, true);
-      this.#cache.add(this.#cached, entry.index, entry.record);
+      if (this.#memory === undefined) this.#cache.add(this.#cached, entry.index, entry.record);
     }
     this.deleteAfter(batch, entries[entries.length - 1]!.index);
     // The log continues without the checkpoint, and has just replaced or deleted its entries.
@@ -164,16 +164,14 @@ export class GroupStorage {
 
   /** See `ColdRecords.replace`. */
   replace(batch: DiskBatch, replacement: Replacement): () => void {
-    // A consumer that is slightly behind still reads the cached records of a file group.
-    if (this.#memory !== undefined) {
-      for (const { loose } of replacement.removed)
-        for (const { index } of loose) this.#cache.forget(this.#cached, index);
-    }
-    return this.cold.replace(this.dataBatch(batch), replacement);
+    const replaced = this.cold.replace(this.dataBatch(batch), replacement);
+    this.#shared.arena.tidy(SLABS_PER_REPLACEMENT);
+    return replaced;
   }
 
   cachedRecord(index: LogIndex): Buffer | undefined {
-    return this.#cached.get(index)?.record ?? this.cold.packs.cachedEntry(index)?.record;
+    const loose = this.#memory === undefined ? this.#cached.get(index)?.record : this.#memory.getNow(entryKey(this.group, index));
+    return loose ?? this.cold.packs.cachedEntry(index)?.record;
   }
 
   /**
@@ -181,7 +179,7 @@ export class GroupStorage {
    * one that has passed through the cache only with a full collection.
    */
   uncache(through: LogIndex): void {
-    if (this.#memory === undefined) this.#cache.evict(this.#cached, through);
+    this.#cache.evict(this.#cached, through);
     // See `renewedIfEmpty` for the reason.
     if (this.#cached.size === 0) this.#cached = new Map();
   }
@@ -310,17 +308,13 @@ export class GroupStorage {
   /** Deletes all entries and checkpoints of a memory group. Its lasting pages stay. */
   clearMemory(): void {
     this.#memory?.clear();
-    this.#forgetCached();
     this.staged = undefined;
     this.#top = 0 as LogIndex;
   }
 
   close(): void {
-    this.#forgetCached();
-    this.cold.packs.void();
-  }
-
-  #forgetCached(): void {
     for (const index of this.#cached.keys()) this.#cache.forget(this.#cached, index);
+    this.#memory?.clear();
+    this.cold.packs.void();
   }
 }

@@ -35,7 +35,8 @@ const REPLAY_SLICE = 256;
  * takes three calls of the thread pool, whatever its size.
  */
 const GATHERING_MS = 200;
-const GATHERED_BATCHES = 256;
+/** An update of this many changes takes the event loop a few milliseconds. */
+const GATHERED_CHANGES = 1024;
 const GATHERED_BYTES = 4 * 1024 * 1024;
 /** Returned for an unreadable value. It is shorter than any record. */
 const LOST = Buffer.alloc(1);
@@ -223,7 +224,7 @@ export class LoggedDisk implements KeyValueDisk {
     } catch (error) {
       throw this.#fail(error);
     }
-    if (this.#unindexed.length >= GATHERED_BATCHES || this.#unindexed.bytes > GATHERED_BYTES) this.#stopGathering?.();
+    if (this.#hasGatheredEnough()) this.#stopGathering?.();
     if (!this.#indexing) void this.#keepIndexing();
   }
 
@@ -242,10 +243,10 @@ export class LoggedDisk implements KeyValueDisk {
   async #keepIndexing(): Promise<void> {
     this.#indexing = true;
     try {
-      while (this.#unindexed.length > 0 && this.#failure === undefined) {
-        if (this.#progress.length === 0) await this.#gather();
+      while (!this.#unindexed.isEmpty && this.#failure === undefined) {
+        if (this.#progress.length === 0 && !this.#hasGatheredEnough()) await this.#gather();
         // The index must never contain more than the log, even if clients don't wait for a sync.
-        await this.#log.sync();
+        if (this.#unindexed.upTo(this.#log.durableNumber, 1).length === 0) await this.#log.sync();
         await this.#indexDurable();
       }
     } catch (error) {
@@ -253,6 +254,10 @@ export class LoggedDisk implements KeyValueDisk {
     } finally {
       this.#indexing = false;
     }
+  }
+
+  #hasGatheredEnough(): boolean {
+    return this.#unindexed.changes >= GATHERED_CHANGES || this.#unindexed.bytes > GATHERED_BYTES;
   }
 
   /** Resolves after a while, or as soon as a caller waits for the index. */
@@ -268,7 +273,7 @@ export class LoggedDisk implements KeyValueDisk {
 
   /** Adds all durable batches to the index. */
   async #indexDurable(): Promise<void> {
-    const taken = this.#unindexed.upTo(this.#log.durableNumber);
+    const taken = this.#unindexed.upTo(this.#log.durableNumber, GATHERED_CHANGES);
     if (taken.length === 0) return;
     // Once LevelDB has run out of space, it accepts no more writes until it is opened again.
     await this.#options.files.whenRoomy?.();

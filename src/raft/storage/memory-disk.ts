@@ -1,7 +1,11 @@
 /** Owns a disk in memory, where memory groups keep their entries and checkpoints. Its content ends with the process. */
 import { invariant } from '../../base/errors.ts';
-import type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
+import type { DiskBatch, Glance, KeyRange, KeyValueDisk } from './key-value-disk.ts';
+import { ArenaValue, MemoryArena } from './memory-arena.ts';
 import { SortedKeys } from './sorted-keys.ts';
+
+/** Values from this size on are kept in the arena. Smaller records are soon packed. */
+const LARGE_VALUE_BYTES = 4096;
 
 /** A change of a key, as latin1, so that the order of strings is that of the bytes. `value` undefined deletes it. */
 type Change = readonly [key: string, value: Buffer | undefined];
@@ -20,20 +24,34 @@ class MemoryBatch implements DiskBatch {
 
 /** The disk can also be used as a batch, whose changes take effect at once. */
 export class MemoryDisk implements KeyValueDisk, DiskBatch {
-  readonly #values = new Map<string, Buffer>();
+  readonly #arena: MemoryArena;
+  readonly #values = new Map<string, Buffer | ArenaValue>();
   readonly #sorted = new SortedKeys();
+
+  constructor(arena = new MemoryArena()) {
+    this.#arena = arena;
+  }
 
   get(key: Buffer): Promise<Buffer | undefined> {
     return Promise.resolve(this.getNow(key));
   }
 
+  /** Also for records. */
   getNow(key: Buffer): Buffer | undefined {
-    return this.#values.get(key.toString('latin1'));
+    const value = this.#values.get(key.toString('latin1'));
+    return value instanceof ArenaValue ? this.#arena.read(value) : value;
+  }
+
+  async *glance(range: KeyRange): Glance {
+    for await (const key of this.keys(range)) {
+      const value = this.#values.get(key.toString('latin1'));
+      if (value !== undefined) yield [key, value instanceof ArenaValue ? value.length : value];
+    }
   }
 
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
     for await (const key of this.keys(range)) {
-      const value = this.#values.get(key.toString('latin1'));
+      const value = this.getNow(key);
       if (value !== undefined) yield [key, value];
     }
   }
@@ -69,15 +87,18 @@ export class MemoryDisk implements KeyValueDisk, DiskBatch {
   }
 
   #change(key: string, value: Buffer | undefined): void {
+    const former = this.#values.get(key);
     if (value === undefined) {
       if (this.#values.delete(key)) this.#sorted.delete(key);
     } else {
-      if (!this.#values.has(key)) this.#sorted.add(key);
-      this.#values.set(key, value);
+      if (former === undefined) this.#sorted.add(key);
+      this.#values.set(key, value.length < LARGE_VALUE_BYTES ? value : this.#arena.store(value));
     }
+    if (former instanceof ArenaValue) this.#arena.release(former);
   }
 
   clear(): void {
+    for (const value of this.#values.values()) if (value instanceof ArenaValue) this.#arena.release(value);
     this.#values.clear();
     this.#sorted.clear();
   }

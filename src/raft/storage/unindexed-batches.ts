@@ -11,12 +11,13 @@ export class UnindexedBatches {
   /** In order of their numbers. */
   readonly #batches: LoggedBatch[] = [];
   #bytes = 0;
+  #changes = 0;
   /** The changes of the first `#mapped` batches, by key as latin1. Only reads fill it, so writes cost nothing. */
   readonly #latest = new Map<string, LatestChange>();
   #mapped = 0;
 
-  get length(): number {
-    return this.#batches.length;
+  get isEmpty(): boolean {
+    return this.#batches.length === 0;
   }
 
   get bytes(): number {
@@ -26,16 +27,30 @@ export class UnindexedBatches {
   push(batch: LoggedBatch): void {
     this.#batches.push(batch);
     this.#bytes += batch.end - batch.offset;
+    this.#changes += batch.changes.length;
   }
 
-  /** The batches up to this number. */
-  upTo(number: number): LoggedBatch[] {
-    return this.#batches.filter((batch) => batch.number <= number);
+  /** Number of changes in all batches. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  /** The oldest batches up to this number, with about `maxChanges` changes at most. */
+  upTo(number: number, maxChanges: number): LoggedBatch[] {
+    let changes = 0;
+    return this.#batches.filter((batch) => {
+      const fits = batch.number <= number && changes < maxChanges;
+      changes += batch.changes.length;
+      return fits;
+    });
   }
 
   /** The oldest `count` batches are in the index now. */
   shift(count: number): void {
-    for (const batch of this.#batches.splice(0, count)) this.#bytes -= batch.end - batch.offset;
+    for (const batch of this.#batches.splice(0, count)) {
+      this.#bytes -= batch.end - batch.offset;
+      this.#changes -= batch.changes.length;
+    }
     if (this.#mapped > 0) this.#latest.clear();
     this.#mapped = 0;
   }
