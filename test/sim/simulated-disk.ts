@@ -70,6 +70,13 @@ export class SimulatedDisk {
     this.#rewrite(this.#synced.slice(0, -count));
   }
 
+  /** A copy of the disk as a power cut after this number of synced batches would have left it. */
+  asOf(syncedBatches: number): SimulatedDisk {
+    const copy = new SimulatedDisk();
+    copy.#rewrite(this.#synced.slice(0, syncedBatches));
+    return copy;
+  }
+
   #rewrite(batches: Batch[]): void {
     this.#synced = batches;
     this.#durable = new Map();
