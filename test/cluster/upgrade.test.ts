@@ -1,13 +1,25 @@
 /**
- * Tests upgrades from the last release: a new server opens the store of an old one, and the nodes of a cluster are
+ * Tests upgrades from released versions: a new server opens the store of an old one, and the nodes of a cluster are
  * replaced one by one while clients are active.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { connect, headers, RequestStrategy, StorageType, type NatsConnection, type PubAck } from 'nats';
 import { PATIENT } from '../harness/patience.ts';
-import { buildRelease, missingRelease, type ReleasedVersion } from '../harness/released-version.ts';
-import { MILLRACE, startServers, type Servers } from '../harness/server-process.ts';
+import {
+  buildRelease,
+  FIRST_RELEASE,
+  LAST_RELEASE,
+  missingRelease,
+  type ReleasedVersion,
+} from '../harness/released-version.ts';
+import {
+  MILLRACE,
+  startServers,
+  type ServerOptions,
+  type ServerProcess,
+  type Servers,
+} from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { addDecidedStreams, changeLeaders, DECIDED_STREAMS, requestDecisions } from './decided-requests.ts';
 import { SteadyClients } from './steady-clients.ts';
@@ -116,36 +128,44 @@ async function assertReplicas(servers: Servers, stream: string, acked: ReadonlyM
   for (const other of found.slice(1)) assert.deepEqual(other, found[0], stream);
 }
 
-describe('an upgrade from the last release', { skip: obstacle ?? false }, () => {
+/** Has a single server of a release write a store, and checks that the new version opens all of it. */
+async function assertOpensStore(
+  old: Pick<ServerOptions, 'binary' | 'jetstream'>,
+  signal: NodeJS.Signals,
+): Promise<void> {
+  const servers = await startServers({ nodes: 1, ...old });
+  const { first: server } = servers;
+  try {
+    const client = await connect({ servers: server.url });
+    const work = await writeStore(client);
+    const contents = await Promise.all(LASTING_STREAMS.map((stream) => contentOf(client, stream)));
+    await client.close();
+    await server.kill(signal);
+
+    server.binary = MILLRACE;
+    server.start();
+    await server.ready();
+    const connection = await connect({ servers: server.url });
+    for (const [at, stream] of LASTING_STREAMS.entries()) {
+      assert.deepEqual(await contentOf(connection, stream), contents[at], stream);
+    }
+    await goOn(connection, work);
+    await connection.close();
+  } finally {
+    await servers.stop('SIGKILL');
+  }
+}
+
+describe('an upgrade from the first release', { skip: obstacle ?? false }, () => {
   let release: ReleasedVersion;
   before(async () => {
-    release = await buildRelease();
+    release = await buildRelease(FIRST_RELEASE);
   });
   after(() => release.remove());
 
   for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
     test(`the new version opens the complete store of an old server that was stopped by ${signal}`, async () => {
-      const servers = await startServers({ nodes: 1, binary: release.binary });
-      const { first: server } = servers;
-      try {
-        const old = await connect({ servers: server.url });
-        const work = await writeStore(old);
-        const contents = await Promise.all(LASTING_STREAMS.map((stream) => contentOf(old, stream)));
-        await old.close();
-        await server.kill(signal);
-
-        server.binary = MILLRACE;
-        server.start();
-        await server.ready();
-        const connection = await connect({ servers: server.url });
-        for (const [at, stream] of LASTING_STREAMS.entries()) {
-          assert.deepEqual(await contentOf(connection, stream), contents[at], stream);
-        }
-        await goOn(connection, work);
-        await connection.close();
-      } finally {
-        await servers.stop('SIGKILL');
-      }
+      await assertOpensStore({ binary: release.binary }, signal);
     });
   }
 
@@ -178,6 +198,66 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
       for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /digestDoubt|FTL/, node.name);
     } finally {
       for (const each of clients) each.abandon();
+      await connection.close();
+      await servers.stop('SIGKILL');
+    }
+  });
+});
+
+describe('an upgrade from the last release', { skip: obstacle ?? false }, () => {
+  let release: ReleasedVersion;
+  before(async () => {
+    release = await buildRelease(LAST_RELEASE);
+  });
+  after(() => release.remove());
+
+  test('the new version opens the complete encrypted store of an old server', async () => {
+    await assertOpensStore({ binary: release.binary, jetstream: 'key: "a key for the upgrade"' }, 'SIGTERM');
+  });
+
+  test('replicas of both versions catch up from checkpoints of the other, and the old one refuses a new store', async () => {
+    const servers = await startServers({ nodes: 3, binary: release.binary });
+    const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
+    const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
+    const { streams } = await connection.jetstreamManager(PATIENT);
+    const js = connection.jetstream(PATIENT);
+    const acked = new Map<number, number>();
+    /** Stores and deletes messages. Then the nodes restart, after which their logs begin at a checkpoint. */
+    const change = async (nodes: readonly ServerProcess[]): Promise<void> => {
+      const numbers = Array.from({ length: 300 }, (_, at) => (acked.size === 0 ? 0 : 1000) + at);
+      const publish = (number: number): Promise<PubAck> =>
+        waitFor('an ack', () => js.publish(`FILES.${number % 7}`, String(number), { msgID: String(number) }));
+      await publish(numbers[0]!);
+      for (const [at, { seq }] of (await Promise.all(numbers.map(publish))).entries()) acked.set(numbers[at]!, seq);
+      await streams.deleteMessage('FILES', acked.get(numbers[10]!)!, false);
+      acked.delete(numbers[10]!);
+      await Promise.all(nodes.map((node) => node.kill('SIGTERM')));
+    };
+    const start = async (): Promise<void> => {
+      await servers.start();
+      await waitFor('equal replicas', async () => {
+        await assertReplicas(servers, 'FILES', acked);
+        return true;
+      });
+    };
+    try {
+      await streams.add({ name: 'FILES', subjects: ['FILES.*'], num_replicas: 3, allow_direct: true });
+      await third.kill('SIGTERM');
+      await change([first, second]);
+      third.binary = MILLRACE;
+      await start();
+
+      await second.kill('SIGTERM');
+      await change([first, third]);
+      first.binary = MILLRACE;
+      await start();
+      for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /digestDoubt|Damaged|FTL/, node.name);
+
+      await third.kill('SIGTERM');
+      third.binary = release.binary;
+      third.start();
+      await assert.rejects(third.ready(), /the data has format 4/);
+    } finally {
       await connection.close();
       await servers.stop('SIGKILL');
     }

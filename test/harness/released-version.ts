@@ -1,5 +1,5 @@
 /**
- * Owns the server of the last release, for tests of upgrades. Its sources are taken from the history of this
+ * Owns the servers of released versions, for tests of upgrades. Their sources are taken from the history of this
  * repository, and run with the packages that are installed now.
  */
 import { execFile } from 'node:child_process';
@@ -9,12 +9,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { build, type Plugin } from 'esbuild';
 
-const RELEASE = '054e530';
+/** The first release, with store format 2, and the last one, which added format 3. */
+export const FIRST_RELEASE = '054e530';
+export const LAST_RELEASE = 'b0fa0f0';
 const ROOT = join(import.meta.dirname, '..', '..');
 
 const run = promisify(execFile);
 
-/** The release imports LevelDB from a package that is now installed as a part of `level`. */
+/** The first release imports LevelDB from a package that is now installed as a part of `level`. */
 const levelPackage: Plugin = {
   name: 'level-package',
   setup(bundler) {
@@ -31,24 +33,28 @@ export interface ReleasedVersion {
   remove(): Promise<void>;
 }
 
-/** Returns why the release can't be built here. Undefined: it can. */
+/** Returns why the releases can't be built here. Undefined: they can. */
 export async function missingRelease(): Promise<string | undefined> {
   try {
-    await run('git', ['cat-file', '-e', `${RELEASE}^{commit}`], { cwd: ROOT });
+    await run('git', ['cat-file', '-e', `${FIRST_RELEASE}^{commit}`], { cwd: ROOT });
     return undefined;
   } catch {
-    return `needs git and commit ${RELEASE}, which a shallow clone or a source archive lacks`;
+    return `needs git and commit ${FIRST_RELEASE}, which a shallow clone or a source archive lacks`;
   }
 }
 
-export async function buildRelease(): Promise<ReleasedVersion> {
+export async function buildRelease(commit: string): Promise<ReleasedVersion> {
   const directory = await mkdtemp(join(tmpdir(), 'millrace-release-'));
   const remove = (): Promise<void> => rm(directory, { recursive: true, force: true });
   try {
     const archive = join(directory, 'release.tar');
-    await run('git', ['archive', `--output=${archive}`, RELEASE, 'bin', 'src', 'package.json'], { cwd: ROOT });
+    await run('git', ['archive', `--output=${archive}`, commit, '--', ':!test', ':!docs'], { cwd: ROOT });
     await run('tar', ['-xf', archive, '-C', directory]);
     await symlink(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
+    if (commit !== FIRST_RELEASE) {
+      await run(process.execPath, ['--import', 'tsx', 'scripts/build.ts'], { cwd: directory });
+      return { binary: join(directory, 'bin', 'millrace'), remove };
+    }
     // The sources look for package.json three folders up, and the executable starts this file.
     await mkdir(join(directory, 'dist', 'server'), { recursive: true });
     await writeFile(join(directory, 'dist', 'server', 'main.js'), "import './bundle/main.js';\n");
