@@ -8,6 +8,8 @@ import type { IndexRanges } from './storage/index-ranges.ts';
 export interface KeptRecords {
   /** Size of the data that was removed since the last checkpoint began. Another checkpoint would free it. */
   readonly releasedBytes: number;
+  /** Memory that the state machine takes to find its data, without caches. Computing it may take a moment. */
+  readonly indexBytes: number;
   /** Oldest first, as of the last applied entry. Every later state has each of them, or one that covers it. */
   readonly erasures: readonly Erasure[];
   /** What the last durable checkpoint needs of the entries from `from` on, as far as one small read tells. */

@@ -330,7 +330,7 @@ export interface StoreUsage {
   readonly fileBytes: number;
   /** The part of `fileBytes` that waits to be freed. An estimate. */
   readonly garbageBytes: number;
-  /** Memory for finding records. */
+  /** Memory that the groups and their state machines take to find their data, without caches. */
   readonly indexBytes: number;
   /** Memory for the large records and packs of memory groups, garbage included. */
   readonly memoryBytes: number;

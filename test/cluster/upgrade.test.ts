@@ -13,13 +13,7 @@ import {
   missingRelease,
   type ReleasedVersion,
 } from '../harness/released-version.ts';
-import {
-  MILLRACE,
-  startServers,
-  type ServerOptions,
-  type ServerProcess,
-  type Servers,
-} from '../harness/server-process.ts';
+import { MILLRACE, startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { addDecidedStreams, changeLeaders, DECIDED_STREAMS, requestDecisions } from './decided-requests.ts';
 import { SteadyClients } from './steady-clients.ts';
@@ -34,7 +28,7 @@ const REPLICATED = [
 const obstacle = await missingRelease();
 
 /** Checks that clients can continue with the new server where they stopped with the old one. */
-async function goOn(connection: NatsConnection, { ackSubject, dueMs }: WorkInHand): Promise<void> {
+async function goOn(connection: NatsConnection, { ackSubject, dueMs }: WorkInHand, keptId: number): Promise<void> {
   const js = connection.jetstream(PATIENT);
   const { streams, consumers } = await connection.jetstreamManager(PATIENT);
 
@@ -46,8 +40,8 @@ async function goOn(connection: NatsConnection, { ackSubject, dueMs }: WorkInHan
   assert.ok(next!.seq > delivered.stream_seq, `${next!.seq} comes after ${delivered.stream_seq}`);
 
   const { last_seq: last } = (await streams.info('FILES')).state;
-  const repeated = await js.publish('files.0', 'message 0', { msgID: 'id-0' });
-  assert.deepEqual([repeated.duplicate, repeated.seq], [true, 1]);
+  const repeated = await js.publish('files.0', 'again', { msgID: `id-${keptId}` });
+  assert.deepEqual([repeated.duplicate, repeated.seq], [true, keptId + 1]);
   assert.equal((await js.publish('files.0', 'new')).seq, last + 1);
   for (const copy of ['MIRROR', 'SOURCED']) {
     const { state } = await waitFor(`the new message in ${copy}`, async () => {
@@ -130,10 +124,11 @@ async function assertReplicas(servers: Servers, stream: string, acked: ReadonlyM
 
 /** Has a single server of a release write a store, and checks that the new version opens all of it. */
 async function assertOpensStore(
-  old: Pick<ServerOptions, 'binary' | 'jetstream'>,
+  { binary, commit }: ReleasedVersion,
   signal: NodeJS.Signals,
+  jetstream = '',
 ): Promise<void> {
-  const servers = await startServers({ nodes: 1, ...old });
+  const servers = await startServers({ nodes: 1, binary, jetstream });
   const { first: server } = servers;
   try {
     const client = await connect({ servers: server.url });
@@ -149,7 +144,8 @@ async function assertOpensStore(
     for (const [at, stream] of LASTING_STREAMS.entries()) {
       assert.deepEqual(await contentOf(connection, stream), contents[at], stream);
     }
-    await goOn(connection, work);
+    // The first messages were purged, and only the first release keeps the ids of such messages.
+    await goOn(connection, work, commit === FIRST_RELEASE ? 0 : 12);
     await connection.close();
   } finally {
     await servers.stop('SIGKILL');
@@ -165,7 +161,7 @@ describe('an upgrade from the first release', { skip: obstacle ?? false }, () =>
 
   for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
     test(`the new version opens the complete store of an old server that was stopped by ${signal}`, async () => {
-      await assertOpensStore({ binary: release.binary }, signal);
+      await assertOpensStore(release, signal);
     });
   }
 
@@ -212,7 +208,7 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
   after(() => release.remove());
 
   test('the new version opens the complete encrypted store of an old server', async () => {
-    await assertOpensStore({ binary: release.binary, jetstream: 'key: "a key for the upgrade"' }, 'SIGTERM');
+    await assertOpensStore(release, 'SIGTERM', 'key: "a key for the upgrade"');
   });
 
   test('replicas of both versions catch up from checkpoints of the other, and the old one refuses a new store', async () => {

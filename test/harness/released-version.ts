@@ -28,6 +28,7 @@ const levelPackage: Plugin = {
 };
 
 export interface ReleasedVersion {
+  readonly commit: string;
   /** Path of the executable. */
   readonly binary: string;
   remove(): Promise<void>;
@@ -53,7 +54,7 @@ export async function buildRelease(commit: string): Promise<ReleasedVersion> {
     await symlink(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
     if (commit !== FIRST_RELEASE) {
       await run(process.execPath, ['--import', 'tsx', 'scripts/build.ts'], { cwd: directory });
-      return { binary: join(directory, 'bin', 'millrace'), remove };
+      return { commit, binary: join(directory, 'bin', 'millrace'), remove };
     }
     // The sources look for package.json three folders up, and the executable starts this file.
     await mkdir(join(directory, 'dist', 'server'), { recursive: true });
@@ -74,7 +75,7 @@ export async function buildRelease(commit: string): Promise<ReleasedVersion> {
       },
       logLevel: 'warning',
     });
-    return { binary: join(directory, 'bin', 'millrace'), remove };
+    return { commit, binary: join(directory, 'bin', 'millrace'), remove };
   } catch (error) {
     await remove();
     throw error;

@@ -117,6 +117,8 @@ test('/jsz has totals, and details as far as they are asked for', () =>
     const plain = (await get('/jsz')).json();
     assert.deepEqual([plain['streams'], plain['messages'], plain['consumers'], plain['total']], [2, 10, 2, 1]);
     assert.equal(plain['account_details'], undefined);
+    const usage = { live_bytes: 1000, file_bytes: 900, garbage_bytes: 300, memory_bytes: 60, index_bytes: 70 };
+    assert.deepEqual(plain['store_usage'], usage);
     const full = (await get('/jsz?consumers=1&config=1&raft=1')).json();
     assert.equal(full['streams_leader'], 1);
     const [account] = full['account_details'] as Row[];

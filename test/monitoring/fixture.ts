@@ -268,6 +268,7 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
     refusedPublishes: () => publishes,
     storage: () => ({
       disk: { freeBytes: 4000, totalBytes: 10_000 },
+      usage: () => ({ fileBytes: 900, garbageBytes: 300, indexBytes: 70, memoryBytes: 60 }),
       limitBytes: { file: 1000, memory: 100 },
       isFull: { file: false, memory: false },
     }),

@@ -112,6 +112,7 @@ export class CountingMachine implements StateMachine {
 
   readonly records: KeptRecords = {
     releasedBytes: 0,
+    indexBytes: 0,
     erasures: [],
     takeReleased: () => IndexRanges.from([...this.dead].map((index) => [index, index])),
     needed: () => ({

@@ -257,9 +257,15 @@ class Host implements RaftHost, GroupHost<Group> {
   }
 
   usage(): StoreUsage {
-    const usage = { fileBytes: 0, garbageBytes: 0, indexBytes: 0, memoryBytes: this.#memory.arena.bytes, ...this.#storage.disk.usage?.() };
+    const usage = {
+      fileBytes: 0,
+      garbageBytes: 0,
+      indexBytes: 0,
+      memoryBytes: this.#memory.arena.bytes,
+      ...this.#storage.disk.usage?.(),
+    };
     for (const { storage, machine } of this.#groups.values()) {
-      usage.indexBytes += storage.cold.packs.residentBytes;
+      usage.indexBytes += storage.cold.packs.residentBytes + (machine.records?.indexBytes ?? 0);
       if (storage.storage === 'file') usage.garbageBytes += machine.records?.releasedBytes ?? 0;
     }
     return usage;

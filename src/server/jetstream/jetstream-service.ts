@@ -33,6 +33,7 @@ import { DomainGateway, domainPrefix } from './requests/domain-gateway.ts';
 import { LeaderRoute, PATIENCE_MS } from './leader-route.ts';
 import { LocalStreams } from './local-streams.ts';
 import { NodeBackend } from './requests/node-backend.ts';
+import { IdleCollector, processorMs } from './upkeep/idle-collector.ts';
 import { MemoryGuard } from './upkeep/memory-guard.ts';
 import type { MemoryMeter } from './upkeep/process-memory.ts';
 import { NodeSpace } from './upkeep/node-space.ts';
@@ -88,6 +89,7 @@ export class JetStreamService {
   /** Rebuilds the cluster if too many nodes are lost permanently. */
   readonly rescue: ClusterRescue;
   readonly memory: MemoryGuard;
+  readonly #idleCollector: IdleCollector;
   readonly #route: LeaderRoute;
   readonly #captures: StreamCaptures;
   readonly #gateway: ApiGateway;
@@ -118,6 +120,11 @@ export class JetStreamService {
       this.#space.review();
     };
     this.memory = new MemoryGuard({ meter: options.memoryMeter, runtime, logger, changed });
+    this.#idleCollector = new IdleCollector({
+      runtime,
+      collect: () => options.memoryMeter.collect(),
+      usedMs: processorMs,
+    });
     const pressure = new ClusterPressure(cluster, this.memory, runtime);
     const { node, clusterName } = cluster;
     const advisories = new Advisories({ ...options, node, clusterName: cluster.clustered ? clusterName : '' });
@@ -303,6 +310,7 @@ export class JetStreamService {
     this.#rehoming.stop();
     this.#space.stop();
     this.memory.stop();
+    this.#idleCollector.stop();
     this.#quotas.stop();
   }
 
@@ -351,6 +359,7 @@ export class JetStreamService {
     this.#rehoming.start();
     this.#space.start();
     this.memory.start();
+    this.#idleCollector.start();
     this.#quotas.start();
     this.backend.start();
   }

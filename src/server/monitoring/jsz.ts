@@ -35,7 +35,8 @@ export function jsz(sources: MonitoringSources, query: Query) {
   const base = { server_id: sources.identity.serverId, now: formatTime(sources.nowUs()) };
   if (facts === undefined) return { ...disabledUsage(), ...base, ...disabled() };
 
-  const streams = facts.streams().filter((stream) => !detail.ledOnly || stream.leads);
+  const all = facts.streams();
+  const streams = all.filter((stream) => !detail.ledOnly || stream.leads);
   const accounts = jetStreamAccounts(sources);
   const shown = detail.account === '' ? accounts : accounts.filter((name) => name === detail.account);
   const known = sources.accountOptions();
@@ -47,6 +48,7 @@ export function jsz(sources: MonitoringSources, query: Query) {
     config: jetStreamConfig(facts, sources.options()),
     limits: jetStreamLimits(sources.options()),
     ...totals(streams, detail),
+    store_usage: storeUsage(sources, all),
     ...(facts.meta === undefined ? {} : { meta_cluster: metaCluster(facts.meta) }),
     ...(detail.accounts
       ? {
@@ -77,6 +79,19 @@ function readDetail(query: Query): Detail {
 function isLeader(facts: JetStreamFacts | undefined, serverName: string): boolean {
   if (facts === undefined) return false;
   return facts.meta === undefined || facts.meta.leader === serverName;
+}
+
+/** The reference server has no such field. */
+function storeUsage({ loads }: MonitoringSources, streams: readonly StreamFacts[]) {
+  const usage = loads.storage()?.usage();
+  if (usage === undefined) return undefined;
+  return {
+    live_bytes: streams.reduce((sum, { bytes }) => sum + bytes, 0),
+    file_bytes: usage.fileBytes,
+    garbage_bytes: usage.garbageBytes,
+    memory_bytes: usage.memoryBytes,
+    index_bytes: usage.indexBytes,
+  };
 }
 
 function disabledUsage() {

@@ -3,6 +3,7 @@
  * documents of the reference server it can be read often: each part is cheap, and the caller may yield to other work
  * between two streams.
  */
+import type { StoreUsage } from '../../raft/index.ts';
 import type { LoginRefusal, PublishRefusal } from '../client/refusal-counts.ts';
 import type { ConnectionFacts } from './connection-facts.ts';
 
@@ -39,6 +40,8 @@ export type ReplicaRole = 'leader' | 'follower' | 'candidate';
 export interface StorageLoad {
   /** Undefined if the system does not report it. */
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number } | undefined;
+  /** Walks over all streams and their blocks. */
+  usage(): StoreUsage;
   readonly limitBytes: Readonly<Record<'file' | 'memory', number>>;
   /** Whether publishes to streams with this storage are refused, unless another replica has room. */
   readonly isFull: Readonly<Record<'file' | 'memory', boolean>>;

@@ -48,9 +48,10 @@ export function createLoadSources(parts: NodeParts): LoadSources {
       const { budget } = parts;
       const jetStream = running();
       if (budget === undefined || jetStream === undefined) return undefined;
-      const { service, storage } = jetStream;
+      const { service, storage, cluster } = jetStream;
       return {
         disk: storage.space,
+        usage: () => cluster.host.usage(),
         limitBytes: { file: budget.maxFileBytes, memory: budget.maxMemoryBytes },
         isFull: { file: service.isFull('file'), memory: service.isFull('memory') },
       };

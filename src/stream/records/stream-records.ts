@@ -37,6 +37,13 @@ export class StreamRecords implements KeptRecords {
     return this.#state.store.table.releasedBytes;
   }
 
+  get indexBytes(): number {
+    const { store, dedupe } = this.#state;
+    let bytes = store.subjects.memoryBytes + dedupe.memoryBytes;
+    for (const block of store.table.blocks) bytes += block.residentBytes;
+    return bytes;
+  }
+
   get erasures(): readonly Erasure[] {
     return this.#state.erasures.all;
   }

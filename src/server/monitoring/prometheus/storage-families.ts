@@ -32,6 +32,20 @@ export const STORAGE_FAMILIES: readonly Family[] = [
     'Bytes of memory streams.',
     ({ survey }) => survey.totals.bytes.memory,
   ),
+  byWord('gauge', 'millrace_storage_used_bytes', {
+    help: 'Bytes that the store really takes: its files, the garbage in them, memory for large records, and for indexes.',
+    label: 'part',
+    values: ({ sources }) => {
+      const usage = sources.loads.storage()?.usage();
+      if (usage === undefined) return {};
+      return {
+        files: usage.fileBytes,
+        garbage: usage.garbageBytes,
+        memory: usage.memoryBytes,
+        index: usage.indexBytes,
+      };
+    },
+  }),
   byWord('gauge', 'millrace_storage_limit_bytes', {
     help: 'Bytes that all streams together may store on this server.',
     label: 'storage',
