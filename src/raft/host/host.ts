@@ -27,6 +27,7 @@ import { Peers } from './peers.ts';
 import { RecordRepair } from './record-repair.ts';
 import { GroupStorage } from '../storage/group-storage.ts';
 import { INITIAL_HARD_STATE } from '../storage/hard-state.ts';
+import { IndexRanges } from '../storage/index-ranges.ts';
 import type { NodeStorage } from '../storage/node-storage.ts';
 import { RecordMemory } from '../storage/record-memory.ts';
 import { recoverGroup } from '../storage/recovery.ts';
@@ -277,6 +278,7 @@ class Host implements RaftHost, GroupHost<Group> {
 
   async destroyGroup(id: GroupId): Promise<void> {
     const group = this.#groups.get(id);
+    const wasErasing = group?.upkeep.isErasing === true;
     this.#groups.delete(id);
     group?.close();
     // Writes in progress must finish first, or they would come after the deletion.
@@ -284,6 +286,8 @@ class Host implements RaftHost, GroupHost<Group> {
     await this.#storage.destroy(id, async (batch) => {
       await this.#writer.exclusively(() => this.#storage.commit(batch));
     });
+    // The storage reports its own failures.
+    if (wasErasing) void this.#storage.disk.scrub?.(id, IndexRanges.from([[1, Infinity]])).catch(() => undefined);
   }
 
   receive(from: NodeId, frame: Buffer): void {

@@ -32,10 +32,14 @@ export class Eraser {
     this.#tidier = tidier;
   }
 
-  /** Starts a round if the state machine lists an erasure that may be unfinished. Call it regularly. */
+  /** True if the state machine lists an erasure that may be unfinished. */
+  get isBehind(): boolean {
+    return (this.#group.machine.records?.erasures.at(-1)?.at ?? 0) > (this.#finishedThrough ?? 0);
+  }
+
+  /** Starts a round if one is due. Call it regularly. */
   review(): void {
-    const latest = this.#group.machine.records?.erasures.at(-1)?.at ?? 0;
-    if (this.#isRunning || latest <= (this.#finishedThrough ?? 0)) return;
+    if (this.#isRunning || !this.isBehind) return;
     this.#isRunning = true;
     this.#runtime.after(GATHERING_MS, () => {
       this.#round()

@@ -113,6 +113,10 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     for (const resume of this.#writers) resume();
   }
 
+  get isErasing(): boolean {
+    return this.#eraser.isBehind;
+  }
+
   // --- For the log's budget ---
 
   get heldBytes(): number {
