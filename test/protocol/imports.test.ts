@@ -9,6 +9,7 @@ import { ReplyTable } from '../../src/server/router/imports/reply-table.ts';
 import {
   type AccountImport,
   type Subscriber,
+  SubjectMappings,
   SubjectRouter,
   Subscription,
   TurnEnd,
@@ -263,4 +264,53 @@ test('the number of open replies is limited, and so is their time', () => {
   assert.equal(table.find(second.token)?.reply.toString(), 'inbox');
   runtime.advance(30_000);
   assert.equal(table.size, 0);
+});
+
+test('a request that mappings lead back to its import ends there, without a responder', () => {
+  const back = {
+    ...HELP,
+    importer: 'A',
+    account: 'B',
+    subject: 'again',
+    local: 'b',
+    localMapping: 'b',
+    remoteMapping: 'again',
+  };
+  const { router } = startNode(HELP, back);
+  const mapping = (source: string, subject: string): SubjectMappings =>
+    new SubjectMappings([{ source, destinations: [{ subject, percent: 100 }] }], () => 0);
+  router.account('A').mappings = mapping('help', 'b');
+  router.account('B').mappings = mapping('again', 'a.help');
+  assert.equal(router.publish('B', { subject: 'a.help', reply: 'inbox', payload: text('?') }), false);
+});
+
+test("a stream stores imported messages, and does not answer them on the API's subjects", () => {
+  const { router } = startNode(MAPPED);
+  const stored: string[][] = [];
+  router.addCapture('B', ['m.>'], {
+    capture: ({ buffer, subjectStart, subjectEnd, replyStart, replyEnd }) =>
+      stored.push([
+        buffer.toString('latin1', subjectStart, subjectEnd),
+        buffer.toString('latin1', replyStart, replyEnd),
+      ]) > 0,
+  });
+  for (const reply of ['inbox', '$JS.API.STREAM.PURGE.S'])
+    router.publish('A', { subject: 'map.1.2', reply, payload: text('x') });
+  assert.deepEqual(stored, [
+    ['m.2.1', 'inbox'],
+    ['m.2.1', ''],
+  ]);
+});
+
+test('a consumer that delivers into a stream is slowed down by it, and reaches no service', () => {
+  const { router } = startNode();
+  router.addService('A', 'api', { handle: () => assert.fail('a stored message is no request') });
+  router.addCapture('A', ['archive'], { pendingBytes: 7, capture: () => true });
+  const [api, archive] = ['api', 'archive'].map((subject) => router.openRoute('A', subject, () => undefined));
+  assert.deepEqual([api!.interested, archive!.exactPlain(), archive!.pendingBytes()], [false, 1, 7]);
+  const stored = { buffer: text('ordersx'), subjectStart: 0, headersStart: 6, payloadStart: 6, end: 7 };
+  assert.deepEqual(
+    [api!, archive!].map((route) => router.deliver(route, stored, text(''), 0)),
+    [false, true],
+  );
 });

@@ -33,6 +33,7 @@ import { OwnServices } from './own-services.ts';
 import type { Remote } from './remote.ts';
 import { Remotes } from './remotes.ts';
 import { SolicitingStage } from './soliciting-stage.ts';
+import { SpareLinks } from './spare-links.ts';
 import { Speakers } from './speakers.ts';
 
 const TICK_MS = 500;
@@ -88,6 +89,7 @@ export class LeafNodes {
   readonly #accounts = new Map<string, AccountLinks>();
   readonly #connections = new Set<LinkConnection>();
   readonly #links = new Set<OpenLink>();
+  readonly #spares: SpareLinks;
   #tickTimer: Timer | undefined;
   #closed = false;
   #toldUrls = '';
@@ -97,6 +99,7 @@ export class LeafNodes {
   /** @throws OpenSSL's error if a certificate is invalid */
   constructor(parts: LeafNodesParts) {
     this.#parts = parts;
+    this.#spares = new SpareLinks(parts.runtime);
     const { runtime, logger, frontEnd, options, cluster } = parts;
     this.#options = options;
     const pool = new ChunkPool();
@@ -353,6 +356,7 @@ export class LeafNodes {
     const unlink = isHub ? shared.speakers.linked(link.leaf.cluster) : undefined;
     connection.onClosed((reason) => {
       this.#links.delete(link);
+      if (!this.#closed) this.#spares.remove(link);
       unwatch();
       unlink?.();
       logger.info({ account, server: far.name, reason }, `${connection.label} - Leafnode connection closed`);
@@ -364,6 +368,7 @@ export class LeafNodes {
       logger.warn({ server: far.name, domain }, text);
     }
     link.begin();
+    this.#spares.add(link);
     watcher?.linked(link);
   }
 

@@ -7,9 +7,7 @@ import type { RightsHolder } from '../client/login/rights-holder.ts';
 import { classifySubject, ERR, subscriptionViolation } from '../protocol/index.ts';
 import type { LinkConnection } from './link-connection.ts';
 import { QueueRules } from './queue-rules.ts';
-
-/** Prefix of the subjects that each server subscribes to in order to detect loops of links. */
-const LOOP_SUBJECTS = '$LDS.';
+import { LOOP_SUBJECTS } from './loop-guard.ts';
 
 /** How the other server logged in. */
 export interface LinkLogin {

@@ -6,14 +6,15 @@ import type { Runtime } from '../../base/runtime.ts';
 import { randomToken } from '../../base/random-token.ts';
 import type { SubjectRouter } from '../router/index.ts';
 
-const PREFIX = '$LDS.';
+/** Prefix of the subjects that servers subscribe to in order to detect loops. */
+export const LOOP_SUBJECTS = '$LDS.';
 const TOKEN_LENGTH = 22;
 
 export class LoopGuard {
   readonly #subject: string;
 
   constructor(router: SubjectRouter, account: string, runtime: Runtime) {
-    this.#subject = PREFIX + randomToken(runtime, TOKEN_LENGTH);
+    this.#subject = LOOP_SUBJECTS + randomToken(runtime, TOKEN_LENGTH);
     router.subscribe(account, this.#subject, () => undefined);
   }
 

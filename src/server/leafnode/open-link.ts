@@ -19,7 +19,7 @@ import type { LinkConnection } from './link-connection.ts';
 import { LinkStage } from './link-stage.ts';
 import { commonRules, ownDomainRules, type LinkTerms, type SharedAccount } from './link-terms.ts';
 import { isAckReply, writeMessage } from './link-writer.ts';
-import type { LoopGuard } from './loop-guard.ts';
+import { LOOP_SUBJECTS, type LoopGuard } from './loop-guard.ts';
 import type { OwnServices } from './own-services.ts';
 import { SubjectGate } from './subject-gate.ts';
 import { ToldInterest } from './told-interest.ts';
@@ -71,6 +71,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   readonly terms: LinkTerms;
   readonly leaf: LeafPeer;
   readonly traffic: LinkTraffic = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0, dropped: 0 };
+  readonly loopMarks = new Set<string>();
   readonly #parts: LinkParts;
   readonly #account: AccountSubjects;
   readonly #told: ToldInterest;
@@ -81,6 +82,8 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   readonly #answers: AllowedAnswers | undefined;
   readonly #startUs: TimestampUs;
   readonly #source: Source;
+  /** False while the link is a spare for another one. */
+  #carries = false;
   /** Whether the subject of the last message may pass the link. */
   #taken = false;
   /** Whether the router has seen a message with that subject. */
@@ -123,6 +126,16 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
       this.#account.dropPeer(this.leaf);
       this.#parts.router.flushSoon();
     });
+  }
+
+  /** Starts the exchange of interest. Until then no message passes the link. */
+  carry(): void {
+    if (this.connection.closed) return;
+    this.#carries = true;
+    for (const [key, members] of this.#wanted) {
+      const [subject, queue] = key.split(' ');
+      this.#register(subject!, queue, members);
+    }
     this.#told.begin();
   }
 
@@ -256,6 +269,12 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     if (members === 0) this.terms.rights.interestEnded();
     if (members === 0) this.#wanted.delete(key);
     else this.#wanted.set(key, members);
+    if (members === 0) this.loopMarks.delete(subject);
+    else if (subject.startsWith(LOOP_SUBJECTS)) this.loopMarks.add(subject);
+    if (this.#carries) this.#register(subject, queue, members);
+  }
+
+  #register(subject: string, queue: string | undefined, members: number): void {
     if (!this.#outgoing.passesInterest(subject, queue)) return;
     this.#account.setPeerInterest(this.leaf, subject, queue, { members });
   }

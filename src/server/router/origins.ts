@@ -10,6 +10,7 @@ export type OriginName =
   | 'client'
   | 'server'
   | 'request'
+  | 'requestFromHub'
   | 'answer'
   | 'lateReply'
   | 'node'
@@ -39,19 +40,20 @@ export interface Origin {
 
 // prettier-ignore
 export const ORIGINS: Readonly<Record<OriginName, Origin>> = {
-  client:            { mapped: 'client',        handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
+  client:            { mapped: 'client',         handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
   // Consumers, republishing, advisories, and the answers of streams and services.
-  server:            { mapped: 'never',         handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
+  server:            { mapped: 'never',          handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
   // A request that came through a service import, and an answer on its way back.
-  request:           { mapped: 'request',       handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
-  answer:            { mapped: 'never',         handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
+  request:           { mapped: 'request',        handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
+  requestFromHub:    { mapped: 'requestFromHub', handlers: true,  importers: false, nodes: 'yes',   hubs: false, groups: 'all' },
+  answer:            { mapped: 'never',          handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
   // An answer that a stopping node publishes again, after its client has reconnected to another node.
-  lateReply:         { mapped: 'never',         handlers: false, importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
-  node:              { mapped: 'never',         handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named' },
-  nodeWhileStopping: { mapped: 'never',         handlers: false, importers: true,  nodes: 'spare', hubs: false, groups: 'named' },
-  spoke:             { mapped: 'client',        handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'named' },
+  lateReply:         { mapped: 'never',          handlers: false, importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
+  node:              { mapped: 'never',          handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named' },
+  nodeWhileStopping: { mapped: 'never',          handlers: false, importers: true,  nodes: 'spare', hubs: false, groups: 'named' },
+  spoke:             { mapped: 'client',         handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'named' },
   // A hub sends a message to each interested node of this cluster. One of these nodes speaks for the whole cluster.
-  hub:               { mapped: 'mappedFromHub', handlers: true,  importers: true,  nodes: 'no',    hubs: false, groups: 'named' },
-  hubOfOtherNode:    { mapped: 'drop',          handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named' },
-  mappedFromHub:     { mapped: 'never',         handlers: true,  importers: true,  nodes: 'yes',   hubs: false, groups: 'all' },
+  hub:               { mapped: 'mappedFromHub',  handlers: true,  importers: true,  nodes: 'no',    hubs: false, groups: 'named' },
+  hubOfOtherNode:    { mapped: 'drop',           handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named' },
+  mappedFromHub:     { mapped: 'never',          handlers: true,  importers: true,  nodes: 'yes',   hubs: false, groups: 'all' },
 };

@@ -105,6 +105,7 @@ export interface Hop {
 export interface Sender {
   readonly account: { readonly name: string; readonly ownPublisher: Publisher; flushChanges(): void };
   readonly publisher: Publisher | undefined;
+  readonly origin: Origin;
   readonly spokeCluster: string;
   readonly trace: Trace | undefined;
 }

@@ -13,6 +13,7 @@ import { Message, NO_BYTES } from '../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import type { MatchResult } from '../match/match-result.ts';
 import type { MessagePath } from '../message-path.ts';
+import { ORIGINS } from '../origins.ts';
 import { Source } from '../source.ts';
 import type { Handler, Sender, Subscriber, Subscription } from '../subscription.ts';
 import { untraced } from '../trace/message-trace.ts';
@@ -118,6 +119,7 @@ class ServiceImport implements Handler {
     const body = Buffer.concat([headers, buffer.subarray(payloadStart, payloadEnd)]);
     request.setBody(body, 0, headers.length, body.length);
     const opened = this.#wayBack.open(request, local);
+    source.origin = from.origin.hubs ? ORIGINS.request : ORIGINS.requestFromHub;
     source.trace = allowTrace ? trace : undefined;
     this.#isBusy = true;
     const taken = path.publish(source, request);
