@@ -3,7 +3,7 @@
  * client would correct or hide what these tests are about.
  */
 import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 
 export interface Reply {
   /** The header block as text. Empty: there was none. */
@@ -37,7 +37,7 @@ const ANSWER_TIMEOUT_MS = 30_000;
 export class RawClient {
   /** The user's name in capitals, which is how tests name accounts; the default account without a user. */
   readonly account: string;
-  readonly #socket: Socket;
+  readonly #socket: Duplex;
   readonly #inbox = `_INBOX.conf.${process.pid}.${Math.floor(performance.now() * 1000)}`;
   readonly #waiters = new Map<string, Waiter>();
   readonly #open = new Set<() => void>();
@@ -47,12 +47,20 @@ export class RawClient {
   #info: { readonly server_name?: string; readonly cluster?: string } = {};
 
   /** Connects. `options` are added to CONNECT, with user and password from the URL. */
-  static async connect(url: string, options: object = {}): Promise<RawClient> {
+  static connect(url: string, options: object = {}): Promise<RawClient> {
     const { hostname, port, username, password } = new URL(url);
-    const socket = connect({ host: hostname, port: Number(port) });
-    const client = new RawClient(socket, username === '' ? '$G' : username.toUpperCase());
+    const socket = connect({ host: hostname, port: Number(port), noDelay: true });
+    return RawClient.over(socket, username === '' ? undefined : { user: username, pass: password }, options);
+  }
+
+  /** Like `connect`, on a stream that leads to a server. */
+  static async over(
+    socket: Duplex,
+    credentials?: { readonly user: string; readonly pass: string },
+    options: object = {},
+  ): Promise<RawClient> {
+    const client = new RawClient(socket, credentials?.user.toUpperCase() ?? '$G');
     const ready = client.#pong();
-    const credentials = username === '' ? {} : { user: username, pass: password };
     const plain = { verbose: false, pedantic: false, headers: true, no_responders: true };
     socket.write(`CONNECT ${JSON.stringify({ ...plain, ...credentials, ...options })}${CRLF}`);
     socket.write(`PING${CRLF}`);
@@ -60,10 +68,9 @@ export class RawClient {
     return client;
   }
 
-  private constructor(socket: Socket, account: string) {
+  private constructor(socket: Duplex, account: string) {
     this.account = account;
     this.#socket = socket;
-    socket.setNoDelay(true);
     socket.on('data', (chunk) => {
       this.#received = Buffer.concat([this.#received, chunk]);
       this.#parse();
@@ -114,10 +121,12 @@ export class RawClient {
     });
   }
 
-  subscribe(subject: string, queue?: string): Subscription {
+  /** `onMessage` is called with each message when it arrives. */
+  subscribe(subject: string, queue?: string, onMessage?: (message: Reply) => void): Subscription {
     const sid = String(this.#nextSid++);
     const received: Reply[] = [];
-    this.#waiters.set(sid, { replies: received, isComplete: () => false, finish: () => undefined });
+    const finish = (): void => onMessage?.(received.at(-1)!);
+    this.#waiters.set(sid, { replies: received, isComplete: () => true, finish });
     this.#socket.write(`SUB ${subject} ${queue === undefined ? '' : `${queue} `}${sid}${CRLF}`);
     const close = (): void => {
       if (this.#waiters.delete(sid)) this.#socket.write(`UNSUB ${sid}${CRLF}`);

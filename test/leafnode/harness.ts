@@ -78,11 +78,11 @@ export class TestCluster {
       onCatalogueChange: () => undefined,
       serve: (service, handler) => this.#services.set(`${self} ${service}`, handler),
       request: (to, service, body) => {
-        this.#members.get(self)!.router.account('$G').flushChanges();
+        this.#members.get(self)!.turnEnd.flushFirst();
         return new Promise((resolve) => {
           this.#pass(() => {
             // The answer comes after everything that the other node has announced.
-            this.#members.get(to)?.router.account('$G').flushChanges();
+            this.#members.get(to)?.turnEnd.flushFirst();
             const answer = this.#services.get(`${to} ${service}`)?.(self, body);
             this.#pass(() => {
               resolve(answer ?? Buffer.alloc(0));
@@ -113,6 +113,7 @@ export function startLinked(
   config: string,
   cluster?: TestCluster,
   watcher?: (frontEnd: FrontEnd, options: ServerOptions) => LinkWatcher,
+  pipe?: () => [Duplex, Duplex],
 ): LinkedServer {
   const { options } = load(`server_name: ${name}\n${config}`);
   const runtime = new ManualRuntime(name.length + name.charCodeAt(name.length - 1));
@@ -138,7 +139,7 @@ export function startLinked(
     cluster: cluster?.node(node),
     ...(watcher !== undefined && { watcher: watcher(frontEnd, options) }),
     dial: async (url) => {
-      const transport = reach(url);
+      const transport = reach(url, pipe);
       return { transport, info: readInfo(parseFields(await firstLine(transport))!) };
     },
   });
@@ -162,10 +163,10 @@ export function startLinked(
 }
 
 /** Returns a pipe to a server, which handles it like an accepted connection. */
-export function reach({ host }: Pick<LeafUrl, 'host'>): Duplex {
+export function reach({ host }: Pick<LeafUrl, 'host'>, pipe: () => [Duplex, Duplex] = duplexPair): Duplex {
   const server = servers.get(host);
   if (server === undefined) throw new Error(`${host} is not there`);
-  const [near, far] = duplexPair();
+  const [near, far] = pipe();
   near.on('close', () => far.destroy());
   far.on('close', () => near.destroy());
   near.on('error', () => near.destroy());
