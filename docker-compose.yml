@@ -2,7 +2,6 @@
 name: millrace
 
 x-node: &node
-  build: .
   image: millrace:0.1.0
   command: ['-c', '/etc/millrace/millrace.conf']
   restart: unless-stopped
@@ -14,18 +13,24 @@ x-node: &node
   security_opt: ['no-new-privileges:true']
 
 services:
+  # Only this service builds the image: builds that run at the same time can't write the same tag.
   n1:
     <<: *node
+    build: .
     environment: { SERVER_NAME: n1 }
     ports: ['127.0.0.1:4222:4222', '127.0.0.1:8222:8222']
     volumes: ['n1:/data', './deploy/compose:/etc/millrace:ro']
   n2:
     <<: *node
+    pull_policy: never
+    depends_on: [n1]
     environment: { SERVER_NAME: n2 }
     ports: ['127.0.0.1:4223:4222', '127.0.0.1:8223:8222']
     volumes: ['n2:/data', './deploy/compose:/etc/millrace:ro']
   n3:
     <<: *node
+    pull_policy: never
+    depends_on: [n1]
     environment: { SERVER_NAME: n3 }
     ports: ['127.0.0.1:4224:4222', '127.0.0.1:8224:8222']
     volumes: ['n3:/data', './deploy/compose:/etc/millrace:ro']

@@ -9,6 +9,8 @@ import { emptyOverrides, loadOptions } from '../../src/server/config/index.ts';
 
 interface Service {
   readonly image: string;
+  readonly build?: string;
+  readonly pull_policy?: string;
   readonly environment?: Readonly<Record<string, string>>;
   readonly ports: readonly string[];
   readonly volumes: readonly string[];
@@ -44,4 +46,12 @@ test('the nodes take their configuration, and their routes lead to each other', 
       nodes.map(([node]) => node),
     );
   }
+});
+
+test('one service builds the image, and the others never look for it in a registry', () => {
+  const nodes = services.filter(([, { image }]) => image.startsWith('millrace:'));
+  assert.deepEqual(
+    nodes.map(([, service]) => service.build ?? service.pull_policy),
+    ['.', 'never', 'never'],
+  );
 });

@@ -49,6 +49,16 @@ for (const rendered of allRendered()) {
       }
     });
 
+    test('a reloader watches all configuration and certificates that it mounts', () => {
+      const reloader = rendered.servers.template.spec.containers.find(({ name }) => name === 'reloader');
+      const mounts = reloader?.volumeMounts?.filter(({ name }) => name !== 'pid') ?? [];
+      const watched = (path: string): boolean => reloader?.command?.some((word) => word.startsWith(path)) === true;
+      assert.deepEqual(
+        mounts.filter(({ mountPath }) => !watched(mountPath)),
+        [],
+      );
+    });
+
     test('pods mount only volumes that there are', () => {
       const secrets = new Set([
         ...FOREIGN_SECRETS,
@@ -107,7 +117,8 @@ for (const rendered of allRendered()) {
       if (options.cluster !== undefined) assert.equal(port('cluster'), options.cluster.port);
       assert.equal(port('client') ?? port('nats'), options.port);
       const { replicas } = rendered.servers.owner.spec as { readonly replicas: number };
-      assert.equal(options.cluster?.routes.length, replicas === 1 ? undefined : 3);
+      assert.equal(options.cluster?.routes.length, replicas === 1 ? undefined : replicas);
+      if (replicas > 1) assert.equal(options.cluster?.noAdvertise, rendered.name !== 'helm-reference');
       for (const { host } of options.cluster?.routes ?? []) {
         assert.ok(rendered.names('Service').includes(host.split('.')[1]!), `${host} is a pod of a headless Service`);
       }

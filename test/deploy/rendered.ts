@@ -20,6 +20,7 @@ interface KeyReference {
 
 export interface Container {
   readonly name: string;
+  readonly command?: readonly string[];
   readonly env?: readonly {
     readonly name: string;
     readonly value?: string;

@@ -44,6 +44,7 @@ function install(directory: string): string {
 test('the packed package runs a cluster and the commands, with only its own dependencies', async (t) => {
   const directory = temporaryDirectory(t);
   const binary = install(directory);
+  assert.ok(readdirSync(join(directory, 'package')).includes('NOTICE'));
   // Compiled code is kept there.
   const env = { ...process.env, TMPDIR: directory };
   const servers = await startServers({ nodes: 2, binary, env });
@@ -58,6 +59,25 @@ test('the packed package runs a cluster and the commands, with only its own depe
   } finally {
     await servers.stop();
   }
+});
+
+test('every bundled package is a dependency for production, where audits and image scanners look', () => {
+  const read = (...path: string[]): unknown => JSON.parse(readFileSync(join(ROOT, ...path), 'utf8'));
+  const { packages } = read('package-lock.json') as {
+    readonly packages: Readonly<Record<string, { readonly dev?: boolean }>>;
+  };
+  const maps = readdirSync(join(ROOT, 'dist'), { recursive: true, encoding: 'utf8' }).filter((name) =>
+    name.endsWith('.map'),
+  );
+  const sources = maps.flatMap((name) => (read('dist', name) as { readonly sources: readonly string[] }).sources);
+  const bundled = new Set(
+    sources.flatMap((source) => /node_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/]+/.exec(source) ?? []),
+  );
+  assert.ok(bundled.has('node_modules/@grpc/grpc-js'));
+  assert.deepEqual(
+    [...bundled].filter((path) => packages[path]?.dev === true),
+    [],
+  );
 });
 
 test('the version is printed without Node.js', (t) => {

@@ -19,6 +19,8 @@ config:
     # 2 keeps no quorum when a node is gone.
     replicas: 3
     name: '' # the release's
+    # false: clients are told the addresses of all pods, which only clients within Kubernetes can reach.
+    noAdvertise: true
     # Nodes ask each other for these. Empty: `access` makes a password.
     routeURLs: { user: '', password: '', useFQDN: false, k8sClusterDomain: cluster.local }
     tls:

@@ -118,7 +118,9 @@ data:
         "routes": [
           "nats://millrace-0.millrace-headless:6222",
           "nats://millrace-1.millrace-headless:6222",
-          "nats://millrace-2.millrace-headless:6222"
+          "nats://millrace-2.millrace-headless:6222",
+          "nats://millrace-3.millrace-headless:6222",
+          "nats://millrace-4.millrace-headless:6222"
         ],
         "tls": {
           "ca_file": "/etc/nats-certs/cluster/ca.crt",
@@ -341,7 +343,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: 48053a7f15eceb4c06f017ef09f9a565bdf22c9087bbc42592484f718dfe78b1
+        checksum/config: e597f9645e8e0b52e94303f1c3f5447c3f58b644b66a80c900116cb72f52cf7b
         prometheus.io/port: "8222"
         prometheus.io/scrape: "true"
       labels:

@@ -102,7 +102,7 @@ data:
           "user": "route"
         },
         "name": "millrace",
-        "no_advertise": true,
+        "no_advertise": false,
         "port": 6222,
         "routes": [
           "nats://millrace-0.millrace-headless:6222",
@@ -323,7 +323,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: 1d2904cb25146c5a9cbb334e0f0976d473df013529e2bf81f096337d1af0e363
+        checksum/config: b09e3383a95d3a4f21c55360146432ab926487390253c7017bd78f26eedae37d
         prometheus.io/port: "8222"
       labels:
         app.kubernetes.io/component: nats
@@ -428,6 +428,7 @@ spec:
         - /var/run/nats/nats.pid
         - /etc/nats-config
         - /etc/nats-certs/nats
+        - /etc/nats-ca-cert
         image: registry.example.org/millrace:1.2.3
         name: reloader
         resources:

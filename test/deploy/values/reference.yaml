@@ -3,6 +3,7 @@ config:
   cluster:
     enabled: true
     replicas: 3
+    noAdvertise: false
     merge: { authorization: { user: route, password: << $ROUTE_PASSWORD >> } }
   jetstream:
     enabled: true

@@ -22,8 +22,8 @@
 {{- if $cluster.routeURLs.useFQDN }}
 {{- $domain = printf ".%s.svc.%s" (default .Release.Namespace .Values.namespaceOverride) $cluster.routeURLs.k8sClusterDomain }}
 {{- end }}
-{{- /* Three are enough to be found, and stay the same when the cluster grows. */}}
-{{- range $i := until (min 3 (int $cluster.replicas) | int) }}
+{{- /* Every node is named, because autoscalers find the leader of a stream among the routes in /varz. */}}
+{{- range $i := until (int $cluster.replicas) }}
 - nats://{{ include "millrace.statefulSetName" $ }}-{{ $i }}.{{ $headless }}{{ $domain }}:{{ $cluster.port }}
 {{- end }}
 {{- end }}
@@ -32,7 +32,7 @@
 {{- $cluster := .Values.config.cluster }}
 name: {{ default (include "millrace.fullname" .) $cluster.name }}
 port: {{ $cluster.port }}
-no_advertise: true
+no_advertise: {{ $cluster.noAdvertise }}
 routes: {{- include "millrace.routes" . | nindent 2 }}
 {{- if $cluster.routeURLs.user }}
 authorization: { user: {{ quote $cluster.routeURLs.user }}, password: {{ quote $cluster.routeURLs.password }} }

@@ -131,6 +131,9 @@ command:
   {{- range (include "millrace.certificates" . | fromJson).mounts }}
   - {{ .dir }}
   {{- end }}
+  {{- if .Values.tlsCA.enabled }}
+  - {{ .Values.tlsCA.dir }}
+  {{- end }}
 {{- with .Values.reloader.env }}
 env:
   {{- include "millrace.env" . | nindent 2 }}
