@@ -116,6 +116,24 @@ describe('membership changes', () => {
     );
   });
 
+  test('two voters get a third in one step, so the others elect a leader once one has the entry (thesis §4.1)', () => {
+    for (const reached of ['n2', 'n3']) {
+      const cluster = ledByFirst(3, { voters: 2 });
+      cluster.changeMembership('n1', ['n1', 'n2'], ['n3']);
+      cluster.run();
+      cluster.isolate('n1', reached);
+      cluster.changeMembership('n1', ['n1', 'n2', 'n3']);
+      cluster.run();
+      cluster.heal();
+      cluster.isolate('n1');
+      cluster.timeout(reached);
+      cluster.run();
+      cluster.propose(reached, 'a');
+      cluster.run();
+      assert.deepEqual(cluster.applied(reached), ['a']);
+    }
+  });
+
   test('a leader that removes itself steps down once that is committed, and another member takes over (§6)', () => {
     const cluster = ledByFirst(3);
     cluster.changeMembership('n1', ['n2', 'n3']);

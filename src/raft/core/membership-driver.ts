@@ -3,7 +3,7 @@
  * majorities decide together, then the new one alone. Each step is a log entry. Only one step is in progress at a time,
  * and none before the leader has committed an entry of its own term.
  *
- * A leader that finds a joint membership in its log completes the change, even if another leader started it.
+ * Two voters get a third without the joint step. A leader that finds a joint membership in its log completes the change, even if another leader started it.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Effects } from './effects.ts';
@@ -77,6 +77,9 @@ export class MembershipDriver {
     }
     if (!newVoters.every((node) => this.#caughtUp(node))) return undefined;
     if (target.voters.some((node) => this.#peers.get(node)?.repair !== undefined)) return undefined;
+    // A joint step from two voters would need both until it ends, so it could not end if the leader failed. Any two of
+    // the three include one of the old two, which makes the direct step safe (thesis §4.1).
+    if (current.voters.length === 2 && target.voters.length === 3 && newVoters.length === 1) return target;
     return makeMembership({ voters: target.voters, outgoing: current.voters, learners: target.learners, generation });
   }
 
