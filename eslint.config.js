@@ -36,7 +36,7 @@ const SERVER_MAY_IMPORT = {
   jetstream: ['protocol', 'api', 'router', 'client'],
   claims: ['config', 'protocol', 'client'],
   callout: ['config', 'protocol', 'tls', 'router', 'client', 'claims'],
-  operator: ['config', 'protocol', 'router', 'accounts', 'client', 'claims', 'callout'],
+  operator: ['config', 'protocol', 'tls', 'router', 'accounts', 'client', 'claims', 'callout'],
   monitoring: ['config', 'protocol', 'tls', 'api', 'router', 'client', 'leafnode', 'jetstream'],
   system: ['config', 'protocol', 'router', 'accounts', 'client', 'callout', 'leafnode', 'jetstream', 'monitoring'],
 };

@@ -62,3 +62,20 @@ test('a reload applies changed claims, and does not log them', async () => {
   assert.match(refused, /not supported for (SystemAccount|TrustedOperators)/);
   assert.doesNotMatch(refused, /eyJ/);
 });
+
+test('trusted_keys name operators without their claims', () => {
+  const key = operator.key.getPublicKey();
+  const trusted = load(`trusted_keys: [${key}]\naccounts_resolver: MEMORY`).options.security.operator;
+  assert.deepEqual([trusted?.trustedKeys, trusted?.resolver], [[key], { kind: 'memory' }]);
+  assert.deepEqual(load(`trusted: ${key}`).options.security.anonymous, { kind: 'nobody' });
+  assert.match(problemsOf(`trusted: ${createAccount().getPublicKey()}`).join(), /valid public operator nkey/);
+  assert.match(problemsOf(`${trusting}\ntrusted: ${key}`).join(), /can not be combined/);
+});
+
+test('without a resolver, accounts come from the account server of the operator', async () => {
+  const [line = ''] = (await operator.config({}, { account_server_url: 'https://accounts.example/jwt/v1' })).split(
+    '\n',
+  );
+  const url = 'https://accounts.example/jwt/v1/accounts/';
+  assert.deepEqual(load(line).options.security.operator?.resolver, { kind: 'url', url });
+});

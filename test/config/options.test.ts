@@ -77,6 +77,7 @@ test('all options of a JetStream cluster node are read', () => {
       maxAckPending: 10,
       maxHaAssets: 20,
       maxRequestBatch: 30,
+      defaultMaxConsumers: 0,
       duplicateWindowMs: 120_000,
       batch: { maxOpenPerStream: 5, maxOpen: 0, maxMsgs: 7, timeoutMs: 3000 },
     },
@@ -99,7 +100,7 @@ test('all options of a JetStream cluster node are read', () => {
 });
 
 test('unsupported security options are refused', () => {
-  for (const name of ['ocsp', 'no_system_account', 'trusted_keys']) {
+  for (const name of ['ocsp', 'no_system_account', 'no_system', 'no_sys_acc']) {
     assert.deepEqual(problemsOf(`${name} { x: 1 }`), [`1:1: "${name}" is not supported by this version`]);
   }
   assert.equal(load('proxy_protocol: false').options.port, 4222);
@@ -138,7 +139,8 @@ test('an invalid cipher or key is refused, and not printed', () => {
 test('MQTT, gateways and TPM are refused with advice', () => {
   for (const name of ['mqtt', 'gateway', 'jetstream.tpm']) {
     const [first, inner] = name.split('.');
-    const [problem, ...others] = problemsOf(`${first} { ${inner ?? 'port'}: 1 }`);
+    const content = first === 'gateway' ? 'name: east, gateways: [{ name: west }]' : `${inner ?? 'port'}: 1`;
+    const [problem, ...others] = problemsOf(`${first} { ${content} }`);
     assert.ok(problem?.includes(`"${name}" is not supported by this version: remove it, and `), problem);
     assert.deepEqual(others, []);
   }
@@ -146,7 +148,36 @@ test('MQTT, gateways and TPM are refused with advice', () => {
 
 test('a gateway with a name causes no error about a missing cluster name', () => {
   const text = 'server_name: n1\njetstream: true\ncluster { port: 6222 }\ngateway { name: east }';
-  assert.match(problemsOf(text).join('\n'), /^4:1: "gateway" is not supported[^\n]*$/);
+  assert.equal(load(text).options.cluster?.name, 'east');
+  assert.match(load(text).advice.join('\n'), /^[^\n]*gateway: only its name is used[^\n]*$/);
+  assert.deepEqual(problemsOf('cluster { name: west, port: 6222 }\ngateway { name: east }'), [
+    '2:1: cluster name conflicts between cluster and gateway definitions',
+  ]);
+});
+
+test('a gateway may list its own cluster or its own listener, but no other', () => {
+  const listing = (remote: string): string => `gateway { name: east, port: 7222, gateways: [{ ${remote} }] }`;
+  for (const own of ['name: east, urls: ["nats://e1:7222"]', 'name: c1, url: "nats://127.0.0.1:7222"']) {
+    assert.deepEqual(load(listing(own)).warnings, []);
+  }
+  for (const url of ['nats://w1:7222', 'nats://127.0.0.1:7223']) {
+    assert.match(problemsOf(listing(`name: west, url: "${url}"`)).join(), /not supported.*the servers of "west"/);
+  }
+});
+
+test('accounts may be a list of names', () => {
+  assert.deepEqual(load('accounts: [A, B]').options.security, load('accounts { A {}, B {} }').options.security);
+});
+
+test('the names of options in the manual of the reference server work', () => {
+  const { log } = load(
+    'logfile_size_limit: 1GB\nlogfile_max_num: 10\nno_sublist_cache: true\ntrace_headers: true',
+  ).options;
+  assert.deepEqual([log.sizeLimitBytes, log.maxFiles, log.trace, log.traceHeaders], [2 ** 30, 10, true, true]);
+  for (const block of ['authorization { X }', 'leafnodes { port: 7422, authorization { X } }']) {
+    assert.deepEqual(load(block.replace('X', 'proxy_required: false')).warnings, []);
+    assert.match(problemsOf(block.replace('X', 'proxy_required: true')).join(), /is not supported/);
+  }
 });
 
 test('options without an effect here are accepted', () => {

@@ -538,6 +538,11 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'The reference server lets it choose any account.',
   },
   {
+    topic: 'Consumers',
+    what: 'Without `default_max_consumers`, a stream may have any number of consumers.',
+    why: 'The reference server allows 1000 since version 2.15.',
+  },
+  {
     topic: 'Accounts and logins',
     what: 'A consumer counts in the tier of its stream.',
     why: 'A consumer is part of its stream and has no replicas of its own.',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CONNECT, startServer, TestClient, withoutInfo } from './harness.ts';
+import { CONNECT, SERVER_INFO, startServer, TestClient, withoutInfo } from './harness.ts';
 
 /** Returns what a new connection receives for `input`, up to the answer to a final PING or to its end. */
 async function session(input: string | Buffer): Promise<{ output: string; closed: boolean }> {
@@ -215,4 +215,22 @@ test('a subscription above the limit is refused, but the connection stays open',
   );
   assert.equal(await client.roundTrip('UNSUB 1\r\nSUB c 3\r\n'), 'PONG\r\n');
   await server.frontEnd.close();
+});
+
+test('max_sub_tokens refuses subscriptions with longer subjects', async () => {
+  const client = await TestClient.connected(startServer({ limits: { maxSubscriptionTokens: 2 } }));
+  assert.equal(
+    await client.roundTrip('SUB a.b.c 1\r\nSUB a.> 2\r\nPUB a.b.c 0\r\n\r\n'),
+    `-ERR 'Permissions Violation for Subscription to "a.b.c", too many tokens'\r\nMSG a.b.c 2 0\r\n\r\nPONG\r\n`,
+  );
+});
+
+test('with no_header_support, no client can use headers', async () => {
+  const server = startServer({ limits: { noHeaders: true }, serverInfo: () => ({ ...SERVER_INFO, noHeaders: true }) });
+  const refused = new TestClient(server);
+  await refused.roundTrip(CONNECT);
+  assert.match(refused.received, /"headers":false.*\r\n-ERR 'no responders requires headers support'/);
+  const client = await TestClient.connected(server, 'CONNECT {"verbose":false,"headers":true}\r\n');
+  client.send('HPUB a 12 12\r\nNATS/1.0\r\n\r\n\r\n');
+  await client.expectClosed();
 });

@@ -84,6 +84,8 @@ export interface ServerLimits {
   readonly maxDuplicateWindowMs: number;
   readonly maxAckPending: number;
   readonly maxRequestBatch: number;
+  /** Most consumers of a stream for which neither it nor its account has a limit. */
+  readonly defaultMaxConsumers?: number;
   /** How much this server may store; 0 means that it stores nothing of this kind. */
   readonly maxFileBytes: number;
   readonly maxMemoryBytes: number;

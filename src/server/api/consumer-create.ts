@@ -208,6 +208,7 @@ export function surroundingsOf(
   const { backend, consumers, stream } = call;
   const limits = backend.accountLimits(call.account);
   const account = limits && limitsFor(limits, stream.config.numReplicas);
+  const hasOwnLimit = stream.config.maxConsumers > 0 || (account?.maxConsumers ?? 0) > 0;
   return {
     stream: stream.config,
     others: () => consumers.othersThan(name),
@@ -215,7 +216,7 @@ export function surroundingsOf(
     clustered: backend.clustered,
     serverMaxAckPending: backend.serverLimits.maxAckPending,
     accountMaxAckPending: account?.maxAckPending ?? 0,
-    accountMaxConsumers: account?.maxConsumers ?? 0,
+    accountMaxConsumers: (hasOwnLimit ? account?.maxConsumers : backend.serverLimits.defaultMaxConsumers) ?? 0,
     maxRequestBatch: backend.serverLimits.maxRequestBatch,
   };
 }

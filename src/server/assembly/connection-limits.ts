@@ -9,6 +9,8 @@ export function connectionLimits(options: ServerOptions): Partial<ConnectionLimi
     maxPending: options.maxPendingBytes,
     maxConnections: options.maxConnections === -1 ? Number.MAX_SAFE_INTEGER : options.maxConnections,
     maxSubscriptions: options.maxSubscriptions,
+    maxSubscriptionTokens: options.maxSubscriptionTokens,
+    noHeaders: options.noHeaders,
     pingIntervalMs: options.pingIntervalMs,
     pingMax: options.pingMax,
     writeDeadlineMs: options.writeDeadlineMs,

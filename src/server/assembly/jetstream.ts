@@ -23,6 +23,7 @@ const NO_LIMITS: JetStreamOptions['limits'] = {
   maxAckPending: 0,
   maxHaAssets: 0,
   maxRequestBatch: 0,
+  defaultMaxConsumers: 0,
   duplicateWindowMs: 0,
   batch: { maxOpenPerStream: 0, maxOpen: 0, maxMsgs: 0, timeoutMs: 0 },
 };
@@ -77,6 +78,9 @@ export function createJetStream(
       },
       get maxRequestBatch() {
         return now().maxRequestBatch;
+      },
+      get defaultMaxConsumers() {
+        return now().defaultMaxConsumers;
       },
       get maxFileBytes() {
         return budget.maxFileBytes;

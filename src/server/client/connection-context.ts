@@ -16,6 +16,10 @@ export interface ConnectionLimits {
   readonly maxConnections: number;
   /** Most subscriptions per connection. 0: no limit. */
   readonly maxSubscriptions: number;
+  /** Most tokens in the subject of a subscription. 0: no limit. */
+  readonly maxSubscriptionTokens: number;
+  /** Whether every client counts as one without support for headers. */
+  readonly noHeaders: boolean;
   readonly pingIntervalMs: number;
   readonly pingMax: number;
   /** Longest time that a write to a client may make no progress. */
@@ -31,6 +35,8 @@ export const DEFAULT_LIMITS: ConnectionLimits = {
   maxPending: 64 * 1024 * 1024,
   maxConnections: 65_536,
   maxSubscriptions: 0,
+  maxSubscriptionTokens: 0,
+  noHeaders: false,
   pingIntervalMs: 120_000,
   pingMax: 2,
   writeDeadlineMs: 10_000,

@@ -225,6 +225,11 @@ export class ClientSession implements OperationHandler {
       this.#connection.sendError(subscriptionViolation(subject, queue));
       return;
     }
+    const { maxSubscriptionTokens } = this.#context.limits;
+    if (maxSubscriptionTokens > 0 && subject.split('.').length > maxSubscriptionTokens) {
+      this.#connection.sendError(`${subscriptionViolation(subject, undefined)}, too many tokens`);
+      return;
+    }
     if (!this.subscriptions.has(sid)) {
       if (this.#atSubscriptionLimit()) {
         this.#connection.sendError(ERR.maxSubscriptions);
@@ -261,8 +266,9 @@ export class ClientSession implements OperationHandler {
 
   onConnect(json: Buffer): boolean {
     this.operations++;
-    const options = parseConnectOptions(json, this.#connection.givenCredentials);
-    if (options === undefined) return false;
+    const sent = parseConnectOptions(json, this.#connection.givenCredentials);
+    if (sent === undefined) return false;
+    const options = this.#context.limits.noHeaders ? { ...sent, headers: false } : sent;
     if (options.protocol !== 0 && options.protocol !== 1) {
       this.#connection.close('Bad Client Protocol Version', ERR.invalidClientProtocol);
     } else if (options.noResponders && !options.headers) {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { OptionsDraft } from './draft.ts';
 import { withDefaultDomains } from './default-domains.ts';
 import { formatDurationMs } from './durations.ts';
+import { checkGateway } from './gateway.ts';
 import { assembleLeafNodes } from './leafnodes.ts';
 import type {
   ClusterOptions,
@@ -90,6 +91,7 @@ function limits(draft: OptionsDraft) {
     maxSubscriptionTokens: draft.maxSubscriptionTokens ?? 0,
     maxPayloadBytes: draft.maxPayloadBytes ?? DEFAULT_MAX_PAYLOAD_BYTES,
     maxPendingBytes: draft.maxPendingBytes ?? DEFAULT_MAX_PENDING_BYTES,
+    noHeaders: draft.noHeaders ?? false,
     maxControlLineBytes: draft.maxControlLineBytes ?? DEFAULT_MAX_CONTROL_LINE_BYTES,
     maxClosedClients: draft.maxClosedClients ?? DEFAULT_MAX_CLOSED_CLIENTS,
     pingIntervalMs: draft.pingIntervalMs ?? DEFAULT_PING_INTERVAL_MS,
@@ -175,6 +177,7 @@ function jetStream(draft: OptionsDraft, problems: Problems): JetStreamOptions | 
       maxAckPending: given.maxAckPending ?? 0,
       maxHaAssets: given.maxHaAssets ?? 0,
       maxRequestBatch: given.maxRequestBatch ?? 0,
+      defaultMaxConsumers: given.defaultMaxConsumers ?? 0,
       duplicateWindowMs: given.duplicateWindowMs ?? 0,
       batch: {
         maxOpenPerStream: given.batchMaxOpenPerStream ?? 0,
@@ -217,7 +220,7 @@ function cluster(draft: OptionsDraft, problems: Problems): ClusterOptions | unde
   }
   return {
     // With JetStream the name is required: see check().
-    name: given.name ?? '',
+    name: given.name ?? draft.gateway.name ?? '',
     host: given.host ?? draft.host ?? DEFAULT_HOST,
     port: given.port,
     routes: given.routes ?? [],
@@ -236,8 +239,7 @@ function check(options: ServerOptions, draft: OptionsDraft, problems: Problems):
     if (options.serverName === undefined) {
       problems.error(position, 'jetstream cluster requires `server_name` to be set');
     }
-    // A gateway's name is also the cluster's name. Gateways are refused anyway, so this error would not help.
-    if (options.cluster.name === '' && !draft.positions.has('gateway')) {
+    if (options.cluster.name === '') {
       problems.error(position, 'jetstream cluster requires `cluster.name` to be set');
     }
   }
@@ -249,6 +251,7 @@ function check(options: ServerOptions, draft: OptionsDraft, problems: Problems):
     );
   }
   checkPayload(options, draft, problems);
+  checkGateway(draft.gateway, draft.cluster.name, problems);
 }
 
 function checkPayload(options: ServerOptions, draft: OptionsDraft, problems: Problems): void {

@@ -1,6 +1,7 @@
 /** Owns the options while they are being read: as written, without defaults and without checks across options. */
 import type { CipherName } from '../../raft/index.ts';
 import type { ClusterCredentials, FeatureFlags, RouteAddress } from './options.ts';
+import type { GatewayDraft } from './gateway.ts';
 import type { LeafNodesDraft } from './leafnodes.ts';
 import type { OperatorDraft } from './operator.ts';
 import type { Position } from './problems.ts';
@@ -35,6 +36,7 @@ export type OptionsDraft = Draft<{
   maxSubscriptionTokens: number;
   maxPayloadBytes: number;
   maxPendingBytes: number;
+  noHeaders: boolean;
   maxControlLineBytes: number;
   maxClosedClients: number;
   pingIntervalMs: number;
@@ -65,6 +67,7 @@ export type OptionsDraft = Draft<{
   readonly operator: OperatorDraft;
   readonly webSocket: WebSocketDraft;
   readonly leafNodes: LeafNodesDraft;
+  readonly gateway: GatewayDraft;
   /** Positions in the file of options that are checked against others. */
   readonly positions: Map<string, Position>;
 };
@@ -84,6 +87,7 @@ export type JetStreamDraft = Draft<{
   maxAckPending: number;
   maxHaAssets: number;
   maxRequestBatch: number;
+  defaultMaxConsumers: number;
   duplicateWindowMs: number;
   batchMaxOpenPerStream: number;
   batchMaxOpen: number;
@@ -106,7 +110,7 @@ export type ClusterDraft = Draft<{
 }>;
 
 /** Options from the command line. They override those in the file. */
-export type FlagOverrides = Omit<OptionsDraft, 'positions' | 'operator' | 'webSocket' | 'leafNodes'>;
+export type FlagOverrides = Omit<OptionsDraft, 'positions' | 'operator' | 'webSocket' | 'leafNodes' | 'gateway'>;
 
 export function emptyOverrides(): FlagOverrides {
   return { jetStream: {}, cluster: {}, security: emptySecurity() };
@@ -118,6 +122,7 @@ export function emptyDraft(): OptionsDraft {
     operator: {},
     webSocket: { login: {} },
     leafNodes: { remotes: [] },
+    gateway: { remotes: [] },
     positions: new Map(),
   };
 }

@@ -93,6 +93,7 @@ const login = section<LoginDraft>([
   ['nkey', set('nkey', userKey)],
   ['account', set('account', text)],
   ['users', set('users', users)],
+  ['proxy_required', unsupported()],
   ['timeout', set('timeoutMs', timeout)],
 ]);
 

@@ -1,6 +1,6 @@
 /**
  * Owns reading the options of operator mode: which operators may sign accounts, and where accounts are loaded from.
- * Without `operator`, the other options have no effect.
+ * Without `operator` or `trusted_keys`, the other options have no effect.
  */
 import { readFileSync } from 'node:fs';
 import { decodeClaims, type Claims } from '../../base/nats-jwt.ts';
@@ -11,12 +11,17 @@ import type { OperatorOptions, ResolverOptions } from './options.ts';
 import type { Position, Problems } from './problems.ts';
 import { text, texts, type Reader, type Reading } from './readers.ts';
 import { resolver } from './resolver.ts';
-import { inert, set, type OptionHandler } from './section.ts';
+import { set, type OptionHandler } from './section.ts';
+import type { DialingTlsOptions } from './tls-options.ts';
+import { dialingTls } from './tls.ts';
 import { kindName } from './values.ts';
 
 export interface OperatorDraft {
   operators?: readonly Claims[];
+  /** Keys of operators that are trusted without their claims. */
+  trustedKeys?: readonly string[];
   resolver?: ResolverOptions;
+  resolverTls?: DialingTlsOptions;
   preload?: readonly { readonly account: string; readonly jwt: string }[];
   pinnedAccounts?: readonly string[];
   sentinel?: string;
@@ -38,6 +43,14 @@ const operators: Reader<readonly Claims[]> = (reading) => {
     else read.push(decoded.claims);
   }
   return read;
+};
+
+const operatorKeys: Reader<readonly string[]> = (reading) => {
+  const keys = texts(reading);
+  for (const key of keys?.filter((each) => !isNkey('operator', each)) ?? []) {
+    reading.problems.error(reading.position, `trust key "${key}" required to be a valid public operator nkey`);
+  }
+  return keys;
 };
 
 function readJwtFile(path: string, problem: (reason: string) => void): string | undefined {
@@ -83,11 +96,12 @@ function option<Key extends keyof OperatorDraft>(
 /** Options at the top level of the configuration. */
 export const operatorRows: readonly (readonly [string, OptionHandler<{ readonly operator: OperatorDraft }>])[] = [
   ['operator operators root roots root_operator root_operators', option('operators', operators)],
-  ['resolver account_resolver', option('resolver', resolver)],
+  ['trusted trusted_keys', option('trustedKeys', operatorKeys)],
+  ['resolver account_resolver accounts_resolver', option('resolver', resolver)],
   ['resolver_preload', option('preload', preload)],
   ['resolver_pinned_accounts', option('pinnedAccounts', texts)],
   ['default_sentinel', option('sentinel', text)],
-  ['resolver_tls', inert()],
+  ['resolver_tls', option('resolverTls', dialingTls)],
 ];
 
 /** Settings in the rest of the configuration that are not allowed together with an operator. */
@@ -104,11 +118,12 @@ export function assembleOperator(
   beside: BesideOperator,
   problems: Problems,
 ): OperatorOptions | undefined {
-  const { operators: claims = [], position } = draft;
-  if (claims.length === 0) return undefined;
+  const { operators: claims = [], trustedKeys: bareKeys = [], position } = draft;
+  if (claims.length + bareKeys.length === 0) return undefined;
   const problem = (message: string): void => {
     problems.error(position, message);
   };
+  if (claims.length > 0 && bareKeys.length > 0) problem('`operator` and `trusted_keys` can not be combined');
   if (beside.accounts) problem('operators do not allow Accounts to be configured directly');
   if (beside.users) problem('operators do not allow users to be configured directly');
   if (beside.noAuthUser) problem('no_auth_user not compatible with Trusted Operator');
@@ -120,8 +135,8 @@ export function assembleOperator(
   if (systemAccount !== undefined && !isNkey('account', systemAccount)) {
     problem(`system_account "${systemAccount}" is not a valid public account nkey`);
   }
-  const from = draft.resolver;
-  if (from === undefined) problem('operators require an account resolver to be configured');
+  const from = draft.resolver ?? accountServerOf(claims);
+  if (from === undefined && claims.length > 0) problem('operators require an account resolver to be configured');
   if ((from?.kind === 'full' || from?.kind === 'cache') && systemAccount === undefined) {
     const where = 'the system account needs to be specified in configuration or the operator jwt';
     problem(`using nats based account resolver - ${where}`);
@@ -134,14 +149,21 @@ export function assembleOperator(
     problem('default sentinel JWT not valid');
   }
   return {
-    trustedKeys: claims.flatMap(trustedKeys),
+    trustedKeys: [...bareKeys, ...claims.flatMap(trustedKeys)],
     strictSigningKeys: claims.some(({ nats }) => flagIn(nats, 'strict_signing_key_usage')),
     systemAccount,
     resolver: from ?? { kind: 'memory' },
+    resolverTls: draft.resolverTls,
     preload: draft.preload ?? [],
     pinnedAccounts: draft.pinnedAccounts ?? [],
     sentinel: draft.sentinel === undefined ? undefined : { jwt: draft.sentinel },
   };
+}
+
+/** Returns the account server that the claims of a single operator name. It is the resolver if none is configured. */
+function accountServerOf([operator, ...others]: readonly Claims[]): ResolverOptions | undefined {
+  const url = operator === undefined || others.length > 0 ? '' : textIn(operator.nats, 'account_server_url');
+  return /^https?:\/\//i.test(url) ? { kind: 'url', url: `${url.replace(/\/$/, '')}/accounts/` } : undefined;
 }
 
 function trustedKeys({ subject, nats }: Claims): readonly string[] {

@@ -36,6 +36,8 @@ export interface ServerOptions {
   /** Most bytes that may be pending for a client before it counts as a slow consumer. */
   readonly maxPendingBytes: number;
   readonly maxControlLineBytes: number;
+  /** Whether clients can neither send nor receive headers. */
+  readonly noHeaders: boolean;
   /** How many closed connections are kept for `/connz?state=closed`. */
   readonly maxClosedClients: number;
   readonly pingIntervalMs: number;
@@ -104,6 +106,8 @@ export interface OperatorOptions {
   readonly strictSigningKeys: boolean;
   readonly systemAccount: string | undefined;
   readonly resolver: ResolverOptions;
+  /** For a resolver with an `https` URL. Undefined: the machine's authorities count, and no certificate is sent. */
+  readonly resolverTls?: DialingTlsOptions | undefined;
   readonly preload: readonly { readonly account: string; readonly jwt: string }[];
   /** If not empty, only clients of these accounts and of the system account may connect. */
   readonly pinnedAccounts: readonly string[];
@@ -140,6 +144,8 @@ export interface AccountOptions {
   readonly name: string;
   /** Readable name of an account whose `name` is a key. */
   readonly title?: string;
+  /** The signed claims from which these options were read. */
+  readonly jwt?: string;
   readonly users: readonly UserOptions[];
   /** Undefined: the account has no JetStream. */
   readonly jetStream: AccountJetStreamOptions | undefined;
@@ -445,6 +451,8 @@ export interface JetStreamOptions {
 export interface JetStreamLimits {
   readonly maxAckPending: number;
   readonly maxHaAssets: number;
+  /** Most consumers of a stream for which neither it nor its account has a limit. */
+  readonly defaultMaxConsumers: number;
   readonly maxRequestBatch: number;
   readonly duplicateWindowMs: number;
   /** Limits for atomic batches. 0: the default. */

@@ -78,8 +78,8 @@ const RULES: readonly ReloadRule[] = [
   fixed('JetStreamLimits', ({ jetStream }) => jetStream && [jetStream.limits.maxHaAssets, jetStream.limits.batch]),
   live('JetStream limits', ({ jetStream }) => {
     if (jetStream === undefined) return undefined;
-    const { maxAckPending, maxRequestBatch, duplicateWindowMs } = jetStream.limits;
-    return { maxAckPending, maxRequestBatch, duplicateWindowMs };
+    const { maxAckPending, maxRequestBatch, defaultMaxConsumers, duplicateWindowMs } = jetStream.limits;
+    return { maxAckPending, maxRequestBatch, defaultMaxConsumers, duplicateWindowMs };
   }),
   growing('JetStream max_mem_store', (options) => options.jetStream?.maxMemoryBytes),
   growing('JetStream max_file_store', (options) => options.jetStream?.maxFileBytes),
@@ -124,6 +124,7 @@ const RULES: readonly ReloadRule[] = [
     ({ security: { operator } }) => operator && [operator.trustedKeys, operator.strictSigningKeys],
   ),
   fixed('AccountResolver', ({ security }) => security.operator?.resolver),
+  secret('resolver_tls', ({ security }) => describeDialingTls(security.operator?.resolverTls)),
   secret('resolver_preload', ({ security: { operator } }) => {
     return operator && [operator.preload, operator.pinnedAccounts, operator.sentinel];
   }),
@@ -138,6 +139,7 @@ const RULES: readonly ReloadRule[] = [
   live('cluster ping_max', (options) => options.cluster?.pingMax),
   fixed('MaxSubs', (options) => options.maxSubscriptions),
   fixed('MaxSubTokens', (options) => options.maxSubscriptionTokens),
+  fixed('NoHeaderSupport', (options) => options.noHeaders),
   fixed('MaxPending', (options) => options.maxPendingBytes),
   fixed('MaxClosedClients', (options) => options.maxClosedClients),
   fixed('LameDuckDuration', (options) => formatDurationMs(options.lameDuckDurationMs)),

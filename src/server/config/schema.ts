@@ -10,6 +10,7 @@ import {
   type JetStreamDraft,
   type OptionsDraft,
 } from './draft.ts';
+import { gateway } from './gateway.ts';
 import { leafNodesOption } from './leafnodes.ts';
 import { mappings } from './mappings.ts';
 import { formatDurationMs } from './durations.ts';
@@ -54,9 +55,10 @@ const jetStreamBatchLimits = section<JetStreamDraft>([
 ]);
 
 const jetStreamLimits = section<JetStreamDraft>([
-  ['max_ack_pending', set('maxAckPending', integer({}))],
-  ['max_ha_assets', set('maxHaAssets', integer({}))],
-  ['max_request_batch', set('maxRequestBatch', integer({}))],
+  ['max_ack_pending', set('maxAckPending', limit)],
+  ['max_ha_assets', set('maxHaAssets', limit)],
+  ['max_request_batch', set('maxRequestBatch', limit)],
+  ['default_max_consumers', set('defaultMaxConsumers', limit)],
   ['duplicate_window', set('duplicateWindowMs', duration({ max: Number.MAX_SAFE_INTEGER }))],
   ['batch', nested(jetStreamBatchLimits, (draft) => draft)],
 ]);
@@ -78,6 +80,12 @@ const jetStream = section<JetStreamDraft>([
   ['cipher', set('cipher', cipher)],
   ['tpm', unsupported('remove it, and set `key`, such as from an environment variable')],
 ]);
+
+/** Reads a limit for which both -1 and 0 mean none, and returns 0 for that. */
+function limit(reading: Reading): number | undefined {
+  const value = integer({ min: -1 })(reading);
+  return value === -1 ? 0 : value;
+}
 
 function cipher(reading: Reading): CipherName | undefined {
   const value = text(reading)?.toLowerCase();
@@ -128,7 +136,10 @@ const clusterAuthorization = section<CredentialsDraft>([
   ['user username', set('user', text)],
   ['password pass', set('password', text)],
   ['timeout', set('timeoutMs', timeout)],
-  ['users token nkey permissions', unsupported()],
+  [
+    'users token nkey permissions default_permission default_permissions auth_callout auth_hook proxy_required',
+    unsupported(),
+  ],
 ]);
 
 function clusterAuthorizationOption(draft: ClusterDraft, reading: Reading): void {
@@ -274,6 +285,7 @@ export const topLevel = section<OptionsDraft>([
   ['max_subscriptions max_subs', set('maxSubscriptions', integer({ min: -1 }))],
   ['max_sub_tokens max_subscription_tokens', set('maxSubscriptionTokens', integer({ min: 0, max: 255 }))],
   ['max_payload', located(set('maxPayloadBytes', integer({ min: 1, max: MAX_PAYLOAD_BYTES })), 'max_payload')],
+  ['no_header_support', set('noHeaders', flag)],
   ['max_pending', set('maxPendingBytes', integer({ min: 1 }))],
   ['max_control_line', set('maxControlLineBytes', integer({ min: 1, max: MAX_PAYLOAD_BYTES }))],
   ['max_closed_clients', set('maxClosedClients', integer({}))],
@@ -285,11 +297,11 @@ export const topLevel = section<OptionsDraft>([
   ['debug', set('debug', flag)],
   ['trace', setIfOn('trace')],
   ['trace_verbose', setIfOn('trace', 'traceVerbose')],
-  ['trace_headers', set('traceHeaders', flag)],
+  ['trace_headers', setIfOn('trace', 'traceHeaders')],
   ['max_traced_msg_len', set('maxTracedBytes', integer({ min: Number.MIN_SAFE_INTEGER }))],
   ['log_file logfile', set('logFile', text)],
-  ['log_size_limit', set('logSizeLimitBytes', integer({}))],
-  ['log_max_num log_max_files', set('logMaxFiles', integer({}))],
+  ['log_size_limit logfile_size_limit', set('logSizeLimitBytes', integer({}))],
+  ['log_max_num logfile_max_num log_max_files', set('logMaxFiles', integer({}))],
   ['logtime', set('logTime', flag)],
   ['logtime_utc', set('logTimeUtc', flag)],
   ['pid_file pidfile', set('pidFile', text)],
@@ -314,27 +326,18 @@ export const topLevel = section<OptionsDraft>([
   ],
 
   // Accepted without effect: these options tune Go, or the transport and the logs of the reference server.
-  ['prof_port prof_block_rate disable_sublist_cache', inert()],
+  ['prof_port prof_block_rate disable_sublist_cache no_sublist_cache', inert()],
   ['connect_error_reports reconnect_error_reports no_fast_producer_stall', inert()],
   ['write_timeout', inert()],
 
   // Refused, because ignoring them would affect security, or would silently drop a listener or a feature.
-  ['no_system_account', unsupported()],
+  ['no_system_account no_system no_sys_acc', unsupported()],
   ['ocsp ocsp_cache', unsupported()],
   ...operatorRows,
-  ['trusted trusted_keys auth_callout proxies proxy_protocol', unsupported()],
+  ['auth_callout proxies proxy_protocol', unsupported()],
   ['mqtt', unsupported('remove it, and connect MQTT devices through a bridge that is a NATS client')],
   ['leaf leafnodes', leafNodesOption],
-  [
-    'gateway',
-    (draft, reading) => {
-      draft.positions.set('gateway', reading.position);
-      unsupported('remove it, and connect the servers of all clusters to one another with `cluster.routes`')(
-        draft,
-        reading,
-      );
-    },
-  ],
+  ['gateway', nested(gateway, (draft: OptionsDraft, position) => Object.assign(draft.gateway, { position }))],
   [
     'mappings maps',
     (draft, reading) => {
@@ -342,14 +345,14 @@ export const topLevel = section<OptionsDraft>([
     },
   ],
   ['default_js_domain', located(set('defaultDomains', textMap), 'default_js_domain')],
-  ['no_header_support syslog remote_syslog', unsupported()],
+  ['syslog remote_syslog', unsupported()],
 ]);
 
 /**
  * Sets members that several options share. `false` has no effect, so no option switches off what another one has
  * switched on.
  */
-function setIfOn(...keys: readonly ('trace' | 'traceVerbose')[]): OptionHandler<OptionsDraft> {
+function setIfOn(...keys: readonly ('trace' | 'traceVerbose' | 'traceHeaders')[]): OptionHandler<OptionsDraft> {
   return (draft, reading) => {
     if (flag(reading) === true) for (const key of keys) draft[key] = true;
   };

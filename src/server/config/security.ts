@@ -20,13 +20,13 @@ import type {
 } from './options.ts';
 import { permissions } from './permissions.ts';
 import type { Position, Problems } from './problems.ts';
-import { flag, integer, storageSize, text, timeout, type Reading } from './readers.ts';
+import { flag, integer, storageSize, text, texts, timeout, type Reading } from './readers.ts';
 import { assembleSharing } from './import-rules.ts';
 import { accountTrace } from './message-trace.ts';
-import { inert, nested, readSection, section, set, type Draft } from './section.ts';
+import { inert, nested, readSection, section, set, unsupported, type Draft } from './section.ts';
 import { readExports, readImports, type ExportDraft, type ImportDraft } from './sharing.ts';
 import { users } from './users.ts';
-import { kindName } from './values.ts';
+import { type ConfigValue, kindName } from './values.ts';
 
 const DEFAULT_SYSTEM_ACCOUNT = '$SYS';
 const DEFAULT_AUTH_TIMEOUT_MS = 2000;
@@ -79,6 +79,7 @@ const authorization = section<SecurityDraft>([
   ],
   ['permissions permission default_permissions default_permission', set('permissions', permissions)],
   ['auth_callout auth_hook', set('callout', callout)],
+  ['proxy_required', unsupported()],
 ]);
 
 /** Reads `authorization { … }`. */
@@ -160,12 +161,17 @@ const account = section<AccountDraft>([
 /** Reads `accounts { NAME { … } … }`. */
 export function accountsOption(draft: { readonly security: SecurityDraft }, reading: Reading): void {
   const { value, position, problems } = reading;
-  if (value.kind !== 'map') {
+  if (value.kind !== 'map' && value.kind !== 'array') {
     problems.error(position, `accounts: expected a map, got ${kindName(value.kind)}`);
     return;
   }
   draft.security.position ??= position;
-  for (const entry of value.entries.values()) {
+  const noOptions: ConfigValue = { kind: 'map', entries: new Map(), position };
+  const entries =
+    value.kind === 'map'
+      ? value.entries.values()
+      : [...new Set(texts(reading))].map((key) => ({ key, position, value: noOptions }));
+  for (const entry of entries) {
     const lists = { users: [], exports: [], imports: [] };
     const created: AccountDraft = { name: entry.key, position: entry.position, ...lists, limits: {} };
     const named = { name: `accounts.${entry.key}`, value: entry.value, position: entry.position, problems };

@@ -2,9 +2,9 @@
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { checkServerIdentity, connect as connectTls, type PeerCertificate, type TLSSocket } from 'node:tls';
-import { trustedAuthorities } from '../tls/index.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { DialingTlsOptions, LeafRemoteOptions, LeafUrl } from '../config/index.ts';
+import type { LeafRemoteOptions, LeafUrl } from '../config/index.ts';
+import { dialingContextOptions } from '../tls/index.ts';
 import { agree, CompressedStream, loadCompress } from './compression.ts';
 import { readInfo, type LeafInfo } from './far-server.ts';
 import { readFirstInfo } from './first-line.ts';
@@ -80,7 +80,7 @@ function secure(socket: Socket, url: LeafUrl, { remote, runtime }: DialOptions):
       socket,
       host: url.host,
       ...(servername !== undefined && { servername }),
-      ...contextOptions(tls),
+      ...dialingContextOptions(tls),
       checkServerIdentity: (_host, certificate) => mismatchOf(names, certificate),
     });
     const timer = runtime.after(tls?.timeoutMs ?? DEFAULT_TLS_TIMEOUT_MS, () => {
@@ -106,19 +106,6 @@ function secure(socket: Socket, url: LeafUrl, { remote, runtime }: DialOptions):
 function mismatchOf(names: readonly string[], certificate: PeerCertificate): Error | undefined {
   const errors = names.map((name) => checkServerIdentity(name, certificate));
   return errors.includes(undefined) ? undefined : errors[0];
-}
-
-function contextOptions(tls: DialingTlsOptions | undefined) {
-  if (tls === undefined) return { ca: trustedAuthorities(undefined) };
-  const { pair, ca, ciphers, curves, minVersion, insecure } = tls;
-  return {
-    minVersion,
-    rejectUnauthorized: !insecure,
-    ...(pair !== undefined && { cert: pair.certificate, key: pair.key }),
-    ...(!insecure && { ca: trustedAuthorities(ca) }),
-    ...(ciphers !== undefined && { ciphers }),
-    ...(curves !== undefined && { ecdhCurve: curves }),
-  };
 }
 
 /** With WebSocket, TLS can only come first, and the link is not compressed. */

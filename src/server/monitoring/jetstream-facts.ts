@@ -5,7 +5,6 @@ import type { JetStreamFacts, MetaFacts, MonitoringSources } from './sources.ts'
 
 /** The value shown if every write is synced. Same as the reference server's default. */
 const REFERENCE_SYNC_INTERVAL_NS = 120e9;
-const DEFAULT_MAX_CONSUMERS = 1000;
 
 export function jetStreamConfig(facts: JetStreamFacts, options: ServerOptions) {
   const jetStream = options.jetStream;
@@ -48,7 +47,7 @@ export function jetStreamLimits(options: ServerOptions) {
     ...unlessEmpty('max_ack_pending', limits?.maxAckPending),
     ...unlessEmpty('max_ha_assets', limits?.maxHaAssets),
     ...unlessEmpty('max_duplicate_window', Math.round((limits?.duplicateWindowMs ?? 0) * 1e6)),
-    default_max_consumers: DEFAULT_MAX_CONSUMERS,
+    default_max_consumers: limits?.defaultMaxConsumers || -1,
   };
 }
 

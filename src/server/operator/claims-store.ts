@@ -5,9 +5,6 @@ import { decodeClaims } from '../../base/nats-jwt.ts';
 import { ClaimsDirectory } from './claims-directory.ts';
 import type { ClaimsInquiry } from './claims-inquiry.ts';
 
-const URL_TIMEOUT_MS = 1900;
-const MAX_ANSWER_BYTES = 1024 * 1024;
-
 export class ClaimsStore {
   readonly #operator: OperatorOptions;
   readonly #logger: Logger;
@@ -46,7 +43,7 @@ export class ClaimsStore {
   /** Asks the configured URL or the other servers for an account. Resolves with undefined if it is not found. */
   async find(account: string): Promise<string | undefined> {
     const { resolver } = this.#operator;
-    if (resolver.kind === 'url') return this.#download(resolver.url + account);
+    if (resolver.kind === 'url') return this.#download(resolver.url, account);
     if (resolver.kind === 'memory') return undefined;
     const jwt = await this.inquiry?.lookup(account, resolver.timeoutMs);
     return jwt !== undefined && subjectOf(jwt) === account ? jwt : undefined;
@@ -68,17 +65,12 @@ export class ClaimsStore {
     }
   }
 
-  async #download(url: string): Promise<string | undefined> {
+  async #download(url: string, account: string): Promise<string | undefined> {
     try {
-      const response = await fetch(url, { signal: AbortSignal.timeout(URL_TIMEOUT_MS) });
-      const length = Number(response.headers.get('content-length') ?? 0);
-      if (response.status !== 200 || length > MAX_ANSWER_BYTES) {
-        await response.body?.cancel();
-        return undefined;
-      }
-      return (await response.text()).trim();
+      const { downloadClaims } = await import('./claims-download.ts');
+      return await downloadClaims(url + account, this.#operator.resolverTls);
     } catch (error) {
-      this.#logger.warn({ url, error: String(error) }, 'account.notResolved');
+      this.#logger.warn({ account, error: String(error) }, 'account.notResolved');
       return undefined;
     }
   }

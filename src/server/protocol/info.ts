@@ -10,6 +10,7 @@ export interface ServerInfo {
   readonly runtimeVersion: string;
   readonly host: string;
   readonly port: number;
+  readonly noHeaders?: boolean | undefined;
   readonly jetstream: boolean;
   readonly cluster?: string | undefined;
   readonly domain?: string | undefined;
@@ -45,7 +46,7 @@ export function formatInfo(server: ServerInfo, connection: ConnectionInfo): Buff
     go: server.runtimeVersion,
     host: server.host,
     port: server.port,
-    headers: true,
+    headers: server.noHeaders !== true,
     auth_required: whenTrue(connection.authRequired),
     tls_required: whenTrue(server.tlsRequired),
     tls_verify: whenTrue(server.tlsVerify),

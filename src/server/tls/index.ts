@@ -1,6 +1,6 @@
 /** Public interface of tls/: certificates and handshakes of listeners, and what a client's certificate contains. */
-export { trustedAuthorities } from './authorities.ts';
 export { canonicalName, type ClientCertificate } from './client-certificate.ts';
 export { connectionSecurity, type ConnectionSecurity } from './connection-security.ts';
+export { dialingContextOptions } from './dialing-context.ts';
 export { TlsHandshakes } from './handshakes.ts';
 export { expiryOf, peerContextOptions, serverContextOptions } from './server-context.ts';
