@@ -7,6 +7,7 @@ import { META_GROUP } from '../raft/index.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
 import { formatAddress, parseAddress, parseRoute, tellableHost, type Address } from './addresses.ts';
 import { GROWN, INVITATION } from './cluster-identity.ts';
+import { FirstContact } from './first-contact.ts';
 import { randomBase62 } from './group-name.ts';
 import { InterestTable } from './interest.ts';
 import { LeaderTable } from './leader-table.ts';
@@ -18,6 +19,7 @@ import { MetaEntry } from './meta-entry.ts';
 import { MetaKeeper } from './meta-keeper.ts';
 import { MetaMember } from './meta-member.ts';
 import type { ClusterNodeOptions, PeerOptions } from './options.ts';
+import { uniqueTagOf } from './placement.ts';
 import { Reconfigurator } from './reconfigurator.ts';
 import { Requests } from './requests.ts';
 import type {
@@ -53,6 +55,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   readonly #links: Links;
   readonly #logger: Logger;
   readonly #knownNodes: KnownNodes;
+  readonly #firstContact: FirstContact;
   readonly #meta: MetaMember;
   readonly #keeper: MetaKeeper;
   readonly #entry: MetaEntry;
@@ -114,6 +117,17 @@ export class ClusteredNode implements ClusterNode, LinkListener {
         );
       },
     });
+    this.#firstContact = new FirstContact({
+      runtime,
+      requests: this.#requests,
+      peers: () =>
+        this.#knownNodes.hasSearched
+          ? this.#knownNodes
+              .known()
+              .slice(1)
+              .map((peer) => peer.node)
+          : undefined,
+    });
     this.#meta = new MetaMember(options.host, {
       runtime,
       clusterName,
@@ -130,6 +144,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       runtime,
       logger,
       isUp: (peer) => this.#up.has(peer),
+      zoneOf: (peer) => uniqueTagOf(this.#candidate(peer), options.placementRules?.uniqueTag ?? ''),
       metaId: () => this.#knownNodes.self.metaId,
       hasFirstVersion: () => [...this.#up].some((peer) => this.#knownNodes.descriptionOf(peer)?.applyLevel === 0),
     });
@@ -193,6 +208,10 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#entry.reconsider();
   }
 
+  peersReached(): Promise<void> {
+    return this.#firstContact.reached();
+  }
+
   nodes(): readonly NodeInfo[] {
     return this.#knownNodes.infos(this.#meta.catalogue.nodes());
   }
@@ -208,6 +227,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   reconfigure({ routes, tags }: { readonly routes: readonly string[]; readonly tags: readonly string[] }): void {
     this.#knownNodes.setRoutes(this.#parseRoutes(routes));
     this.#knownNodes.present({ tags });
+    this.#keeper.review();
   }
 
   metaStatus(): GroupStatus | undefined {
@@ -315,6 +335,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
+    this.#firstContact.stop();
     this.#entry.stop();
     this.#keeper.stop();
     this.#reconfigurator.stop();
@@ -353,7 +374,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#knownNodes.tellAll(node);
     this.#up.add(node);
     this.host.linkChanged(node, true);
-    this.#keeper.review();
+    void this.#firstContact.up(node);
     this.#nodesChanged();
   }
 
@@ -361,9 +382,9 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#interest.lost(node);
     this.#requests.lost(node);
     this.#leaders.lost(node);
+    this.#firstContact.settle(node);
     if (!this.#up.delete(node)) return;
     this.host.linkChanged(node, false);
-    this.#keeper.review();
     this.#nodesChanged();
   }
 
@@ -411,6 +432,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
 
   #nodesChanged(): void {
     if (this.#stopped) return;
+    this.#keeper.review();
+    this.#firstContact.review();
     this.#entry.reconsider();
     for (const listener of this.#nodesListeners) listener();
   }

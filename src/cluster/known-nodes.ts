@@ -57,6 +57,7 @@ export class KnownNodes {
   /** Last error per address, so that repeated errors are logged once. */
   readonly #failures = new Map<string, string>();
   #probes = 0;
+  #hasSearched = false;
   /** How often a new search was asked for: a search may begin before that and end after it. */
   #routesVersion = 0;
   #timer: Timer | undefined;
@@ -75,6 +76,11 @@ export class KnownNodes {
 
   get self(): Description {
     return this.#self;
+  }
+
+  /** Whether the routes have been searched at least once. */
+  get hasSearched(): boolean {
+    return this.#hasSearched;
   }
 
   /** Known nodes, this one first. */
@@ -250,6 +256,7 @@ export class KnownNodes {
     }
     await Promise.all(greetings);
     if (this.#stopped) return;
+    this.#hasSearched = true;
     this.#updateExpected();
     this.#options.changed();
     this.#probes++;

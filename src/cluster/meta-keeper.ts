@@ -1,6 +1,6 @@
 /**
- * Owns the membership of the meta group, on its leader. It admits nodes that ask (as learners), makes learners voters
- * while there are fewer than five, and removes nodes that the catalogue removed. One change at a time.
+ * Owns the membership of the meta group, on its leader. It admits nodes that ask (as learners), gives and takes votes
+ * as meta-voters.ts chooses, and removes nodes that the catalogue removed. One change at a time.
  *
  * A removed node stays a learner as long as it is connected. So it learns that its replicas were given to other nodes,
  * deletes them, and its clients are served by the rest of the cluster. When it starts again, it asks to be admitted.
@@ -17,8 +17,9 @@ import { UnavailableError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import type { GroupHandle } from '../raft/index.ts';
-import { MAX_META_VOTERS, type MetaGroup } from './formation-protocol.ts';
+import type { MetaGroup } from './formation-protocol.ts';
 import type { MetaMember } from './meta-member.ts';
+import { nextVoters } from './meta-voters.ts';
 
 const RETRY_MS = 1000;
 /** If a change takes longer than this, it probably waits for a failed node, and the next change gets its turn. */
@@ -29,6 +30,8 @@ export interface MetaKeeperOptions {
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly isUp: (node: NodeId) => boolean;
+  /** Returns the node's value of `unique_tag`. Undefined: it has none, or is not known. */
+  readonly zoneOf: (node: NodeId) => string | undefined;
   readonly metaId: () => string;
   /**
    * Returns whether a node of the first version is connected. As meta leader, it would consider every learner a node
@@ -147,7 +150,7 @@ export class MetaKeeper {
   }
 
   async #review(): Promise<void> {
-    const { meta, isUp, logger } = this.#options;
+    const { meta, isUp, zoneOf, logger } = this.#options;
     if (this.#stopped || meta.status?.role !== 'leader' || !meta.status.ready) return;
     const handle = meta.leading();
     // The first voters never asked to be admitted: they are admitted now, all in one entry.
@@ -157,13 +160,15 @@ export class MetaKeeper {
     await Promise.all(unknown.map((node) => meta.writer.changeNode('admit', node)));
     if (await this.#putOutRemoved(handle)) return;
     const { voters, learners } = handle.status;
-    const promoted = [...learners].sort().find((node) => isUp(node) && meta.catalogue.hasNode(node));
-    if (voters.length >= MAX_META_VOTERS || promoted === undefined) return;
+    const candidates = learners.filter((node) => isUp(node) && meta.catalogue.hasNode(node));
+    const next = nextVoters({ leader: meta.node, voters, candidates, isUp, zoneOf });
+    if (next === undefined) return;
     await this.#change(handle, {
-      voters: [...voters, promoted],
-      learners: learners.filter((node) => node !== promoted),
+      voters: next,
+      learners: [...voters, ...learners].filter((node) => !next.includes(node)),
     });
-    logger.info({ node: promoted }, 'meta.promoted');
+    for (const node of next) if (!voters.includes(node)) logger.info({ node }, 'meta.promoted');
+    for (const node of voters) if (!next.includes(node)) logger.info({ node }, 'meta.demoted');
     this.review();
   }
 

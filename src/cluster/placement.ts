@@ -122,15 +122,21 @@ function pickDistinct(
   const chosen: Candidate[] = [];
   for (const candidate of ordered) {
     if (chosen.length === request.replicas) break;
-    const value = candidate.tags.find((tag) => tag.toLowerCase().startsWith(uniqueTag.toLowerCase()));
-    if (value === undefined || taken.has(value.toLowerCase())) {
+    const value = uniqueTagOf(candidate, uniqueTag);
+    if (value === undefined || taken.has(value)) {
       causes.add('unique');
       continue;
     }
-    taken.add(value.toLowerCase());
+    taken.add(value);
     chosen.push(candidate);
   }
   return chosen;
+}
+
+/** Returns the node's tag that starts with `uniqueTag`, in lower case. Undefined: it has none, or there is no such rule. */
+export function uniqueTagOf({ tags }: { readonly tags: readonly string[] }, uniqueTag: string): string | undefined {
+  if (uniqueTag === '') return undefined;
+  return tags.map((tag) => tag.toLowerCase()).find((tag) => tag.startsWith(uniqueTag.toLowerCase()));
 }
 
 /** Returns whether the node has a tag. A tag that starts with `!` must be absent. Upper and lower case are equal. */

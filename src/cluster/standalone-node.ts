@@ -75,6 +75,10 @@ export class StandaloneNode implements ClusterNode {
     await this.#meta.writer.changeNode('admit', this.node);
   }
 
+  peersReached(): Promise<void> {
+    return Promise.resolve();
+  }
+
   nodes(): readonly NodeInfo[] {
     const { version, applyLevel = 0 } = this.#options;
     const what = {

@@ -183,6 +183,8 @@ export interface ClusterNode {
    * before. Resolves when the node listens; on a standalone server, when the meta group is ready.
    */
   start(): Promise<void>;
+  /** Resolves when the started node knows the interest of the other nodes that are running, within a few seconds. */
+  peersReached(): Promise<void>;
 
   /** All known nodes, including this one. */
   nodes(): readonly NodeInfo[];

@@ -68,6 +68,8 @@ export class TestCluster {
     options: Partial<PeerOptions> & {
       /** 0 simulates a node of the first version. */
       readonly applyLevel?: number;
+      /** Makes `zone:` the unique tag, and gives the node this value of it. */
+      readonly zone?: string;
       readonly previous?: TestNode;
       readonly logger?: Logger;
       readonly prepare?: (cluster: ClusterNode) => void;
@@ -90,6 +92,10 @@ export class TestCluster {
       logger,
       version: '0',
       applyLevel: options.applyLevel ?? 1,
+      ...(options.zone !== undefined && {
+        tags: [`zone:${options.zone}`],
+        placementRules: { uniqueTag: 'zone:', maxReplicated: 0 },
+      }),
       clientUrls: [`127.0.0.1:${number}`],
       peers: {
         links,

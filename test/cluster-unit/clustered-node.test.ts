@@ -353,3 +353,15 @@ test('a node finds another one by a route that it is given while it runs, and te
     await until('both are connected', () => upNodes(first).length === 2 && upNodes(second).length === 2);
     await until('the tags are known', () => second.cluster.nodes()[0]!.tags.includes('az:1'));
   }));
+
+test('the votes of the meta group are spread by unique_tag', () =>
+  TestCluster.run(4, async (cluster) => {
+    await Promise.all(['a', 'a', 'b', 'c'].map((zone, i) => cluster.start(i + 1, { zone })));
+    await cluster.untilFormed(['n1', 'n2', 'n3', 'n4']);
+    const group = cluster.raft.groups.get(META_GROUP)!;
+    await until(
+      'each zone has one vote',
+      () => group.voters.length === 3 && [n3, n4].every((node) => group.voters.includes(node)),
+    );
+    assert.equal(group.learners.length, 1);
+  }));

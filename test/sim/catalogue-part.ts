@@ -65,6 +65,7 @@ export class CataloguePart {
       runtime,
       logger,
       isUp,
+      zoneOf: () => undefined,
       metaId: () => 'meta',
       hasFirstVersion: () => false,
     });

@@ -1,0 +1,80 @@
+/**
+ * Owns when a starting node has reached the peers that are there: its first search of the routes is over, and each node
+ * that it has heard of has either sent its interest or could not be connected.
+ */
+import type { NodeId } from '../base/brand.ts';
+import { UnavailableError } from '../base/errors.ts';
+import type { Runtime, Timer } from '../base/runtime.ts';
+import type { Requests } from './requests.ts';
+
+const SERVICE = 'cluster.echo';
+/** Longest wait. It is reached if a route leads to a machine that neither answers nor refuses. */
+const PATIENCE_MS = 2_000;
+/** A node drops a reply while the link is not yet up on its side, so the request is repeated after this time. */
+const ECHO_TIMEOUT_MS = 100;
+const NO_BODY = Buffer.alloc(0);
+
+export interface FirstContactOptions {
+  readonly runtime: Runtime;
+  readonly requests: Pick<Requests, 'request' | 'serve'>;
+  /** Returns the other nodes that this one has heard of. Undefined: its first search is still running. */
+  readonly peers: () => readonly NodeId[] | undefined;
+}
+
+export class FirstContact {
+  readonly #options: FirstContactOptions;
+  readonly #reached: Promise<void>;
+  #resolve: (() => void) | undefined;
+  /** Nodes that need not be waited for any more. */
+  readonly #settled = new Set<NodeId>();
+  #timer: Timer | undefined;
+
+  constructor(options: FirstContactOptions) {
+    this.#options = options;
+    this.#reached = new Promise((resolve) => (this.#resolve = resolve));
+    options.requests.serve(SERVICE, () => Promise.resolve(NO_BODY));
+  }
+
+  /** Resolves when the peers are reached, or after `PATIENCE_MS`. */
+  reached(): Promise<void> {
+    if (this.#resolve !== undefined) {
+      this.#timer ??= this.#options.runtime.after(PATIENCE_MS, () => {
+        this.stop();
+      });
+    }
+    return this.#reached;
+  }
+
+  /** A node sends its interest before all other traffic, so any reply shows that the interest has arrived. */
+  async up(node: NodeId): Promise<void> {
+    while (this.#resolve !== undefined && !this.#settled.has(node)) {
+      try {
+        await this.#options.requests.request(node, SERVICE, NO_BODY, ECHO_TIMEOUT_MS);
+      } catch (error) {
+        // A node of the first version replies that it has no such service.
+        if (error instanceof UnavailableError && error.reason === 'timeout') continue;
+      }
+      this.settle(node);
+    }
+  }
+
+  /** Call this when a node could not be connected. */
+  settle(node: NodeId): void {
+    if (this.#resolve === undefined) return;
+    this.#settled.add(node);
+    this.review();
+  }
+
+  /** Call this when the known nodes have changed, or a search has ended. */
+  review(): void {
+    if (this.#resolve !== undefined && this.#options.peers()?.every((node) => this.#settled.has(node)) === true)
+      this.stop();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#resolve?.();
+    this.#resolve = undefined;
+    this.#settled.clear();
+  }
+}
