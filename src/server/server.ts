@@ -32,6 +32,7 @@ import {
   MonitoringEndpoints,
   type MonitoringServer,
   type MonitoringSources,
+  RouteWatch,
 } from './monitoring/index.ts';
 import { ServerMetrics } from './monitoring/metrics.ts';
 import { createMonitoringSources } from './monitoring/node-sources.ts';
@@ -79,7 +80,9 @@ export class Server {
   #leafNodes: LeafNodes | undefined;
   /** True from the moment at which the leaf links begin to load. */
   #wantsLeafNodes = false;
+  #routeWatch: RouteWatch | undefined;
   #clockReport: ClockReport | undefined;
+  #draining: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(parts: ServerParts) {
@@ -154,18 +157,23 @@ export class Server {
     await this.#logins.operator?.loadAccounts();
     this.#clockReport = new ClockReport(this.#runtime, this.#logger);
     const endpoints = new MonitoringEndpoints(this.#sources, this.#metrics);
-    await this.#startMonitoring(endpoints);
+    let markStarted = (): void => undefined;
+    await this.#startMonitoring(endpoints, new Promise((resolve) => (markStarted = resolve)));
     if (options.jetStream !== undefined || options.cluster !== undefined) await this.#startNode();
     else shareSubjects(options, this.#jetStreamParts);
     this.#startSystemServices(endpoints);
+    // A client that came earlier would miss the subscribers on other nodes, and would not be told their addresses.
+    await this.#cluster?.peersReached();
     await this.#startWebSocket();
     await this.#frontEnd.listen();
     this.#state.clientPort = this.#frontEnd.port;
+    this.#cluster?.setClientUrls(this.#introduction.clientUrls, this.#introduction.webSocketUrls);
+    this.#introduction.noteUrls();
     await this.#startLeafNodes();
     this.#welcomeClients();
-    this.#cluster?.setClientUrls(this.#introduction.clientUrls, this.#introduction.webSocketUrls);
     this.#writePortsFile();
     this.#logger.info({}, 'Server is ready');
+    markStarted();
   }
 
   /** Stops everything in order. Leaderships move first, so that other nodes continue without an election. */
@@ -178,9 +186,13 @@ export class Server {
     return this.#state.lameDuck;
   }
 
-  /** Makes the clients move to other servers, then stops. */
-  async lameDuck(): Promise<void> {
-    if (this.#state.lameDuck) return;
+  /** Makes the clients move to other servers, then stops. A second call only waits for that. */
+  lameDuck(): Promise<void> {
+    this.#draining ??= this.#drain();
+    return this.#draining;
+  }
+
+  async #drain(): Promise<void> {
     this.#state.lameDuck = true;
     this.#state.listening = false;
     this.#logger.info({}, 'Entering lame duck mode, stop accepting new clients');
@@ -255,18 +267,19 @@ export class Server {
       monitoringPort: () => state.monitoringPort,
       webSocketPort: () => state.webSocketPort,
       leafNodes: () => this.#leafNodes,
+      routeWatch: () => this.#routeWatch,
       listening: () => state.listening,
       jetStream: () => this.#node,
       budget: this.#budget,
     });
   }
 
-  async #startMonitoring(endpoints: MonitoringEndpoints): Promise<void> {
+  async #startMonitoring(endpoints: MonitoringEndpoints, started: Promise<void>): Promise<void> {
     const { monitoring } = this.#state.options;
     if (monitoring === undefined) return;
     const HttpServer = await loadMonitoringServer();
     const { basePath, secure, host } = monitoring;
-    const terms = { basePath, handshakes: this.#tls.monitoring, console: this.#console };
+    const terms = { basePath, handshakes: this.#tls.monitoring, console: this.#console, started };
     this.#monitoring = new HttpServer(endpoints, terms, this.#logger);
     await this.#monitoring.listen(monitoring);
     const { port } = this.#monitoring;
@@ -290,8 +303,10 @@ export class Server {
     this.#link.connect(cluster, this.#routing);
     serveConsole(cluster, this.#console);
     this.#logins.operator?.countClientsWith(cluster, this.#frontEnd);
+    if (cluster.clustered)
+      this.#routeWatch = new RouteWatch(cluster, { runtime: this.#runtime, serverId: this.#serverId });
     cluster.onNodesChange(() => {
-      if (this.#state.listening) this.#frontEnd.broadcastInfo();
+      if (this.#introduction.noteUrls() && this.#state.listening) this.#frontEnd.broadcastInfo();
     });
     shareSubjects(options, this.#jetStreamParts);
     const service = createJetStream(options, open, this.#jetStreamParts);
@@ -407,6 +422,7 @@ export class Server {
     // Clients are served until other nodes lead, and until they have received their answers.
     await this.#transferLeaderships();
     this.#events.stop();
+    this.#routeWatch?.stop();
     this.#logins.operator?.stop();
     await node?.service.publishesAnswered();
     node?.service.stop();

@@ -123,7 +123,7 @@ test('/jsz has totals, and details as far as they are asked for', () =>
     assert.equal(full['streams_leader'], 1);
     const [account] = full['account_details'] as Row[];
     const [events, orders] = account?.['stream_detail'] as Row[];
-    assert.deepEqual([events?.['name'], events?.['stream_raft_group']], ['EVENTS', undefined]);
+    assert.deepEqual([events?.['name'], events?.['stream_raft_group']], ['EVENTS', 'S-R3F-EVENTS']);
     assert.equal(orders?.['stream_raft_group'], 'S-R3F-ORDERS');
     assert.deepEqual(orders['config'], { name: 'ORDERS', max_bytes: -1 });
     assert.deepEqual((orders['consumer_detail'] as Row[])[0]?.['config'], { durable_name: 'C' });

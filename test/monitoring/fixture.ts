@@ -65,6 +65,7 @@ export function stream(name: string, more: Partial<StreamFacts> = {}): StreamFac
       state: { messages: 5, bytes: 500 },
       cluster: { leader: 'n1' },
     }),
+    consumerGroups: () => [{ name: 'C', groupName: `C-R3F-${name}` }],
     consumers: () => [{ stream_name: name, name: 'C', config: { durable_name: 'C' }, num_pending: 2 }],
     ...more,
   };

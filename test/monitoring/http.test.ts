@@ -52,6 +52,34 @@ test('with a base path, documents are only found under it', () =>
     '/nats',
   ));
 
+test('during the start only probes are answered, and documents once clients can connect', async () => {
+  const metrics = new ServerMetrics();
+  const order: string[] = [];
+  let markStarted = (): void => undefined;
+  const started = new Promise<void>((resolve) => (markStarted = resolve));
+  const server = new MonitoringServer(
+    new MonitoringEndpoints(sources(), metrics),
+    { basePath: '', started },
+    silentLogger,
+  );
+  await server.listen({ host: '127.0.0.1', port: -1 });
+  const ask = async (path: string): Promise<void> => {
+    await (await fetch(`http://127.0.0.1:${server.port}${path}`)).text();
+    order.push(path);
+  };
+  try {
+    const varz = ask('/varz');
+    await ask('/healthz');
+    await ask('/metrics');
+    markStarted();
+    await varz;
+    assert.deepEqual(order, ['/healthz', '/metrics', '/varz']);
+  } finally {
+    await server.close();
+    metrics.close();
+  }
+});
+
 test('any method is answered, HEAD without the body', () =>
   withMonitoring(sources(), async (get) => {
     const head = await get('/varz', 'HEAD');

@@ -25,13 +25,19 @@ export function consumerClusterJson({ backend, assignment, view }: ConsumerPlace
   const stream = assignedConfig(assignment);
   const count = consumerReplicas(config, stream);
   if (count === 1 || config.direct) return { name: backend.clusterName, leader: view.status.leader };
-  const storage = config.memStorage || stream.storage === 'memory' ? 'M' : 'F';
   const others = replicasOf({ backend, assignment, view }, count).filter(({ name }) => name !== view.status.leader);
   return {
     ...clusterInfoJson(backend, assignment, view),
-    raft_group: `C-R${count}${storage}-${shortHash(`${assignment.groupName} ${info.name}`)}`,
+    raft_group: consumerGroupName(assignment, info),
     replicas: others.length > 0 ? others : undefined,
   };
+}
+
+/** A consumer has no Raft group of its own, but tools tell consumers apart by the name of one. */
+export function consumerGroupName(assignment: StreamAssignment, { name, config }: ConsumerInfo): string {
+  const stream = assignedConfig(assignment);
+  const storage = config.memStorage || stream.storage === 'memory' ? 'M' : 'F';
+  return `C-R${consumerReplicas(config, stream)}${storage}-${shortHash(`${assignment.groupName} ${name}`)}`;
 }
 
 /** The leader and `count - 1` other replicas, sorted by name. */

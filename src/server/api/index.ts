@@ -2,7 +2,7 @@
 export { Api } from './api.ts';
 export { archivedConsumerJson, readArchivedConsumer } from './archived-consumer.ts';
 export { consumerInfoJson } from './consumer-wire.ts';
-export { consumerClusterJson, replicasOf } from './consumer-cluster.ts';
+export { consumerClusterJson, consumerGroupName, replicasOf } from './consumer-cluster.ts';
 export { peersJson, replicasJson, streamInfoJson } from './stream-info-json.ts';
 export { replaceMember, shrinkTo } from './stream-members.ts';
 export { dynamicMetadata, streamStateJson } from './stream-wire.ts';

@@ -13,6 +13,8 @@ export class Introduction {
   cluster: ClusterNode | undefined;
   readonly #state: ServerState;
   readonly #identity: ServerIdentity;
+  /** The addresses in INFO at the last call of `noteUrls`. */
+  #notedUrls = '';
 
   constructor(state: ServerState, identity: ServerIdentity) {
     this.#state = state;
@@ -65,6 +67,13 @@ export class Introduction {
     };
   }
 
+  /** Returns whether the addresses in INFO have changed since the last call. Clients report each INFO as a change. */
+  noteUrls(): boolean {
+    const before = this.#notedUrls;
+    this.#notedUrls = JSON.stringify([this.info().connectUrls, this.infoForWebSocket().connectUrls]);
+    return this.#notedUrls !== before;
+  }
+
   #common() {
     const { options, lameDuck } = this.#state;
     return {
@@ -72,6 +81,7 @@ export class Introduction {
       serverName: this.serverName,
       version: COMPATIBLE_VERSION,
       runtimeVersion: process.version,
+      noHeaders: options.noHeaders,
       jetstream: options.jetStream !== undefined,
       cluster: options.cluster?.name || undefined,
       domain: options.jetStream?.domain,

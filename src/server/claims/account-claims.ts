@@ -92,6 +92,7 @@ function accountOf(jwt: string, claims: Claims): AccountClaims {
     claims,
     terms: {
       name: key,
+      jwt,
       ...(claims.name !== '' && { title: claims.name }),
       users: [],
       jetStream: jetStreamOf(limits),

@@ -1,4 +1,5 @@
 /** Owns the documents `/accountz` and `/accstatz`: accounts, and their traffic. */
+import { accountSettings } from './account-detail.ts';
 import { accountTitle } from './account-titles.ts';
 import { formatTime, unlessEmpty } from './format.ts';
 import { BadParameter, type Query } from './query.ts';
@@ -22,6 +23,7 @@ export function accountz(sources: MonitoringSources, query: Query) {
 }
 
 function detail(sources: MonitoringSources, account: AccountFacts) {
+  const options = sources.accountOptions().find(({ name }) => name === account.name);
   return {
     account_name: account.name,
     update_time: formatTime(account.updatedUs),
@@ -33,6 +35,7 @@ function detail(sources: MonitoringSources, account: AccountFacts) {
     client_connections: account.connections,
     subscriptions: account.subscriptions,
     name_tag: accountTitle(sources, account.name),
+    ...(options && accountSettings(options, sources.nowUs())),
   };
 }
 

@@ -1,5 +1,6 @@
 /** Owns the document `/connz`: client connections, sorted and in pages. */
 import { signedUserJson } from '../../base/signed-user.ts';
+import { subjectsCollide } from '../../base/subjects.ts';
 import { accountTitle } from './account-titles.ts';
 import { LazyList } from './document-text.ts';
 import { formatRtt, formatTime, formatUptime, unlessEmpty } from './format.ts';
@@ -53,7 +54,7 @@ export function connz(sources: MonitoringSources, query: Query) {
   const cid = query.id('cid');
   const page = cid > 0 ? { offset: 0, limit: 1 } : query.page();
   const matching = select(sources, query, cid);
-  const shown = cut(matching, page);
+  const shown = cut(withInterest(matching, query), page);
   return {
     server_id: sources.identity.serverId,
     now: formatTime(nowUs),
@@ -82,6 +83,14 @@ function select(sources: MonitoringSources, query: Query, cid: number): readonly
         mqttClient === '',
     )
     .sort(order);
+}
+
+/** Keeps the connections with a subscription that shares a subject with `filter_subject`. */
+function withInterest(connections: readonly ConnectionFacts[], query: Query): readonly ConnectionFacts[] {
+  const filter = query.text('filter_subject');
+  if (filter === '' || filter === '>') return connections;
+  if (query.text('acc') === '') throw new BadParameter('filter by subject only valid with account filtering');
+  return connections.filter((each) => each.subscriptions().some(({ subject }) => subjectsCollide(subject, filter)));
 }
 
 function readState(query: Query): 'open' | 'closed' | 'any' {

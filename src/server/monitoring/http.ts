@@ -12,6 +12,8 @@ import { NOT_FOUND, type Answer, type MonitoringEndpoints } from './endpoints.ts
 const KEEP_ALIVE_MS = 30_000;
 /** Limit for the body of a request. Only the console reads bodies. */
 const MAX_BODY_BYTES = 64 * 1024;
+/** Other paths wait for the end of the start, because launchers take an answer to them as the sign to connect. */
+const ANSWERED_DURING_START = new Set(['/healthz', '/metrics']);
 
 export interface MonitoringTerms {
   readonly basePath: string;
@@ -19,16 +21,21 @@ export interface MonitoringTerms {
   readonly handshakes?: TlsHandshakes | undefined;
   /** Undefined: there is no console. */
   readonly console?: ConsoleEntry | undefined;
+  /** Resolves when the server accepts clients. Undefined: it does. */
+  readonly started?: Promise<void> | undefined;
 }
 
 export class MonitoringServer {
   readonly #endpoints: MonitoringEndpoints;
   readonly #basePath: string;
   readonly #console: ConsoleEntry | undefined;
+  readonly #started: Promise<void> | undefined;
   readonly #logger: Logger;
   readonly #server: Server;
 
-  constructor(endpoints: MonitoringEndpoints, { basePath, handshakes, console }: MonitoringTerms, logger: Logger) {
+  constructor(endpoints: MonitoringEndpoints, terms: MonitoringTerms, logger: Logger) {
+    const { basePath, handshakes, console, started } = terms;
+    this.#started = started;
     this.#endpoints = endpoints;
     this.#basePath = basePath;
     this.#console = console;
@@ -87,6 +94,7 @@ export class MonitoringServer {
   }
 
   async #answer(path: string, search: string, request: IncomingMessage): Promise<Answer | undefined> {
+    if (!ANSWERED_DURING_START.has(path)) await this.#started;
     const parameters = new URLSearchParams(search);
     const { method = 'GET', headers, socket } = request;
     const page = await this.#console?.answer({

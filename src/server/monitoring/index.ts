@@ -35,3 +35,4 @@ export type {
 } from './sources.ts';
 export { CpuMeter, jetStreamFields } from './varz.ts';
 export { documentText, TOO_LONG } from './document-text.ts';
+export { RouteWatch } from './route-watch.ts';

@@ -22,13 +22,15 @@ interface Detail {
   readonly config: boolean;
   readonly raft: boolean;
   readonly ledOnly: boolean;
+  /** Only in a cluster are groups named, also those with one member. */
+  readonly isClustered: boolean;
 }
 
 /** @throws {BadParameter} */
 export function jsz(sources: MonitoringSources, query: Query) {
-  const detail = readDetail(query);
-  const page = query.page();
   const facts = sources.jetStream();
+  const detail = { ...readDetail(query), isClustered: facts?.meta !== undefined };
+  const page = query.page();
   if (query.boolean('leader-only') && !isLeader(facts, sources.identity.serverName)) {
     throw new BadParameter('filtered response: not leader');
   }
@@ -61,7 +63,7 @@ export function jsz(sources: MonitoringSources, query: Query) {
   };
 }
 
-function readDetail(query: Query): Detail {
+function readDetail(query: Query): Omit<Detail, 'isClustered'> {
   const consumers = query.boolean('consumers') || query.boolean('direct-consumers');
   const streams = consumers || query.boolean('streams');
   const account = query.text('acc');
@@ -169,22 +171,22 @@ function streamDetail(stream: StreamFacts, detail: Detail) {
     ...info,
     ...(detail.config ? { config } : {}),
     ...(listsConsumers
-      ? { consumer_detail: LazyList.of(stream.consumers(), (consumer) => consumerDetail(consumer, detail)) }
+      ? { consumer_detail: LazyList.of(stream.consumers(), (consumer) => consumerDetail(consumer, stream, detail)) }
       : {}),
-    ...(detail.raft && stream.replicated ? raftGroups(stream, listsConsumers) : {}),
+    ...(detail.raft && detail.isClustered ? raftGroups(stream, listsConsumers) : {}),
   };
 }
 
-function consumerDetail(consumer: WireObject, detail: Detail): WireObject {
-  if (detail.config) return consumer;
-  return Object.fromEntries(Object.entries(consumer).filter(([key]) => key !== 'config'));
+function consumerDetail(consumer: WireObject, { leads }: StreamFacts, detail: Detail): WireObject {
+  const { config, ...state } = consumer;
+  // Dashboards and autoscalers add up the backlog of all servers, so only the leader reports it.
+  return { ...state, ...(detail.config && { config }), ...(!leads && { num_pending: 0 }) };
 }
 
-/** Consumers have no group of their own, but belong to that of their stream. */
 function raftGroups(stream: StreamFacts, listsConsumers: boolean) {
-  const groupOf = (consumer: WireObject): object => ({ name: consumer['name'], raft_group: stream.groupName });
+  const groups = LazyList.of(stream.consumerGroups(), ({ name, groupName }) => ({ name, raft_group: groupName }));
   return {
     stream_raft_group: stream.groupName,
-    ...(listsConsumers ? { consumer_raft_groups: LazyList.of(stream.consumers(), groupOf) } : {}),
+    ...(listsConsumers ? { consumer_raft_groups: groups } : {}),
   };
 }

@@ -7,6 +7,7 @@ import type { FrontEnd } from '../client/front-end.ts';
 import type { AccountOptions, ServerOptions, StorageBudget } from '../config/index.ts';
 import type { JetStreamService } from '../jetstream/jetstream-service.ts';
 import type { LeafNodes } from '../leafnode/index.ts';
+import type { RouteWatch } from './route-watch.ts';
 import type { ServerIdentity } from './sources.ts';
 
 export interface NodeParts {
@@ -26,6 +27,8 @@ export interface NodeParts {
   readonly listening: () => boolean;
   /** Undefined until JetStream runs, and always if it is not configured. */
   readonly jetStream: () => RunningJetStream | undefined;
+  /** Undefined: this server is in no cluster, or not yet. */
+  readonly routeWatch: () => RouteWatch | undefined;
   /** Undefined: JetStream is not configured. */
   readonly budget: StorageBudget | undefined;
 }

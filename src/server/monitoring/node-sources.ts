@@ -5,7 +5,14 @@ import { API_LEVEL } from '../../base/api-level.ts';
 import { formatRfc3339 } from '../../base/rfc3339.ts';
 import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import { META_GROUP, type GroupStatus } from '../../raft/index.ts';
-import { consumerClusterJson, consumerInfoJson, dynamicMetadata, peerId, streamInfoJson } from '../api/index.ts';
+import {
+  consumerClusterJson,
+  consumerGroupName,
+  consumerInfoJson,
+  dynamicMetadata,
+  peerId,
+  streamInfoJson,
+} from '../api/index.ts';
 import type { ClusterOptions, ServerOptions } from '../config/index.ts';
 import { GLOBAL_ACCOUNT } from '../config/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
@@ -65,15 +72,14 @@ export function createMonitoringSources(parts: NodeParts): MonitoringSources {
   };
 }
 
-/** `host:port` of all client listeners in the cluster. Empty if this server knows no other one, or must not tell. */
+/** `host:port` of all client listeners in the cluster. Empty if this server is in none, or must not tell. */
 export function connectUrls(
   cluster: ClusterNode | undefined,
   options: ServerOptions,
   listener: 'clientUrls' | 'webSocketUrls' = 'clientUrls',
 ): readonly string[] {
   if (cluster?.clustered !== true || options.cluster?.noAdvertise === true) return [];
-  const up = cluster.nodes().filter((info) => info.up);
-  return up.length < 2 ? [] : up.flatMap((info) => info[listener] ?? []);
+  return cluster.nodes().flatMap((info) => (info.up ? (info[listener] ?? []) : []));
 }
 
 function traffic(parts: NodeParts) {
@@ -118,17 +124,18 @@ function routes(parts: NodeParts): RouteFacts[] {
   return others.map(({ node, clusterUrl, lastContactMs }, i) => {
     const [ip, port] = splitAddress(clusterUrl);
     const statistics = peers.get(node)?.statistics;
+    const link = parts.routeWatch()?.of(node);
     return {
-      rid: i + 1,
-      remoteId: node,
+      rid: link?.id ?? i + 1,
+      remoteId: link?.serverId ?? node,
       remoteName: node,
       solicited: true,
       configured: parts.options().cluster?.routes.some((route) => route.port === port) ?? false,
       ip,
       port,
-      startUs: parts.identity.startedUs,
+      startUs: link?.sinceUs ?? nowUs,
       lastActivityUs: nowUs - (lastContactMs ?? 0) * 1000,
-      rttUs: 0,
+      rttUs: link?.rttUs ?? 0,
       pendingBytes: cluster.pendingTraffic(node),
       inMsgs: statistics?.inMessages ?? 0,
       inBytes: statistics?.inBytes ?? 0,
@@ -349,6 +356,12 @@ function streamFacts({ service, cluster }: RunningJetStream, local: LocalStream)
       created: formatRfc3339(assignment.createdUs),
     }),
     consumers: () => consumerJson(service, cluster, assignment, local),
+    *consumerGroups() {
+      for (const name of consumers.names()) {
+        const info = consumers.info(name);
+        if (info !== undefined) yield { name, groupName: consumerGroupName(assignment, info) };
+      }
+    },
   };
 }
 
@@ -439,6 +452,10 @@ function metaReadiness(running: RunningJetStream | undefined): Readiness['meta']
   if (status === undefined) return 'recovering';
   if (contactProblem(cluster, status) !== undefined) return 'leaderless';
   if (!status.current) return 'behind';
+  // Until the third node has its vote, the cluster does not survive the loss of another one.
+  const awaitsVote =
+    status.role === 'learner' && status.voters.length < 3 && cluster.catalogue.nodes().includes(cluster.node);
+  if (awaitsVote) return 'behind';
   return status.commitIndex - status.lastApplied > HEALTHY_LAG ? 'behind' : 'current';
 }
 

@@ -217,6 +217,8 @@ export interface StreamFacts {
    * Returns the consumers as in `CONSUMER.INFO`. Of consumers without data on this replica only the names are known.
    */
   consumers(): Iterable<WireObject>;
+  /** Returns the names under which consumers appear as Raft groups. */
+  consumerGroups(): Iterable<{ readonly name: string; readonly groupName: string }>;
 }
 
 export interface RaftGroupFacts {

@@ -1,0 +1,93 @@
+/**
+ * Owns what `/routez` says about the link to each node: its number, its start, the other server's id, and the time of a
+ * round trip. A request for the id measures that time, when a link comes up and at intervals.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import { UnavailableError } from '../../base/errors.ts';
+import { type Runtime, type Timer, wallUsAt } from '../../base/runtime.ts';
+import type { ClusterNode } from '../../cluster/index.ts';
+
+const SERVICE = 'monitoring.serverId';
+/** The second measurement comes soon, because the first one shares the link with all that a new link carries. */
+const FIRST_DELAY_MS = 1_000;
+const DELAY_MS = 30_000;
+const TIMEOUT_MS = 10_000;
+const NO_BODY = Buffer.alloc(0);
+
+export interface WatchedRoute {
+  readonly id: number;
+  readonly sinceUs: number;
+  /** Undefined until the node has answered. A node of the first version doesn't tell it. */
+  readonly serverId: string | undefined;
+  readonly rttUs: number | undefined;
+}
+
+interface Route {
+  readonly id: number;
+  readonly sinceMs: number;
+  serverId?: string;
+  rttUs?: number;
+  timer?: Timer;
+}
+
+type Cluster = Pick<ClusterNode, 'node' | 'nodes' | 'request' | 'serve' | 'onNodesChange'>;
+
+export class RouteWatch {
+  readonly #cluster: Cluster;
+  readonly #runtime: Runtime;
+  /** The links that are up. */
+  readonly #routes = new Map<NodeId, Route>();
+  #lastId = 0;
+  #stopped = false;
+
+  /** `cluster` must not have been started yet. */
+  constructor(cluster: Cluster, { runtime, serverId }: { readonly runtime: Runtime; readonly serverId: string }) {
+    this.#cluster = cluster;
+    this.#runtime = runtime;
+    cluster.serve(SERVICE, () => Promise.resolve(Buffer.from(serverId)));
+    cluster.onNodesChange(() => {
+      this.#review();
+    });
+  }
+
+  /** Undefined: the link to the node is not up. */
+  of(node: NodeId): WatchedRoute | undefined {
+    const route = this.#routes.get(node);
+    if (route === undefined) return undefined;
+    const { id, sinceMs, serverId, rttUs } = route;
+    return { id, sinceUs: wallUsAt(this.#runtime, sinceMs), serverId, rttUs };
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#review();
+  }
+
+  #review(): void {
+    const others = this.#cluster.nodes().filter(({ node, up }) => up && node !== this.#cluster.node);
+    const watched = new Set(this.#stopped ? [] : others.map(({ node }) => node));
+    for (const [node, { timer }] of this.#routes) {
+      if (watched.delete(node)) continue;
+      timer?.cancel();
+      this.#routes.delete(node);
+    }
+    for (const node of watched) {
+      const route = { id: ++this.#lastId, sinceMs: this.#runtime.monotonicMs() };
+      this.#routes.set(node, route);
+      void this.#measure(node, route, FIRST_DELAY_MS);
+    }
+  }
+
+  async #measure(node: NodeId, route: Route, nextDelayMs: number): Promise<void> {
+    const sentMs = this.#runtime.monotonicMs();
+    try {
+      route.serverId = (await this.#cluster.request(node, SERVICE, NO_BODY, TIMEOUT_MS)).toString();
+    } catch (error) {
+      // A node of the first version answers that it has no such service, which takes a round trip as well.
+      if (!(error instanceof UnavailableError)) throw error;
+    }
+    if (this.#routes.get(node) !== route) return;
+    route.rttUs = Math.round((this.#runtime.monotonicMs() - sentMs) * 1000);
+    route.timer = this.#runtime.after(nextDelayMs, () => void this.#measure(node, route, DELAY_MS));
+  }
+}
