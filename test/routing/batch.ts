@@ -21,7 +21,7 @@ export interface BatchOptions {
   /** Runs only the topology with this seed. */
   readonly only?: number | undefined;
   /** The number of nodes of each site. Undefined: chosen by the seed. */
-  readonly nodes?: readonly number[];
+  readonly nodes?: readonly number[] | undefined;
   readonly servers: 'piped' | 'millrace' | 'reference' | 'mixed';
   /** The executable of the reference server. */
   readonly peer?: string | undefined;

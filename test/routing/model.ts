@@ -3,7 +3,7 @@
  * responder. It knows neither nodes nor interest. It follows the message along every link and import, and looks who is
  * there.
  */
-import { FORBIDDEN, type Mapping, matches, type Place, renamed, type World } from './topology.ts';
+import { FORBIDDEN, type Mapping, matches, type Place, type Receiver, renamed, type World } from './topology.ts';
 
 /** Ways on which the reference server does something else than this model and Millrace. */
 export const DIFFERENCES = {
@@ -14,6 +14,7 @@ export const DIFFERENCES = {
     'A message that a link has brought for some queue groups reaches no others through a mapping or a service import.',
   deniedBothWays:
     'A spoke does not send the subjects that it may not receive, if it has a wildcard subscription to them.',
+  mappedBack: 'A message that was mapped after a link goes back over that link to queue groups.',
   ownDomain: 'A mirror or source can not name the domain of its own server.',
 } as const;
 
@@ -87,6 +88,9 @@ export function expectation(world: World, sending: Sending): Expectation {
     } else {
       handle(place, mapping.from, way);
       spread(place, subject, { ...way, fate: 'lost' }, false);
+      const hasGroup = ({ client, filter, queue }: Receiver): boolean =>
+        queue !== undefined && client.place !== place && matches(filter, renamed(mapping, subject));
+      if (place.site.isReference && world.receivers.some(hasGroup)) differences.add('mappedBack');
       spread(place, renamed(mapping, subject), anew(way), false);
     }
   }

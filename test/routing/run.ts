@@ -1,7 +1,7 @@
 /**
  * Runs random topologies against the model: `npm run routing -- --batches 100`. `--servers` is `piped`, `millrace`, or
  * with PEER, the reference server's executable, `reference` or `mixed`. `--only SEED` repeats one topology, and
- * `--planted` checks that each planted bug is found.
+ * `--planted` checks that each planted bug is found. `--nodes 2,1,1` sets the sizes of up to four sites.
  */
 import { parseArgs } from 'node:util';
 import { type BatchOptions, runBatch } from './batch.ts';
@@ -15,6 +15,7 @@ const { values } = parseArgs({
     topologies: { type: 'string', default: '50' },
     servers: { type: 'string', default: 'piped' },
     patience: { type: 'string', default: '20' },
+    nodes: { type: 'string' },
     only: { type: 'string' },
     planted: { type: 'boolean', default: false },
   },
@@ -24,6 +25,7 @@ const only = values.only === undefined ? undefined : Number(values.only);
 const options: BatchOptions = {
   seed: only === undefined ? Number(values.first) : Math.floor(only / 1000),
   only,
+  nodes: values.nodes?.split(',').map(Number),
   topologies: Number(values.topologies),
   servers: values.servers as BatchOptions['servers'],
   peer: process.env['PEER'],
