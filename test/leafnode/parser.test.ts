@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { readInfo } from '../../src/server/leafnode/far-server.ts';
 import { LinkParser, type LinkOperations } from '../../src/server/leafnode/link-parser.ts';
 
 /** Parses the chunks, and returns the operations as text. */
@@ -128,4 +129,9 @@ test('an oversized message is skipped wherever its bytes are split, and the link
       'a <> [] |y',
     ]);
   }
+});
+
+test('the INFO of a hub that advertises no address is told apart from that of a port for clients', () => {
+  assert.equal(readInfo({ client_id: 5, info_on_connect: true }).isForLeafs, true);
+  assert.equal(readInfo({ client_id: 5, client_ip: '127.0.0.1' }).isForLeafs, false);
 });

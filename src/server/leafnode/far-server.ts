@@ -78,7 +78,8 @@ export function readInfo(fields: JsonObject): LeafInfo {
     tlsRequired: flagIn(fields, 'tls_required'),
     isTerms: flagIn(fields, 'connect_info'),
     termsFollow: flagIn(fields, 'info_on_connect'),
-    isForLeafs: Array.isArray(urls) && numberIn(fields, 'client_id') !== 0,
+    // With `no_advertise` the reference server sends no addresses.
+    isForLeafs: (Array.isArray(urls) || flagIn(fields, 'info_on_connect')) && numberIn(fields, 'client_id') !== 0,
     urls: textsIn(fields, 'leafnode_urls'),
     webSocketUrls: textsIn(fields, 'ws_connect_urls'),
     imports: rulesIn(fields, 'import'),
