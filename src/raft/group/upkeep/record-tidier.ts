@@ -12,7 +12,7 @@ import type { NodeView } from '../node-view.ts';
 import type { KeptGroup } from './kept-group.ts';
 import { prepareStep } from './tidy-step.ts';
 
-const DELETES_PER_BATCH = 1024;
+const DELETES_PER_BATCH = 256;
 /** After asking other replicas for records, the tidier gives them this long to answer. */
 const REPAIR_PAUSE_MS = 1000;
 
@@ -192,15 +192,22 @@ export class RecordTidier {
   }
 
   async #deleteKeys(range: KeyRange, isGarbage: (key: Buffer) => boolean): Promise<void> {
-    const { storage } = this.#group;
     for (let { from } = range; this.#group.isInUse;) {
-      const keys = await storage.someKeys({ from, to: range.to }, DELETES_PER_BATCH);
-      if (keys.length === 0) return;
-      await this.#group.write((batch) => {
-        for (const key of keys) if (isGarbage(key)) storage.dataBatch(batch).delete(key);
-      });
-      from = Buffer.concat([keys.at(-1)!, Buffer.of(0)]);
+      const last = await this.#node.tidyLanes.run(() => this.#deleteSomeKeys({ from, to: range.to }, isGarbage));
+      if (last === undefined) return;
+      from = Buffer.concat([last, Buffer.of(0)]);
     }
+  }
+
+  /** Resolves with the last key that it has looked at. */
+  async #deleteSomeKeys(range: KeyRange, isGarbage: (key: Buffer) => boolean): Promise<Buffer | undefined> {
+    const { storage } = this.#group;
+    const keys = await storage.someKeys(range, DELETES_PER_BATCH);
+    if (keys.length === 0 || !this.#group.isInUse) return undefined;
+    await this.#group.write((batch) => {
+      for (const key of keys) if (isGarbage(key)) storage.dataBatch(batch).delete(key);
+    });
+    return keys.at(-1);
   }
 
   #pause(): Promise<void> {
