@@ -78,7 +78,7 @@ test('invalid leaf node options are named', () => {
     ['remotes: [{}]', /a remote needs a url/],
     ['remotes: [{ url: "nats://h", account: A }]', /there is no account "A"/],
     ['remotes: [{ url: "nats://h", nkey: "SUX" }]', /not the seed of a user's nkey/],
-    ['remotes: [{ url: "nats://h", proxy { url: "http://p" } }]', /proxy" is not supported/],
+    ['remotes: [{ url: "ws://h", proxy { url: "socks5://p" } }]', /"socks5:\/\/p" is not an http:\/\/ URL/],
     ['remotes: [{ url: "nats://h" }, { url: "nats://h" }]', /two remotes have the same URLs/],
     ['port: 1, authorization { users: [{ user: a }, { user: a }] }', /two users have the same name/],
     ['port: 1, compression: zstd', /unsupported compression mode "zstd"/],

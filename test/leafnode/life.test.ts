@@ -1,6 +1,7 @@
 /** Tests how leaf links begin and end: failover, reloads, replacement, and slow links. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readInfo } from '../../src/server/leafnode/far-server.ts';
 import { load } from '../config/fixture.ts';
 import { until } from '../protocol/harness.ts';
 import { linked, startLinked, TestCluster, type LinkedServer } from './harness.ts';
@@ -45,6 +46,14 @@ test('a spoke fails over to an address that its hub advertised in the handshake,
     assert.deepEqual([linksOf(restarted).length, linksOf(two).length], ignores ? [1, 0] : [0, 1]);
     for (const server of [spoke, restarted, two]) await server.stop();
   }
+});
+
+test('a hub that advertises no address is not taken for a listener of clients', () => {
+  const infos = [{ client_id: 7, info_on_connect: true }, { client_id: 6, client_ip: '127.0.0.1' }, { server_id: 'N' }];
+  assert.deepEqual(
+    infos.map((fields) => readInfo(fields).isForLeafs),
+    [true, false, false],
+  );
 });
 
 test('a reload adds, changes and removes remotes, and keeps the links of the others', () =>
@@ -102,7 +111,7 @@ test('if a server does not say which link a new one replaces, its link to anothe
 
 test('a link on which a message arrives slowly is not stale and sends receipts, until nothing arrives', () =>
   withServer(`ping_interval: "1s"\nping_max: 2\n${HUB}`, async (server) => {
-    const peer = await linkTo('hub');
+    const peer = await linkTo('hub', ',"sends_receipts":true');
     peer.send('LMSG a 100000\r\n');
     for (let tick = 1; tick <= 20; tick++) {
       peer.send('x'.repeat(1_000));
@@ -114,6 +123,14 @@ test('a link on which a message arrives slowly is not stale and sends receipts, 
     assert.equal(linksOf(server).length, 1);
     server.runtime.advance(4_000);
     await peer.expect(/-ERR 'Stale Connection'/);
+  }));
+
+test('a server that knows no receipts gets a PING instead', () =>
+  withServer(HUB, async (server) => {
+    const peer = await linkTo('hub');
+    await peer.roundTrip(`LMSG a 1000\r\n${'x'.repeat(1_000)}\r\n`);
+    server.runtime.advance(TICK_MS);
+    await peer.expect(/PING\r\n/);
   }));
 
 test('a long write does not end a link while receipts arrive', () =>
@@ -133,3 +150,42 @@ test('a long write does not end a link while receipts arrive', () =>
     server.runtime.advance(3_000);
     assert.equal(linksOf(server).length, 0);
   }));
+
+test('a message is stored on one side only if the spoke is configured to extend the JetStream of its hub', async () => {
+  const accounts = `accounts { A { users: [{ user: a, password: a }] }, S { users: [{ user: s, password: s }] } }
+    system_account: S`;
+  const [app, system] = ['{ url: "nats://a:a@hub", account: A }', '{ url: "nats://s:s@hub", account: S }'];
+  const cases = [
+    { domain: '', remotes: [app, system], stored: ['hub: from hub', 'hub: only at hub', 'spoke: from spoke'] },
+    { domain: '', remotes: [app], stored: 5 },
+    { domain: 'domain: edge', remotes: [app, system], stored: 5 },
+  ];
+  for (const { domain, remotes, stored: expected } of cases) {
+    await withServer(`jetstream {}\n${accounts}\n${HUB}`, async (hub) => {
+      const remotesBlock = `leafnodes { remotes: [${remotes.join()}] }`;
+      const spoke = startLinked('spoke', `jetstream { ${domain} }\n${accounts}\n${remotesBlock}`);
+      const stored: string[] = [];
+      let received = 0;
+      for (const [name, { frontEnd }] of Object.entries({ hub, spoke })) {
+        frontEnd.router.addCapture('A', name === 'hub' ? ['both', 'one'] : ['both'], {
+          capture: ({ buffer, payloadStart, payloadEnd }) =>
+            stored.push(`${name}: ${buffer.toString('utf8', payloadStart, payloadEnd)}`) > 0,
+        });
+        frontEnd.router.subscribe('A', '*', () => received++);
+      }
+      await until('interest on both sides', () =>
+        [hub, spoke].every(({ leafNodes }) => [...leafNodes.links()].some((link) => link.wanted.has('*'))),
+      );
+      const publish = ({ frontEnd: { router } }: LinkedServer, subject: string, text: string): void => {
+        router.publish('A', { subject, payload: Buffer.from(text) });
+        router.flushSoon();
+      };
+      publish(hub, 'both', 'from hub');
+      publish(spoke, 'both', 'from spoke');
+      publish(spoke, 'one', 'only at hub');
+      await until('the subscribers of both sides have all messages', () => received === 6);
+      assert.deepEqual(typeof expected === 'number' ? stored.length : stored.sort(), expected);
+      await spoke.stop();
+    });
+  }
+});

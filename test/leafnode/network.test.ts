@@ -1,5 +1,8 @@
 /** Tests leaf links over real sockets: compression, TLS, WebSocket and logins. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { type AddressInfo, connect } from 'node:net';
 import { after, test } from 'node:test';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
@@ -184,6 +187,32 @@ test('a reload gives a remote new certificates for its next link', { skip: needs
   } finally {
     await leaf.close();
     await hub.close();
+  }
+});
+
+test('a link over WebSocket passes an HTTP proxy, which other links ignore', { skip: needsOpenssl }, async () => {
+  const logins: unknown[] = [];
+  const proxy = createServer().on('connect', ({ url = '', headers }, near) => {
+    logins.push(headers['proxy-authorization']);
+    const far = connect(Number(url.split(':')[1]), '127.0.0.1');
+    near.write('HTTP/1.1 200 OK\r\n\r\n');
+    near.on('error', () => far.destroy()).pipe(far);
+    far.on('error', () => near.destroy()).pipe(near);
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const terms = `proxy { url: "${url}", username: u, password: p, timeout: 30 }, first_info_timeout: 30`;
+  const { certFile, keyFile } = authority!.issue();
+  const tls = `tls { cert_file: "${certFile}", key_file: "${keyFile}", timeout: 20 }`;
+  try {
+    await exchange(`leafnodes { ${LISTENER} }`, (port) => `url: "nats://127.0.0.1:${port}", ${terms}`);
+    assert.equal(logins.length, 0);
+    await exchange(`leafnodes { ${LISTENER} }\nwebsocket { ${LISTENER}, ${tls} }`, (port) => {
+      return `url: "wss://localhost:${port}", tls { ca_file: "${authority!.caFile}" }, ${terms}`;
+    });
+    assert.equal(logins[0], 'Basic dTpw');
+  } finally {
+    proxy.close();
   }
 });
 

@@ -40,11 +40,9 @@ test('interest in a forbidden queue group is ignored, and the link stays', async
   }
 });
 
-test('a spoke that is told rules for queue groups announces only the allowed groups', () => {
-  const announced = (gate: SubjectGate): boolean[] =>
-    ['good', 'bad', undefined].map((queue) => gate.passesInterest('job', queue));
-  assert.deepEqual(announced(new SubjectGate({ allow: ['job good'] })), [true, false, false]);
-  assert.deepEqual(announced(new SubjectGate({ deny: ['job bad'] })), [true, false, true]);
+test('a spoke announces no interest that only a rule for a queue group allows', () => {
+  const gate = new SubjectGate({ allow: ['job good', 'news'] });
+  assert.deepEqual([gate.passesInterest('job'), gate.passesInterest('news')], [false, true]);
 });
 
 test('the limit on subscriptions applies to a link, which is closed when the limit falls below them', () =>

@@ -21,6 +21,7 @@ export type {
   LeafListenerOptions,
   LeafLoginOptions,
   LeafNodeOptions,
+  LeafProxy,
   LeafRemoteOptions,
   LeafUrl,
   LogOptions,

@@ -9,6 +9,7 @@ import {
   type LeafCompression,
   type LeafLoginOptions,
   type LeafNodeOptions,
+  type LeafProxy,
   type LeafRemoteOptions,
   type LeafUrl,
   type SecurityOptions,
@@ -27,6 +28,8 @@ const DEFAULT_LOGIN_TIMEOUT_MS = 2000;
 const DEFAULT_RECONNECT_MS = 1000;
 const DEFAULT_DIAL_TIMEOUT_MS = 1000;
 const DEFAULT_COMPRESSION = 's2_auto';
+const DEFAULT_PROXY_PORT = 80;
+const DEFAULT_PROXY_TIMEOUT_MS = 5000;
 const DEFAULT_FIRST_INFO_TIMEOUT_MS = 1000;
 /** The first version of the reference server that can refuse older ones. */
 const LEAST_MIN_VERSION = [2, 8, 0];
@@ -127,7 +130,7 @@ function withoutSecret(written: string): string {
 }
 
 /** Parses `nats-leaf://[user[:password]@]host[:port]`, with any scheme or none. Only `tls`, `ws` and `wss` have an effect. */
-export function parseLeafUrl(written: string): LeafUrl | undefined {
+export function parseLeafUrl(written: string, defaultPort = DEFAULT_PORT): LeafUrl | undefined {
   const given = written.trim().replace(/^\/\//, 'nats://');
   if (!URL.canParse(given)) return undefined;
   const { protocol, hostname, port: portText, username, password, pathname } = new URL(given);
@@ -136,7 +139,7 @@ export function parseLeafUrl(written: string): LeafUrl | undefined {
   const ownPort = /:(\d+)(?:\/|$)/.exec(given.slice(given.lastIndexOf('@') + 1).replace(/^[^/]+:\/\//, ''))?.[1];
   return {
     host: hostname.replace(/^\[(.*)\]$/, '$1'),
-    port: Number(portText || ownPort || DEFAULT_PORT),
+    port: Number(portText || ownPort || defaultPort),
     user: username === '' ? undefined : decoded(username),
     password: password === '' ? undefined : decoded(password),
     secure: protocol === 'tls:' || protocol === 'wss:',
@@ -226,6 +229,33 @@ function migrationDelay(reading: Reading): number | undefined {
   return draft.delayMs;
 }
 
+interface ProxyDraft {
+  url?: string;
+  user?: string;
+  password?: string;
+  timeoutMs?: number;
+}
+
+const proxySection = section<ProxyDraft>([
+  ['url', set('url', text)],
+  ['username', set('user', text)],
+  ['password', set('password', text)],
+  ['timeout', set('timeoutMs', duration({ min: 1, seconds: 'allowed' }))],
+]);
+
+function proxy(reading: Reading): LeafProxy | undefined {
+  const draft: ProxyDraft = {};
+  nested(proxySection, () => draft)(undefined, reading);
+  const { url = '', user: name, password = '', timeoutMs = DEFAULT_PROXY_TIMEOUT_MS } = draft;
+  if (url === '') return undefined;
+  const parsed = /^http:/i.test(url) ? parseLeafUrl(url, DEFAULT_PROXY_PORT) : undefined;
+  if (parsed === undefined) {
+    reading.problems.error(reading.position, `${reading.name}: ${withoutSecret(url)} is not an http:// URL`);
+    return undefined;
+  }
+  return { host: parsed.host, port: parsed.port, credentials: name && `${name}:${password}`, timeoutMs };
+}
+
 const remote = section<RemoteDraft>([
   ['url urls', set('urls', urls)],
   ['account local', set('account', text)],
@@ -248,7 +278,7 @@ const remote = section<RemoteDraft>([
   // Accepted and ignored: leaving out the mask only saves work.
   ['ws_no_masking websocket_no_masking', inert()],
   ['jetstream_cluster_migrate js_cluster_migrate', set('migrateAfterMs', migrationDelay)],
-  ['proxy', unsupported()],
+  ['proxy', set('proxy', proxy)],
 ]);
 
 const remotes = maps((reading) => {
@@ -368,6 +398,9 @@ function assembleRemote(
   };
   if (hubs.length === 0) fail('a remote needs a url');
   if (credentialsFile !== undefined && key !== undefined) fail('a remote has either credentials or an nkey');
+  if (draft.proxy !== undefined && hubs[0]?.webSocket === false) {
+    problems.advise(position, 'leafnodes.remotes: a proxy is only used for ws:// and wss:// URLs');
+  }
   if (operator === undefined) {
     if (!accounts.some(({ name }) => name === account)) fail(`there is no account "${account}"`);
   } else if (!isNkey('account', account)) {
@@ -387,6 +420,7 @@ function assembleRemote(
     requestIsolation: draft.requestIsolation ?? false,
     keepOrder: draft.keepOrder ?? false,
     ignoreDiscovered: draft.ignoreDiscovered ?? false,
+    proxy: draft.proxy,
     migrateAfterMs: draft.migrateAfterMs,
     firstInfoTimeoutMs: draft.firstInfoTimeoutMs ?? DEFAULT_FIRST_INFO_TIMEOUT_MS,
     dialTimeoutMs: draft.dialTimeoutMs ?? dialTimeoutMs ?? DEFAULT_DIAL_TIMEOUT_MS,

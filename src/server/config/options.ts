@@ -409,10 +409,20 @@ export interface LeafRemoteOptions {
   readonly keepOrder: boolean;
   /** Whether to ignore further addresses that the other side sends. */
   readonly ignoreDiscovered: boolean;
+  /** HTTP proxy for URLs of WebSockets. Undefined: connections are direct. */
+  readonly proxy: LeafProxy | undefined;
   /** After this time without a link, other nodes lead the account's streams. Undefined: leaders stay. */
   readonly migrateAfterMs: number | undefined;
   readonly firstInfoTimeoutMs: number;
   readonly dialTimeoutMs: number;
+}
+
+export interface LeafProxy {
+  readonly host: string;
+  readonly port: number;
+  /** `user:password`. Undefined: the proxy needs none. */
+  readonly credentials: string | undefined;
+  readonly timeoutMs: number;
 }
 
 export interface LeafUrl {

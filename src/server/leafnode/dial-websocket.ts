@@ -1,25 +1,41 @@
-/** Owns performing the client's part of a WebSocket handshake with another server (RFC 6455, section 4.1). */
+/**
+ * Owns performing the client's part of a WebSocket handshake with another server (RFC 6455, section 4.1), and of the
+ * CONNECT request to a proxy before it.
+ */
 import { createHash, randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import type { Runtime } from '../../base/runtime.ts';
-import type { LeafUrl } from '../config/index.ts';
+import type { LeafProxy, LeafUrl } from '../config/index.ts';
 
 const PATH = '/leafnode';
 const KEY_SUFFIX = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 const MAX_ANSWER_BYTES = 16 * 1024;
 const END_OF_HEADERS = '\r\n\r\n';
 
+/** Makes the proxy at the other end of `socket` connect it to `url`. @throws an error if the proxy does not */
+export async function openTunnel(
+  socket: Duplex,
+  url: LeafUrl,
+  { runtime, proxy: { credentials, timeoutMs } }: { readonly runtime: Runtime; readonly proxy: LeafProxy },
+): Promise<void> {
+  const request = [`CONNECT ${authorityOf(url)} HTTP/1.1`, `Host: ${authorityOf(url)}`];
+  if (credentials) request.push(`Proxy-Authorization: Basic ${Buffer.from(credentials).toString('base64')}`);
+  socket.write(request.join('\r\n') + END_OF_HEADERS);
+  const { head } = await readAnswer(socket, runtime, timeoutMs);
+  const [status = ''] = head.split('\r\n');
+  if (!/^HTTP\/1\.[01] 2\d\d\b/.test(status)) throw new Error(`the proxy refuses: ${status.slice(0, 100)}`);
+}
+
 /** @throws an error if the other side refuses, or does not answer in time */
 export async function upgradeToWebSocket(
   socket: Duplex,
-  { host, port, path }: LeafUrl,
+  url: LeafUrl,
   { runtime, timeoutMs }: { readonly runtime: Runtime; readonly timeoutMs: number },
 ): Promise<Duplex> {
   const key = randomBytes(16).toString('base64');
-  const authority = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
   const request = [
-    `GET ${path}${PATH} HTTP/1.1`,
-    `Host: ${authority}`,
+    `GET ${url.path}${PATH} HTTP/1.1`,
+    `Host: ${authorityOf(url)}`,
     'Upgrade: websocket',
     'Connection: Upgrade',
     `Sec-WebSocket-Key: ${key}`,
@@ -37,6 +53,10 @@ export async function upgradeToWebSocket(
   const { WebSocketStream } = await import('../client/websocket/index.ts');
   const terms = { runtime, compression: false, unmasked: true, isClient: true, maxCompressedBytes: () => 0 };
   return new WebSocketStream(socket, rest, terms);
+}
+
+function authorityOf({ host, port }: LeafUrl): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 function readAnswer(

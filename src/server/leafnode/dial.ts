@@ -29,7 +29,8 @@ export interface DialOptions {
 export async function dial(url: LeafUrl, options: DialOptions): Promise<Dialled> {
   const { remote, runtime, signal } = options;
   const { tls, firstInfoTimeoutMs } = remote;
-  const socket = await openSocket(url, options);
+  const proxy = url.webSocket ? remote.proxy : undefined;
+  const socket = await openSocket(proxy ?? url, options);
   // Without a listener, a later error would end the process.
   socket.on('error', () => socket.destroy());
   const abort = (): void => {
@@ -51,7 +52,10 @@ export async function dial(url: LeafUrl, options: DialOptions): Promise<Dialled>
   }
 }
 
-function openSocket({ host, port }: LeafUrl, { runtime, remote, signal }: DialOptions): Promise<Socket> {
+function openSocket(
+  { host, port }: Pick<LeafUrl, 'host' | 'port'>,
+  { runtime, remote, signal }: DialOptions,
+): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connectTcp({ host, port, noDelay: true, allowHalfOpen: true, signal });
     const timer = runtime.after(remote.dialTimeoutMs, () => {
@@ -111,8 +115,9 @@ function mismatchOf(names: readonly string[], certificate: PeerCertificate): Err
 /** With WebSocket, TLS can only come first, and the link is not compressed. */
 async function dialWebSocket(socket: Socket, url: LeafUrl, options: DialOptions): Promise<Dialled> {
   const { runtime, remote } = options;
+  const { openTunnel, upgradeToWebSocket } = await import('./dial-websocket.ts');
+  if (remote.proxy !== undefined) await openTunnel(socket, url, { runtime, proxy: remote.proxy });
   const secured = url.secure ? await secure(socket, url, options) : socket;
-  const { upgradeToWebSocket } = await import('./dial-websocket.ts');
   const timeoutMs = remote.firstInfoTimeoutMs;
   const transport = await upgradeToWebSocket(secured, url, { runtime, timeoutMs });
   return { transport, info: await expectInfo(transport, runtime, timeoutMs) };

@@ -17,6 +17,8 @@ export interface FarServer {
   readonly account: string;
   /** Largest message, with its headers, that does not make it close the link. Undefined: it does not say. */
   readonly maxMessageBytes: number | undefined;
+  /** True if it has opened the connection, and has a remote for its system account. */
+  readonly linksSystem: boolean;
   /** True if it sends `+OK` while it receives. */
   readonly sendsReceipts: boolean;
   /** Numbers of its remote, and of that remote's attempt, that opened the connection. 0 if it does not name them. */
@@ -69,7 +71,6 @@ export function parseFields(json: Buffer): JsonObject | undefined {
 }
 
 export function readInfo(fields: JsonObject): LeafInfo {
-  const urls = fields['leafnode_urls'];
   const name = textIn(fields, 'server_name') || textIn(fields, 'server_id');
   return {
     ...farServer(fields, name, textIn(fields, 'server_id')),
@@ -78,8 +79,8 @@ export function readInfo(fields: JsonObject): LeafInfo {
     tlsRequired: flagIn(fields, 'tls_required'),
     isTerms: flagIn(fields, 'connect_info'),
     termsFollow: flagIn(fields, 'info_on_connect'),
-    // With `no_advertise` the reference server sends no addresses.
-    isForLeafs: (Array.isArray(urls) || flagIn(fields, 'info_on_connect')) && numberIn(fields, 'client_id') !== 0,
+    // With `no_advertise` the reference server sends no `leafnode_urls`, so they don't tell the listeners apart.
+    isForLeafs: numberIn(fields, 'client_id') !== 0 && !('client_ip' in fields),
     urls: textsIn(fields, 'leafnode_urls'),
     webSocketUrls: textsIn(fields, 'ws_connect_urls'),
     imports: rulesIn(fields, 'import'),
@@ -110,6 +111,7 @@ function farServer(fields: JsonObject, name: string, serverId: string): FarServe
     headers: flagIn(fields, 'headers'),
     account: textIn(fields, 'remote_account'),
     maxMessageBytes: flagIn(fields, 'skips_oversized') ? Infinity : numberIn(fields, 'max_payload') || undefined,
+    linksSystem: flagIn(fields, 'links_system'),
     sendsReceipts: flagIn(fields, 'sends_receipts'),
     remote: numberIn(fields, 'remote_number'),
     attempt: numberIn(fields, 'remote_attempt'),

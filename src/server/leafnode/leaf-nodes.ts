@@ -35,6 +35,7 @@ import { Remotes } from './remotes.ts';
 import { SolicitingStage } from './soliciting-stage.ts';
 import { SpareLinks } from './spare-links.ts';
 import { Speakers } from './speakers.ts';
+import { EXTENSION_WARNING, SAME_DOMAIN_WARNING } from './stored-mark.ts';
 
 const TICK_MS = 500;
 
@@ -342,11 +343,14 @@ export class LeafNodes {
     const { security, defaultDomains } = serverOptions();
     const { account, far, isHub } = terms;
     const shared = this.#account(account);
-    const { domain } = this.#own();
+    const { domain, jetStream, linksSystem } = this.#own();
     const isSystem = account === security.systemAccount;
+    const hasSameDomain = jetStream && far.jetStream && far.domain === domain;
+    const isExtension = hasSameDomain && (isSystem || (remote === undefined ? far.linksSystem : linksSystem));
     const link = new OpenLink(connection, terms, {
       router: frontEnd.router,
       shared: { isSystem, sharesApi: defaultDomains[account] === '', domain },
+      marksStored: isExtension,
       services: shared.services,
       loops: shared.loops,
       onInfo: (info) => remote?.discovered(info),
@@ -363,10 +367,8 @@ export class LeafNodes {
       watcher?.unlinked(link, reason);
     });
     logger.info({ account, server: far.name }, `${connection.label} - Leafnode connection created`);
-    if (isSystem && far.jetStream && serverOptions().jetStream !== undefined && far.domain === domain) {
-      const text = 'Servers that share the system account need JetStream domains of different names';
-      logger.warn({ server: far.name, domain }, text);
-    }
+    if (hasSameDomain)
+      logger.warn({ account, server: far.name }, isExtension ? EXTENSION_WARNING : SAME_DOMAIN_WARNING);
     link.begin();
     this.#spares.add(link);
     watcher?.linked(link);
@@ -390,13 +392,14 @@ export class LeafNodes {
 
   #own(): OwnFacts {
     const { identity, serverOptions } = this.#parts;
-    const { jetStream, cluster, maxPayloadBytes } = serverOptions();
+    const { jetStream, cluster, maxPayloadBytes, security } = serverOptions();
     const { host = '', tls } = this.#options.listener ?? {};
     return {
       ...identity,
       cluster: cluster?.name || identity.serverName,
       domain: jetStream?.domain ?? '',
       jetStream: jetStream !== undefined,
+      linksSystem: this.#options.remotes.some(({ account }) => account === security.systemAccount),
       maxPayload: maxPayloadBytes,
       host,
       port: this.port,

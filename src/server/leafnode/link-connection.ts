@@ -238,7 +238,8 @@ export class LinkConnection implements Flushable {
       this.destroy('Slow Consumer (Pending Bytes)');
       return;
     }
-    if (this.#open && pulse.takeReceipt()) this.line('+OK\r\n');
+    // The reference server takes a PING for a sign of life, but not +OK.
+    if (this.#open && pulse.takeReceipt()) this.line(pulse.getsReceipts ? '+OK\r\n' : 'PING\r\n');
     const { roundTripMs } = this.liveness;
     if (roundTripMs !== undefined && this.#transport instanceof CompressedStream) {
       this.#transport.roundTripMeasured(roundTripMs);

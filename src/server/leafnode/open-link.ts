@@ -21,6 +21,7 @@ import { commonRules, ownDomainRules, type LinkTerms, type SharedAccount } from 
 import { isAckReply, writeMessage } from './link-writer.ts';
 import { LOOP_SUBJECTS, type LoopGuard } from './loop-guard.ts';
 import type { OwnServices } from './own-services.ts';
+import { isCaptured, STORED_MARK, withStoredMark } from './stored-mark.ts';
 import { SubjectGate } from './subject-gate.ts';
 import { ToldInterest } from './told-interest.ts';
 
@@ -59,6 +60,8 @@ interface LinkDescription {
 export interface LinkParts {
   readonly router: SubjectRouter;
   readonly shared: SharedAccount;
+  /** Whether messages that a stream has captured are marked as such: see stored-mark.ts. */
+  readonly marksStored: boolean;
   readonly services: OwnServices;
   readonly loops: LoopGuard;
   /** Called with each further INFO of the other side. */
@@ -183,6 +186,10 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     return this.#outgoing.passes(message.addressBuffer, message.addressStart, message.addressEnd);
   }
 
+  get isStored(): boolean {
+    return this.#groups.includes(STORED_MARK);
+  }
+
   names({ name }: { readonly name: string }): boolean {
     return this.#groups.includes(name);
   }
@@ -200,7 +207,15 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
       return false;
     }
     traffic.outMessages++;
-    traffic.outBytes += writeMessage(writer, message, groups, this.terms.far.headers);
+    const isMarked =
+      this.#parts.marksStored &&
+      (isCaptured(this.#account, message) || (publisher instanceof OpenLink && publisher.isStored));
+    traffic.outBytes += writeMessage(
+      writer,
+      message,
+      isMarked ? withStoredMark(groups) : groups,
+      this.terms.far.headers,
+    );
     this.#requested(message);
     connection.gathered();
     if (pending > maxPending * STALL_SHARE && writer.stalledMs(context.runtime.monotonicMs()) < FAST_WRITE_MS) {
@@ -275,7 +290,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   }
 
   #register(subject: string, queue: string | undefined, members: number): void {
-    if (!this.#outgoing.passesInterest(subject, queue)) return;
+    if (!this.#outgoing.passesInterest(subject)) return;
     this.#account.setPeerInterest(this.leaf, subject, queue, { members });
   }
 

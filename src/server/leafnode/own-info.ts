@@ -21,6 +21,8 @@ export interface OwnFacts {
   /** Empty for none. */
   readonly domain: string;
   readonly jetStream: boolean;
+  /** True if this server has a remote for its system account. */
+  readonly linksSystem: boolean;
   readonly maxPayload: number;
   readonly host: string;
   readonly port: number;
@@ -133,6 +135,7 @@ export function connectFields(
     is_hub: link.hub || undefined,
     isolate: link.isolate || undefined,
     deny_pub: link.denied.length > 0 ? link.denied : undefined,
+    links_system: own.linksSystem || undefined,
     remote_number: link.remote.number,
     remote_attempt: link.remote.attempt,
     ...ABILITIES,

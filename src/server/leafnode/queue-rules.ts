@@ -1,4 +1,4 @@
-/** Owns the rules for subscriptions that name a queue group, as `subject queue`, on either side of a leaf link. */
+/** Owns the rules for subscriptions that name a queue group, as `subject queue`, on an accepted leaf link. */
 import { UserPermissions } from '../client/login/permissions.ts';
 import type { SubjectRules } from '../config/index.ts';
 

@@ -2,9 +2,8 @@
 import { byteString } from '../../base/byte-string.ts';
 import { SubjectCover } from '../../base/subject-cover.ts';
 import { subjectsCollide, SubjectMatcher } from '../../base/subjects.ts';
-import { QueueRules, withoutQueues } from './queue-rules.ts';
 
-/** Subjects as text, with wildcards. A rule for interest may name a queue group after a blank. */
+/** Subjects as text, with wildcards. */
 export interface GateRules {
   /** Undefined allows everything. */
   readonly allow?: readonly string[] | undefined;
@@ -21,16 +20,11 @@ export class SubjectGate {
   readonly #deny: SubjectMatcher;
   readonly #allowed: readonly string[] | undefined;
   readonly #denied: SubjectCover;
-  readonly #queues: QueueRules | undefined;
 
   /** Combines several rules: only what all of them allow may pass. At most one may have `allow`. */
   constructor(...rules: readonly GateRules[]) {
-    const combined = {
-      allow: rules.find((each) => each.allow !== undefined)?.allow,
-      deny: [...new Set(rules.flatMap((each) => each.deny ?? []))],
-    };
-    const { allow, deny } = withoutQueues(combined);
-    this.#queues = QueueRules.of(combined);
+    const allow = rules.find((each) => each.allow !== undefined)?.allow;
+    const deny = [...new Set(rules.flatMap((each) => each.deny ?? []))];
     this.#allow = allow && new SubjectMatcher(allow);
     this.#deny = new SubjectMatcher(deny);
     this.#allowed = allow?.map(byteString);
@@ -43,9 +37,12 @@ export class SubjectGate {
     return this.#allow?.matches(buffer, start, end) !== false || ANSWERS.matches(buffer, start, end);
   }
 
-  /** True if any subject that matches `filter`, a byte string, may pass. */
-  passesInterest(filter: string, queue: string | undefined): boolean {
-    if (this.#denied.covers(filter) || this.#queues?.forbid(filter, queue) === true) return false;
+  /**
+   * True if any subject that matches `filter`, a byte string, may pass. A rule that names a queue group allows nothing:
+   * the reference server sends such rules, but closes the link for interest that relies on them.
+   */
+  passesInterest(filter: string): boolean {
+    if (this.#denied.covers(filter)) return false;
     if (this.#allowed === undefined || ANSWER_PREFIXES.some((prefix) => filter.startsWith(prefix))) return true;
     return this.#allowed.some((allowed) => subjectsCollide(allowed, filter));
   }

@@ -85,7 +85,7 @@ export class ToldInterest implements InterestWatcher {
     const key = queue === undefined ? subject : `${subject} ${queue}`;
     const before = this.#told.get(key) ?? 0;
     if (before === members) return;
-    if (members > 0 && !this.#options.gate.passesInterest(subject, queue)) return;
+    if (members > 0 && !this.#options.gate.passesInterest(subject)) return;
     if (members === 0) this.#told.delete(key);
     else this.#told.set(key, members);
     this.#options.write(interestLine(subject, queue, members));

@@ -70,7 +70,10 @@ export class MessagePath {
     source: Source,
     origin: Origin,
   ): boolean {
-    if (imported === undefined) return subscriber.take(message, source, undefined);
+    if (imported === undefined) {
+      const isRepeat = source.choice.isStored === true && subscriber.kind === 'stream' && source.mapping === undefined;
+      return isRepeat || subscriber.take(message, source, undefined);
+    }
     if (!origin.importers) return false;
     const renamed = this.#through(imported.via, message);
     source.trace?.exported(imported.via, renamed);

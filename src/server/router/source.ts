@@ -11,6 +11,8 @@ import type { Publisher } from './types.ts';
 export interface Choice {
   /** Whether receivers without a queue group are among them. */
   readonly plain: boolean;
+  /** Whether a stream of the other server has captured the message, so that streams of this account must not. */
+  readonly isStored?: boolean;
   names(group: MatchedGroup): boolean;
 }
 
