@@ -86,6 +86,16 @@ test('a remote that links to another node of the hub replaces its old link at on
     assert.deepEqual([linksOf(one).length, linksOf(two).length], [0, 1]);
   }));
 
+test('two remotes of one server that reach the same node both keep their links', () =>
+  withServer(HUB, async (hub) => {
+    const first = await linkTo('hub', attempt(1, 1));
+    await linkTo('hub', attempt(2, 1));
+    await first.roundTrip('PONG\r\n');
+    hub.runtime.advance(500);
+    await new Promise(setImmediate);
+    assert.equal(linksOf(hub).length, 2);
+  }));
+
 test('a late notice of an old link does not end the link that has replaced it', () =>
   withHubs(async (_one, _two, cluster) => {
     cluster.hold();

@@ -44,7 +44,15 @@ export class LinkReplacement {
   replaceBy(terms: OpenLink['terms']): void {
     if (terms.far.name === '') return;
     const key = keyOf(terms);
-    for (const { connection } of this.#linksOn(key.route)) connection.close(DUPLICATE, DUPLICATE);
+    for (const {
+      connection,
+      terms: { far },
+    } of this.#linksOn(key.route)) {
+      // Another remote of the same process is a spare for this one. If either were closed, they would evict each other.
+      const isTwin = far.serverId === terms.far.serverId && far.remote !== terms.far.remote;
+      if (isTwin) connection.closeUnlessAlive(DUPLICATE);
+      else connection.close(DUPLICATE, DUPLICATE);
+    }
     const cluster = this.#cluster;
     if (cluster === undefined) return;
     const body = Buffer.from(JSON.stringify(key));
