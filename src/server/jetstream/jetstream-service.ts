@@ -215,6 +215,11 @@ export class JetStreamService {
       usedElsewhere: (account) => this.backend.usageElsewhere(account),
     });
     const handover = this.#makeHandover();
+    cluster.onCatalogueChange(({ previous, current }) => {
+      if (previous === undefined || previous.group === current?.group) return;
+      handover.forget(previous.group);
+      this.#consumers.forget(previous.group);
+    });
     this.#limits = new StoreLimits({
       ...options,
       ledger,

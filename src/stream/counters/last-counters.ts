@@ -10,6 +10,8 @@ import type { MessageStore } from '../store/message-store.ts';
 import type { StreamReader } from '../types.ts';
 
 const MAX_REMEMBERED = 8192;
+/** Values cached beyond the number of counters that exist. */
+const SPARE = 64;
 
 /** `wait`: the message is being read from disk. `broken`: the last message is unreadable or not a counter. */
 export type LastCounter = Counter | 'wait' | 'broken';
@@ -55,10 +57,11 @@ export class LastCounters {
   remember(name: string, seq: number, counter: Counter): void {
     this.#remembered.delete(name);
     this.#remembered.set(name, { seq, counter });
-    if (this.#remembered.size <= MAX_REMEMBERED) return;
+    const most = Math.min(MAX_REMEMBERED, this.#store.subjects.size + SPARE);
+    if (this.#remembered.size <= most) return;
     for (const oldest of this.#remembered.keys()) {
       this.#remembered.delete(oldest);
-      break;
+      if (this.#remembered.size <= most) return;
     }
   }
 }

@@ -16,6 +16,9 @@ import type { OperationResult, StreamExtension, StreamOperation, SubjectFilter }
 
 /** Number of live messages that one step covers. */
 export const MESSAGES_PER_PURGE_STEP = 16_384;
+/** With this many subjects, removing a message takes `SUBJECT_COST` times as long, because its subject may go too. */
+const MANY_SUBJECTS = 250_000;
+const SUBJECT_COST = 4;
 /** Most notifications of consumers that one step causes. */
 const NOTIFICATIONS_PER_STEP = 131_072;
 /** Finding the consumers of a message takes about as long as this many notifications. */
@@ -115,7 +118,8 @@ export async function carryOut({ filter, next, end }: PurgeRange, context: Purge
   for (let from = next; ;) {
     // Removing all messages of a stream takes a single step, whatever their number.
     const everything = filter === undefined && end > store.lastSeq;
-    const covered = everything ? end : stepEnd(store, { from, end, messages: context.messagesPerStep });
+    const messages = Math.ceil(context.messagesPerStep / (store.subjects.size > MANY_SUBJECTS ? SUBJECT_COST : 1));
+    const covered = everything ? end : stepEnd(store, { from, end, messages });
     const below = filter === undefined ? covered : shortened({ filter, from, below: covered }, context);
     const result = await context.propose({ op: 'purge', filter, from, below, end });
     if (result.kind === 'error') return result;

@@ -140,6 +140,17 @@ export class InternedStrings {
     page.floats[(column << page.rowBits) + (id & ROW_MASK)] = value;
   }
 
+  /** A view of one of the owner's columns for the ids [start, end) of one page, without trailing ids that were never used. */
+  words(start: number, end: number, column: number): Uint32Array {
+    const page = this.#pages[start >>> PAGE_BITS]!;
+    return page.rows(page.words, OWN_WORDS + column, start & ROW_MASK, end - start);
+  }
+
+  floats(start: number, end: number, column: number): Float64Array {
+    const page = this.#pages[start >>> PAGE_BITS]!;
+    return page.rows(page.floats, column, start & ROW_MASK, end - start);
+  }
+
   /** 0 for an id that has no row. */
   #word(id: number, column: number): number {
     const page = this.#pages[id >>> PAGE_BITS];

@@ -53,9 +53,9 @@ interface Visit {
 
 /** Result of `SubjectIndex.around`. */
 export interface SubjectsAround {
-  readonly behind: number;
+  behind: number;
   readonly across: IdSet;
-  readonly acrossMessages: number;
+  acrossMessages: number;
 }
 
 export class SubjectIndex implements Subjects {
@@ -284,17 +284,8 @@ export class SubjectIndex implements Subjects {
   around(filter: SubjectFilter, from: number): SubjectsAround {
     const around = { behind: 0, across: new IdSet(this.idLimit), acrossMessages: 0 };
     for (const ranges = this.#ranges(filter); ranges.next();) {
-      if (ranges.last < from) continue;
-      for (let id = ranges.start; id < ranges.end; id++) {
-        const count = this.countOf(id);
-        if (count === 0 || this.lastBound(id) < from || !ranges.matches(id)) continue;
-        if (this.firstBound(id) >= from) {
-          around.behind += count;
-        } else {
-          around.across.add(id);
-          around.acrossMessages += count;
-        }
-      }
+      if (ranges.first >= from) around.behind += this.#countIn(ranges);
+      else if (ranges.last >= from) this.#divide(ranges, from, around);
     }
     return around;
   }
@@ -303,7 +294,7 @@ export class SubjectIndex implements Subjects {
   countMatching(filter: SubjectFilter): number {
     let messages = 0;
     for (const ranges = this.#ranges(filter); ranges.next();) {
-      messages += ranges.isWhole ? ranges.messages : this.#countIn(ranges);
+      messages += this.#countIn(ranges);
     }
     return messages;
   }
@@ -334,8 +325,10 @@ export class SubjectIndex implements Subjects {
     let lowest = Infinity;
     for (const ranges = this.#ranges(filter); ranges.next();) {
       if (ranges.first >= lowest) continue;
-      for (let id = ranges.start; id < ranges.end; id++) {
-        if (this.countOf(id) === 0 || this.exactLast(id) >= lowest || !ranges.matches(id)) continue;
+      const lasts = this.#strings.floats(ranges.start, ranges.end, LAST);
+      for (let i = 0, id = ranges.start; i < lasts.length; i++, id++) {
+        // A last sequence that is only a limit is negative, and so is never skipped.
+        if (lasts[i]! >= lowest || this.countOf(id) === 0 || !ranges.matches(id)) continue;
         lowest = Math.min(lowest, lastOf(id));
       }
     }
@@ -404,9 +397,30 @@ export class SubjectIndex implements Subjects {
   }
 
   #countIn(range: MatchingRanges): number {
+    if (range.isWhole) return range.messages;
+    const { start, end } = range;
+    const counts = this.#strings.words(start, end, COUNT);
     let messages = 0;
-    for (let id = range.start; id < range.end; id++) if (range.matches(id)) messages += this.countOf(id);
+    for (let i = 0; i < counts.length; i++) if (range.matches(start + i)) messages += counts[i]!;
     return messages;
+  }
+
+  /** Adds the subjects of one range to the result of `around`. */
+  #divide(range: MatchingRanges, from: number, around: SubjectsAround): void {
+    const { start, end } = range;
+    const counts = this.#strings.words(start, end, COUNT);
+    const firsts = this.#strings.floats(start, end, FIRST);
+    const lasts = this.#strings.floats(start, end, LAST);
+    for (let i = 0; i < counts.length; i++) {
+      const count = counts[i]!;
+      if (count === 0 || Math.abs(lasts[i]!) < from || !range.matches(start + i)) continue;
+      if (firsts[i]! >= from) {
+        around.behind += count;
+      } else {
+        around.across.add(start + i);
+        around.acrossMessages += count;
+      }
+    }
   }
 
   #visitRange(visit: Visit, range: MatchingRanges): void {

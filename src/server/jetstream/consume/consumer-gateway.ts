@@ -124,6 +124,12 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     return new WaitingMessage(message, { mayRepeat: kind !== 'next' && kind !== 'nak', outcomes: this.#outcomes });
   }
 
+  /** The stream was deleted. Messages that still wait in its lanes are refused in time. */
+  forget(group: GroupId): void {
+    this.#lanes.delete(group);
+    this.#ownLanes.delete(group);
+  }
+
   #laneFor(group: GroupId, { relayed }: ConsumerMessage): Lane {
     const lanes = relayed ? this.#ownLanes : this.#lanes;
     let lane = this.#waitingIn(lanes, group);

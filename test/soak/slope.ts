@@ -1,0 +1,10 @@
+/** Owns the slope of a series of samples. */
+
+export type Point = readonly [x: number, y: number];
+
+/** The median of the slopes between all pairs of points, which a few outliers don't move (Theil-Sen). */
+export function slope(points: readonly Point[]): number {
+  const slopes = points.flatMap(([x, y], i) => points.slice(0, i).map(([x0, y0]) => (y - y0) / (x - x0)));
+  slopes.sort((a, b) => a - b);
+  return (slopes[(slopes.length - 1) >> 1]! + slopes[slopes.length >> 1]!) / 2;
+}
