@@ -38,6 +38,18 @@ export function yieldToEventLoop(runtime: Runtime): Promise<void> {
   });
 }
 
+/** Settles like `work`, but resolves after `limitMs` if that is earlier. */
+export function waitAtMost(runtime: Runtime, limitMs: number, work: Promise<void>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const limit = runtime.after(limitMs, resolve);
+    work
+      .finally(() => {
+        limit.cancel();
+      })
+      .then(resolve, reject);
+  });
+}
+
 /** A change of the system clock by less than this is not applied to moments in the past. */
 const CLOCK_STEP_US = 1e6;
 /** The time of day at which each runtime's monotonic clock showed zero. */

@@ -28,12 +28,12 @@ export function consumerInfo(state: ReplicatedConsumer, numPending: number, fact
     delivered: {
       consumerSeq: state.deliveredConsumerSeq as ConsumerSeq,
       streamSeq: state.deliveredStreamSeq as Seq,
-      lastActiveUs: facts.deliveredUs,
+      lastActiveUs: facts.deliveredUs ?? (state.lastDeliveryUs || undefined),
     },
     ackFloor: {
       consumerSeq: state.floorConsumerSeq as ConsumerSeq,
       streamSeq: state.floorStreamSeq as Seq,
-      lastActiveUs: facts.ackedUs,
+      lastActiveUs: facts.ackedUs ?? (state.lastAckUs || undefined),
     },
     numAckPending: state.pending.size,
     numRedelivered: state.numRedelivered,

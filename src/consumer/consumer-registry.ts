@@ -17,7 +17,14 @@ import { byteString, fromByteString } from '../base/byte-string.ts';
 import { invariant } from '../base/errors.ts';
 import type { LastingPages } from '../raft/index.ts';
 import { subjectsCollide } from '../base/subjects.ts';
-import { SeqList, subjectFilter, type ApplyContext, type ExtensionHost } from '../stream/index.ts';
+import {
+  LEVEL_3,
+  SeqList,
+  subjectFilter,
+  type ApplyContext,
+  type ExtensionHost,
+  type StreamConfig,
+} from '../stream/index.ts';
 import { takeUpState } from './state/archived-state.ts';
 import { CheckpointPages, parsePageKey } from './state/checkpoint-pages.ts';
 import { ByteReader } from './state/compact-bytes.ts';
@@ -33,7 +40,7 @@ import { ReplicatedConsumer } from './state/replicated-state.ts';
 import { RunningDigest } from './state/running-digest.ts';
 import { NO_LIST, startPosition, type StartPosition } from './delivery/start-position.ts';
 import type { ConsumerConfig, ConsumerResult } from './types.ts';
-import { checkConsumerUpdate, consumerConfigsEqual, withPause } from './config/index.ts';
+import { allowedReplicas, checkConsumerUpdate, consumerConfigsEqual, withPause } from './config/index.ts';
 
 /** Effect of an operation on a consumer. `restarted`: its state was replaced by one with another start position. */
 export interface Change {
@@ -116,9 +123,20 @@ export class ConsumerRegistry {
     this.#sweep.extend(0);
   }
 
+  /** Changes the `num_replicas` of consumers for which the stream's configuration no longer allows it. */
+  fitReplicas(stream: StreamConfig): Change[] {
+    const changes: Change[] = [];
+    for (const member of this.#members.values()) {
+      const { config } = member.replicated;
+      const numReplicas = allowedReplicas(config.numReplicas, stream);
+      if (numReplicas !== config.numReplicas) changes.push(this.#update(member, { ...config, numReplicas }));
+    }
+    return changes;
+  }
+
   // ---- operations ----------------------------------------------------------------------------------------------
 
-  applyOperation(body: Buffer, timestampUs: TimestampUs): Applied {
+  applyOperation(body: Buffer, { timestampUs, level }: ApplyContext): Applied {
     const operation = decodeOperation(body);
     switch (operation.op) {
       case 'create':
@@ -130,7 +148,7 @@ export class ConsumerRegistry {
       case 'reset':
         return this.#applyReset(operation.name, operation.seq);
       case 'delete':
-        return this.#applyDelete(operation.name, operation.id);
+        return this.#applyDelete(operation, level);
     }
   }
 
@@ -297,7 +315,7 @@ export class ConsumerRegistry {
     }
   }
 
-  #applyDelete(name: string, id: number | undefined): Applied {
+  #applyDelete({ name, id }: Extract<ConsumerOperation, { op: 'delete' }>, level: number): Applied {
     const member = this.#members.get(name);
     if (member === undefined || (id !== undefined && id !== member.replicated.id)) {
       return refused(CONSUMER_NOT_FOUND);
@@ -312,7 +330,17 @@ export class ConsumerRegistry {
     this.#lasting.deleted(member.replicated);
     this.#digest.mix(member.replicated.id);
     this.#releaseAfter(member.replicated);
+    if (level >= LEVEL_3) this.#releaseBeforeStart(member.replicated);
     return done(undefined, { kind: 'deleted', member });
+  }
+
+  /**
+   * A stream with interest retention stores each message that matches a consumer's filter, also below that consumer's
+   * start. Schedules a check of all messages if the deliver policy allows a start, or a reset, beyond the stream's end.
+   */
+  #releaseBeforeStart({ config }: ReplicatedConsumer): void {
+    const mayStartLater = config.deliverPolicy === 'all' || config.deliverPolicy.startsWith('by_start_');
+    if (mayStartLater && this.#host.config.retention === 'interest') this.sweepAll();
   }
 
   /**
@@ -355,7 +383,7 @@ export class ConsumerRegistry {
       if (member === undefined) continue;
       this.#pages.willChange(member.replicated);
       this.#tracking.add(member);
-      replaySteps(new ByteReader(steps), this.#stepsOf(member.replicated));
+      replaySteps(new ByteReader(steps), this.#stepsOf(member.replicated, timestampUs));
       this.#mixState(member.replicated);
       if (!member.replicated.tracksAny) this.#tracking.delete(member);
       this.#dropListIfDone(member.replicated);
@@ -367,13 +395,14 @@ export class ConsumerRegistry {
     if (initial.first !== 0 && initial.isReady && floorStreamSeq >= initial.seqs.at(-1)!) this.#pages.dropList(state);
   }
 
-  #stepsOf(state: ReplicatedConsumer): ProgressSteps {
+  #stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs): ProgressSteps {
     const acks = state.config.ackPolicy !== 'none';
     const release = (seq: number): void => {
       this.#release(seq);
     };
     return {
       deliver: (seq, count, atMs) => {
+        state.lastDeliveryUs = entryUs;
         for (let next = seq; next < seq + count; next++) {
           state.deliver(next, atMs);
           // The message left the stream after the leader had delivered it, so its ack is no longer needed.
@@ -382,12 +411,15 @@ export class ConsumerRegistry {
         }
       },
       redeliver: (seq, count, atMs) => {
+        state.lastDeliveryUs = entryUs;
         for (let next = seq; next < seq + count; next++) state.redeliver(next, atMs);
       },
       finish: (seq, count) => {
+        state.lastAckUs = entryUs;
         for (let next = seq; next < seq + count; next++) if (state.finish(next)) release(next);
       },
       finishThrough: (consumerSeq, seq) => {
+        state.lastAckUs = entryUs;
         state.finishThrough(consumerSeq, seq, release);
       },
       exhaust: (seq) => {

@@ -8,7 +8,7 @@ import { UnavailableError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupStatus, LastingPages, PageSink } from '../raft/index.ts';
-import { subjectFilter, type ApplyContext, type ExtensionHost, type StreamConfig } from '../stream/index.ts';
+import { LEVEL_3, subjectFilter, type ApplyContext, type ExtensionHost, type StreamConfig } from '../stream/index.ts';
 import { parseAckTokens, type AckTokens } from './acks/ack-subject.ts';
 import { flowControlAck } from './acks/flow-control-ack.ts';
 import { replySubjects } from './acks/reply-subjects.ts';
@@ -23,7 +23,15 @@ import { archiveState } from './state/archived-state.ts';
 import { encodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
 import { ReplicatedClock } from './state/replicated-clock.ts';
 import { TurnsByName } from './turns-by-name.ts';
-import type { ArchivedConsumer, ConsumerConfig, ConsumerInfo, ConsumerResult, ConsumerSet, Outlet } from './types.ts';
+import type {
+  ArchivedConsumer,
+  ConsumerConfig,
+  ConsumerInfo,
+  ConsumerResult,
+  ConsumerSet,
+  ConsumerWork,
+  Outlet,
+} from './types.ts';
 
 const TOLD_PER_TURN = 128;
 
@@ -192,6 +200,10 @@ class StreamConsumers implements ConsumerSet {
     return this.#registry.names();
   }
 
+  settled(work: ConsumerWork): Promise<void> | undefined {
+    return this.#term?.settled(work);
+  }
+
   get serving(): boolean {
     return this.#term?.serving === true;
   }
@@ -242,7 +254,7 @@ class StreamConsumers implements ConsumerSet {
   // ---- log entries ----------------------------------------------------------------------------------------------
 
   applyOperation(body: Buffer, context: ApplyContext): ConsumerResult<string | number | undefined> {
-    const { result, change } = this.#registry.applyOperation(body, context.timestampUs);
+    const { result, change } = this.#registry.applyOperation(body, context);
     if (change !== undefined) this.#term?.follow(change, context.ownProposal);
     if (change?.kind === 'added') this.#tellElected([change.member]);
     this.#term?.continueSweep();
@@ -339,10 +351,10 @@ class StreamConsumers implements ConsumerSet {
     this.#term?.recorder.rideAlong();
   }
 
-  configChanged(config: StreamConfig): void {
+  configChanged(config: StreamConfig, level: number): void {
+    if (level >= LEVEL_3) for (const change of this.#registry.fitReplicas(config)) this.#term?.follow(change, false);
     // With `limits` retention, messages that no consumer needs were never checked for removal.
-    if (config.retention !== 'interest') return;
-    this.#registry.sweepAll();
+    if (config.retention === 'interest') this.#registry.sweepAll();
     this.#term?.continueSweep();
   }
 

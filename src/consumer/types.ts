@@ -148,6 +148,12 @@ export interface ArchivedConsumer {
 export type ConsumerResult<T> =
   { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: ApiError };
 
+/**
+ * Results of pull requests and acks that come later than their arrival. `deliveries`: consumers have sent what they can.
+ * `removals`: retention has removed the messages that are done. `progress`: both, and all progress is recorded.
+ */
+export type ConsumerWork = 'deliveries' | 'removals' | 'progress';
+
 /** All consumers of one stream on this node. Calls that change something need the stream's leader. */
 export interface ConsumerSet extends StreamExtension {
   /**
@@ -188,6 +194,12 @@ export interface ConsumerSet extends StreamExtension {
   othersThan(name: string): ConsumerConfig[];
   /** Names of all consumers except direct ones, sorted bytewise. */
   names(): readonly string[];
+
+  /**
+   * Resolves when the pull requests and acks received so far have had their effect, the term is over, or a time limit
+   * has passed. Undefined: there is nothing to wait for.
+   */
+  settled(work: ConsumerWork): Promise<void> | undefined;
 
   /** True if this node leads the stream and isn't handing over leadership: clients' messages should be handled here. */
   readonly serving: boolean;

@@ -374,7 +374,8 @@ export interface StreamExtension {
    * them.
    */
   beforeProposal(): void;
-  configChanged(config: StreamConfig): void;
+  /** `level`: as in `ApplyContext`. */
+  configChanged(config: StreamConfig, level: number): void;
   consumerCount(): number;
   /** About how many consumers must be told when a message with this subject is removed. Default: none. */
   concernedBy?(subject: Buffer): number;

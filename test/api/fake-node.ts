@@ -331,4 +331,8 @@ export class FakeNode implements ApiBackend {
   }
 }
 
-const NO_CONSUMERS = { names: () => [], info: () => undefined } as Partial<ConsumerSet> as ConsumerSet;
+const NO_CONSUMERS = {
+  names: () => [],
+  info: () => undefined,
+  settled: () => undefined,
+} as Partial<ConsumerSet> as ConsumerSet;

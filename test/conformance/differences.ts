@@ -3,8 +3,9 @@
  * the reference server; the others are for readers who compare the two. docs/compatibility.md is made from this list.
  */
 import { comesTo, Ear, EXPLICIT, pullsInto, takesFrom } from './consumer-steps.ts';
+import { SEES_EARLIER_MESSAGES } from './order-scenarios.ts';
 import { REPEATED_WITH_EXPECTATIONS } from './publish-checks-scenarios.ts';
-import { answers, consumer, fails, messages, publishes, receives, scenario, stream } from './scenario.ts';
+import { answers, consumer, fails, messages, onCluster, publishes, receives, scenario, stream } from './scenario.ts';
 import type { Scenario, Step } from './scenario.ts';
 import { comesToHold, sourcing } from './origin-steps.ts';
 import { from } from './source-scenarios.ts';
@@ -391,6 +392,35 @@ export const DIFFERENCES: readonly Difference[] = [
         },
         answers('STREAM.PURGE.P', '', { purged: 50 }),
         answers('STREAM.INFO.P', '', { state: { messages: 0, last_seq: 50 } }),
+      ],
+    ),
+  },
+  {
+    topic: 'Streams',
+    what: 'An API call sees the publishes, acks and pull requests that its connection sent before it. Direct gets wait for none of them.',
+    why: 'The reference server handles them in separate queues, where a call usually comes last but not always.',
+    scenario: SEES_EARLIER_MESSAGES,
+  },
+  {
+    topic: 'Consumers',
+    what: '`last_active` outlasts a restart and a change of leader.',
+    why: 'The reference server forgets it, and checks of a healthy consumer fail.',
+  },
+  {
+    topic: 'Cluster',
+    what: 'A consumer with `num_replicas` follows its `interest` or `workqueue` stream also when that is scaled up.',
+    why: 'The reference server keeps the lower number, with which it refuses every update of the consumer.',
+    scenario: onCluster(
+      'consumers with their own number of replicas follow a stream that is scaled, and can still be updated',
+      ['C'],
+      [
+        stream('C', { retention: 'interest' }),
+        consumer('C', 'd', { ...EXPLICIT, num_replicas: 3 }),
+        ...[1, 3].flatMap((replicas) => [
+          answers('STREAM.UPDATE.C', { name: 'C', retention: 'interest', num_replicas: replicas }, {}),
+          answers('CONSUMER.INFO.C.d', '', { config: { num_replicas: replicas } }),
+          consumer('C', 'd', { ...EXPLICIT, num_replicas: replicas, description: `with ${replicas}` }),
+        ]),
       ],
     ),
   },

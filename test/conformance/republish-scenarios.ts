@@ -138,6 +138,16 @@ export const REPUBLISH_SCENARIOS: readonly Scenario[] = [
       receives('out.>', [messages(['a.x', '1'], ['a.y', '2'])], [{ subject: 'out.0.x' }, { subject: 'out.1.y' }]),
     ],
   ),
+  scenario(
+    'republishing > to > after a transform of the only subject republishes under the new subject',
+    [NAME],
+    [
+      republishing({ src: '>', dest: '>' }, { subject_transform: { src: 'a.>', dest: 'b.>' } }),
+      answers(`STREAM.INFO.${NAME}`, '', { config: { republish: { src: 'b.>', dest: 'b.>' } } }),
+      receives('b.>', [messages(['a.x', '1'])], [{ subject: 'b.x' }]),
+    ],
+  ),
+  refuses('everything, without a transform', { src: '>', dest: '>' }, CYCLE),
   refuses('a destination that the stream captures', { src: 'a.>', dest: 'a.b.>' }, CYCLE),
   refuses('a destination that can not be computed', { src: 'a.*', dest: 'b.$2' }, notValid('a.*', 'b.$2')),
   refuses('an open end that is not kept', { src: 'a.>', dest: 'b' }, notValid('a.>', 'b')),

@@ -286,3 +286,34 @@ test('a planned leader change does not wait for a quorum that does not answer', 
   group.failOver({ lose: true });
   assert.equal(group.info().numAckPending, 1);
 });
+
+for (const retention of ['limits', 'interest'] as const) {
+  test(`a durable consumer without acks sends only what is recorded (${retention} retention)`, async () => {
+    const group = await groupWith({ ackPolicy: 'none' }, 0, { replicas: 3, stream: { retention } });
+    group.storeMany(4);
+    const received: string[] = [];
+    for (let round = 0; round < 2; round++) {
+      group.pull({ batch: 2 });
+      const before = received.length;
+      while (received.length === before) received.push(...attempts(await group.run(1)));
+      group.failOver({ lose: true });
+    }
+    assert.deepEqual(received, ['1#1', '2#1', '3#1', '4#1']);
+  });
+}
+
+test('the times of the last delivery and ack outlast a change of leader and a restart', async () => {
+  const group = await groupWith({}, 1, { replicas: 3 });
+  const times = (): boolean[] =>
+    [group.info().delivered, group.info().ackFloor].map(({ lastActiveUs }) => lastActiveUs !== undefined);
+  assert.deepEqual(times(), [false, false]);
+  group.pull({ batch: 1 });
+  const [sent] = await group.run(20);
+  group.failOver({ lose: false, to: 1 });
+  assert.deepEqual(times(), [true, false]);
+  group.ack(sent!.reply);
+  await group.run(20);
+  await group.restart(2);
+  group.failOver({ lose: false, to: 2 });
+  assert.deepEqual(times(), [true, true]);
+});

@@ -322,3 +322,19 @@ test('messages before a start sequence that is still to come are not counted in 
     assert.equal(group.info().numPending, 0);
   }
 });
+
+test('a request that is refused for its max_bytes does not keep the pin', async () => {
+  const group = await groupWith({ priorityPolicy: 'pinned_client', priorityGroups: ['g'] }, 1);
+  group.pull({ batch: 1, group: 'g', max_bytes: 10 }, 'small');
+  group.pull({ batch: 1, group: 'g' }, 'worker');
+  const answers = summary(await group.run(50)).filter((line) => !line.startsWith('$JS.EVENT'));
+  assert.deepEqual(answers, ['small NATS/1.0 409 Message Size Exceeds MaxBytes', 'worker m1']);
+  assert.notEqual(group.info().priorityGroup?.pinId, '');
+});
+
+test('a no_wait request that the limit of pending acks holds up ends when its heartbeat is due', async () => {
+  const group = await groupWith({ maxAckPending: 1 }, 2);
+  group.pull({ batch: 5, no_wait: true, expires: 5e9, idle_heartbeat: 3e8 });
+  assert.deepEqual(summary(await group.run(250)), ['inbox m1']);
+  assert.deepEqual(summary(await group.run(100)), ['inbox NATS/1.0 404 No Messages']);
+});

@@ -229,3 +229,26 @@ test('after its filter is widened, a work queue consumer gets the messages it ha
   assert.deepEqual([...meanwhile, ...rest].map((sent) => place(sent).seq).sort(), [1, 3, 5]);
   assert.deepEqual(live(group), []);
 });
+
+test("deleting a consumer of an interest stream releases the messages below that consumer's start", async () => {
+  const group = new FakeGroup({ replicas: 3, stream: { retention: 'interest' } });
+  await group.create(consumerConfig({ deliverPolicy: 'by_start_sequence', optStartSeq: 4 }));
+  group.store('a', 'b');
+  await group.run(20);
+  assert.deepEqual(live(group), [1, 2]);
+  await group.settle(group.consumers.delete('C'));
+  await group.run(20);
+  assert.deepEqual(live(group), []);
+});
+
+test('a caller can wait until earlier acks have removed their messages', async () => {
+  const group = new FakeGroup({ replicas: 3, stream: { retention: 'workqueue' } });
+  group.storeMany(2);
+  await group.create(consumerConfig());
+  group.pull({ batch: 1 });
+  const [first] = (await group.run(20)).filter((one) => one.kind === 'message');
+  assert.equal(group.consumers.settled('removals'), undefined);
+  group.ack(first!.reply);
+  const left = group.consumers.settled('removals')!.then(() => group.leader.stream.state().messages);
+  assert.equal(await group.settle(left), 1);
+});

@@ -59,6 +59,7 @@ class Bench {
       logger: silentLogger,
       api: {
         effectOf: (subject: string) => (subject === CREATE ? 'changes' : 'reads'),
+        streamOf: () => undefined,
         groupFor: () => GROUP,
         nodeFor: () => this.target,
         nodeWithoutLeader: () => this.replica,

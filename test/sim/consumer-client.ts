@@ -82,7 +82,8 @@ export class ConsumerClient {
   /** Returns whether all messages are delivered, and acked or out of attempts. */
   isDone({ consumers }: OpenStream): boolean {
     const info = consumers.info(this.config.name);
-    return info?.numPending === 0 && info.numAckPending === 0;
+    const isRecorded = !this.#isAtMostOnce || this.#reference?.ahead.length === 0;
+    return info?.numPending === 0 && info.numAckPending === 0 && isRecorded;
   }
 
   // ---- what comes from the consumer ----------------------------------------------------------------------------
@@ -117,7 +118,10 @@ export class ConsumerClient {
     if (isLimited ? recorded !== attempts : recorded >= attempts) {
       this.#complain(`${seq} came as attempt ${attempts}, and the log says ${recorded}`);
     }
-    if (!isLimited && reference.config.pauseUntilUs !== undefined) this.#complain(`${seq} came during a pause`);
+    if (this.#isAtMostOnce && seq > reference.delivered.streamSeq)
+      this.#complain(`${seq} came before it was in the log`);
+    if (!isLimited && !this.#isAtMostOnce && reference.config.pauseUntilUs !== undefined)
+      this.#complain(`${seq} came during a pause`);
   }
 
   /** Answers a flow control request in most cases, so that some are repeated in heartbeats. */
@@ -205,9 +209,13 @@ export class ConsumerClient {
    */
   checkDelivered(served: ReadonlySet<number>): void {
     const reference = this.#reference;
-    const missed = reference?.inReach.filter(
+    // A leader that fails between the record and the delivery loses messages that are delivered at most once.
+    const missed = (this.#isAtMostOnce ? reference?.ahead : reference?.inReach)?.filter(
       (seq) =>
-        served.has(seq) && !this.model.wasDelivered(seq) && !this.model.isFinished(seq) && !reference.isUsedUp(seq),
+        served.has(seq) &&
+        !this.model.wasDelivered(seq) &&
+        !this.model.isFinished(seq) &&
+        reference?.isUsedUp(seq) !== true,
     );
     if (missed !== undefined && missed.length > 0) this.#complain(`never got ${missed.join(', ')}`);
   }
@@ -216,6 +224,10 @@ export class ConsumerClient {
 
   get #isPull(): boolean {
     return this.config.deliverSubject === '';
+  }
+
+  get #isAtMostOnce(): boolean {
+    return this.config.ackPolicy === 'none' && this.config.durableName !== '';
   }
 
   get #reference(): ReferenceConsumer | undefined {

@@ -192,6 +192,8 @@ export class ReferenceConsumers {
     if (consumer === undefined || (id !== undefined && id !== consumer.id)) return;
     this.#consumers.delete(name);
     this.#releaseAfter(consumer);
+    // Such a consumer may have been reset beyond the end of the stream, which then kept earlier messages for it.
+    if (this.#sweep !== undefined && consumer.config.deliverPolicy === 'all') this.#sweep = { ...this.#sweep, from: 1 };
     this.events?.ended(name);
   }
 

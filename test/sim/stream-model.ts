@@ -2,6 +2,7 @@
  * Owns a simple model of a stream: a map of messages, and the rules of the reference server one by one. Tests compare
  * real streams with it.
  */
+import { isSubjectSubset } from '../../src/base/subjects.ts';
 import type { StreamConfig } from '../../src/stream/index.ts';
 
 export interface ModelMessage {
@@ -103,9 +104,8 @@ export class StreamModel {
 
   /** Returns the headers of a copied message that have an effect in this stream. */
   #askedByTaken({ headers = {} }: ModelMessage): Readonly<Record<string, string>> {
-    const { allowMsgTtl, allowRollupHdrs, allowMsgSchedules } = this.config;
+    const { allowRollupHdrs, allowMsgSchedules } = this.config;
     const isHeeded = (name: string): boolean => {
-      if (name === 'Nats-TTL') return allowMsgTtl;
       if (name === 'Nats-Rollup') return allowRollupHdrs;
       return !name.startsWith('Nats-Schedule') || allowMsgSchedules;
     };
@@ -174,7 +174,7 @@ export class StreamModel {
     }
     const rollup = headers['Nats-Rollup']?.toLowerCase();
     for (const [other, stored] of this.messages) {
-      if (other < seq && (rollup === 'all' || (rollup === 'sub' && stored.subject === subject))) {
+      if (other < seq && (rollup === 'all' || (rollup === 'sub' && isSubjectSubset(stored.subject, subject)))) {
         this.delete(other);
       }
     }
@@ -188,7 +188,7 @@ export class StreamModel {
     for (const seq of this.schedules.keys()) {
       const own = this.messages.get(seq)!.subject;
       if (own === ended) this.delete(seq);
-      else if (own === subject) this.schedules.delete(seq);
+      else if (own === subject && headers['Nats-Scheduler'] === undefined) this.schedules.delete(seq);
     }
   }
 
@@ -226,7 +226,8 @@ export class StreamModel {
 
   /** Returns whether the message has expired at `nowUs`, by its TTL or the stream's `max_age`. */
   isDue(seq: number, nowUs: number): boolean {
-    const { timestampUs, ttl } = this.messages.get(seq)!;
+    const { timestampUs, ttl: own } = this.messages.get(seq)!;
+    const ttl = this.config.allowMsgTtl ? own : 0;
     const ageMs = this.config.maxAgeMs;
     const isOld = ageMs > 0 && ttl !== Infinity && timestampUs + ageMs * 1000 <= nowUs;
     return isOld || (ttl > 0 && timestampUs + ttl * 1_000_000 <= nowUs);

@@ -197,3 +197,23 @@ test('a schedule with an unknown time zone is refused', () => {
   const reply = fixture.publish('s.x', headers) as { error?: { err_code: number } };
   assert.equal(reply.error?.err_code, 10223);
 });
+
+test('a schedule on the target of another one stays, until it has fired or a client replaces it', async () => {
+  const fixture = openFixture(CONFIG);
+  const schedule = (subject: string, ms: number, target: string): unknown =>
+    fixture.publish(subject, { 'Nats-Schedule': `@at ${at(ms)}`, 'Nats-Schedule-Target': target }, subject);
+  schedule('s.kept', 3000, 's.out');
+  schedule('s.replaced', 3000, 's.out');
+  schedule('s.a', 1000, 's.kept');
+  schedule('s.b', 1500, 's.replaced');
+  await pass(fixture, 2000);
+  fixture.publish('s.replaced', {}, 'plain');
+  await pass(fixture, 2000);
+  assert.deepEqual(readAll(fixture.stream), [
+    '2 s.replaced s.replaced',
+    '5 s.kept s.a',
+    '6 s.replaced s.b',
+    '7 s.replaced plain',
+    '8 s.out s.kept',
+  ]);
+});

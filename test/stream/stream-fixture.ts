@@ -15,6 +15,7 @@ import {
   type StreamConfig,
   type StreamExtension,
   type StreamInstance,
+  type StreamOptions,
   type SubmissionOutcome,
   type StoreGate,
 } from '../../src/stream/index.ts';
@@ -209,6 +210,7 @@ export function openFixture(
   gate?: StoreGate,
   purgeStep?: number,
   reads?: ReadBudget,
+  knowsRules?: StreamOptions['knowsRules'],
 ): Fixture {
   const group = new FakeGroup();
   const extension = new RecordingExtension();
@@ -229,6 +231,7 @@ export function openFixture(
     ...(gate && { gate }),
     ...(purgeStep !== undefined && { purgeStep }),
     ...(reads && { reads }),
+    ...(knowsRules && { knowsRules }),
   });
   group.attach(machine);
   extension.events.length = 0;

@@ -146,6 +146,12 @@ export function consumerReplicas(
   return durableName === '' && stream.retention === 'limits' ? 1 : stream.numReplicas;
 }
 
+/** The `num_replicas` nearest to `wanted` that a consumer of the stream may have. 0 follows the stream. */
+export function allowedReplicas(wanted: number, stream: Pick<StreamConfig, 'numReplicas' | 'retention'>): number {
+  if (wanted <= 0) return wanted;
+  return stream.retention === 'limits' ? Math.min(wanted, stream.numReplicas) : stream.numReplicas;
+}
+
 /** Returns the configuration with another end of its pause; `undefined` removes the pause. */
 export function withPause(config: ConsumerConfig, pauseUntilUs: TimestampUs | undefined): ConsumerConfig {
   const paused = { ...config, pauseUntilUs };

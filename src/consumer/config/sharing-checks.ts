@@ -31,8 +31,8 @@ export function isSourcing(config: { readonly direct: boolean; readonly sourcing
 export function checkSharing(config: ConsumerConfig, surroundings: ConsumerSurroundings): ApiError | undefined {
   return (
     checkNameLength(config.durableName) ??
-    checkWorkqueue(config, surroundings) ??
     checkRoom(config, surroundings) ??
+    checkWorkqueue(config, surroundings) ??
     checkNameLength(config.name)
   );
 }

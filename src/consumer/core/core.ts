@@ -133,6 +133,7 @@ export class ConsumerCore {
 
   /** The consumer was deleted: ends all waiting pull requests with that status. */
   deleted(): void {
+    this.ledger.held.close(this.#effects);
     this.#pulls.consumerDeleted();
     this.close();
   }

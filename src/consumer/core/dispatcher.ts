@@ -9,15 +9,16 @@
  * 3. The rate limit and the replay policy allow the message now.
  * 4. Not too much earlier progress waits to be recorded.
  *
- * If attempts are limited (`max_deliver`), the attempt is recorded first, and the message is sent after that. A turn
- * comes as soon as something changes that may allow a delivery: see `Effects.turn`, and `retryAtMs` for the passing of
- * time.
+ * If attempts are limited (`max_deliver`), or the consumer is durable and has no acks, the attempt is recorded first,
+ * and the message is sent after that. A turn comes as soon as something changes that may allow a delivery: see
+ * `Effects.turn`, and `retryAtMs` for the passing of time.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { withReadableSource } from '../../base/header-block.ts';
 import { emptyStoredMessage, type StoredMessage } from '../../stream/index.ts';
 import type { AckSampling } from '../acks/ack-sampling.ts';
 import { AckReplyWriter } from '../acks/ack-subject.ts';
+import { copyOf } from '../delivery/held-deliveries.ts';
 import { headersOnly, wholeMessage, withHeader, type MessageParts } from '../delivery/message-parts.ts';
 import type { MessageSource } from '../delivery/message-source.ts';
 import { Pacing } from '../delivery/pacing.ts';
@@ -146,7 +147,7 @@ export class Dispatcher {
     const readiness = this.push === undefined ? this.#pulls.ready(this.#nowMs, this.#messageWaits) : this.push.ready();
     if (readiness === 'congested') this.#retryAt(this.#nowMs + CONGESTION_RETRY_MS);
     if (readiness === 'passedOver') this.#endUnwilling();
-    return readiness === 'ready' && this.#ledger.log.bytes <= MAX_UNRECORDED_BYTES;
+    return readiness === 'ready' && this.#ledger.log.bytes <= MAX_UNRECORDED_BYTES && !this.#ledger.held.isFull;
   }
 
   /**
@@ -229,7 +230,8 @@ export class Dispatcher {
       this.#prepare(message, request, replyBytes);
       return 'send';
     }
-    ledger.held.hold({ seq, consumerSeq, attempts: attempt, left, request });
+    const copy = ledger.state.config.ackPolicy === 'none' ? copyOf(message) : undefined;
+    ledger.held.hold({ seq, consumerSeq, attempts: attempt, left, request, copy });
     this.#effects.record(0);
     this.#charge(message);
     return 'held';
@@ -296,8 +298,8 @@ export class Dispatcher {
   // ---- attempts that must be recorded first ---------------------------------------------------------------------
 
   #needsRecord(): boolean {
-    const { ackPolicy, direct, maxDeliver } = this.#ledger.state.config;
-    return ackPolicy !== 'none' && maxDeliver > 0 && !direct;
+    const { ackPolicy, direct, durableName, maxDeliver } = this.#ledger.state.config;
+    return !direct && (ackPolicy === 'none' ? durableName !== '' : maxDeliver > 0);
   }
 
   /**
@@ -307,15 +309,17 @@ export class Dispatcher {
   nextRecorded(): boolean {
     const { held, state } = this.#ledger;
     for (let next = held.recorded; next !== undefined; next = held.recorded) {
-      const { seq, request } = next;
+      const { seq, request, copy } = next;
       // An ack of an earlier attempt may have arrived while this one waited.
-      if (state.pending.has(seq)) {
-        const step = this.#surroundings.stream.read(seq as Seq, this.#view, this.#onReady);
+      if (copy !== undefined || state.pending.has(seq)) {
+        const step =
+          copy === undefined ? this.#surroundings.stream.read(seq as Seq, this.#view, this.#onReady) : 'message';
         if (step === 'wait') return false;
         if (step === 'message' && (request ?? this.push) !== undefined) {
           const { attempts, consumerSeq, left } = next;
-          const replyBytes = this.#reply.write(attempts, seq, consumerSeq, this.#view.timestampUs, left);
-          this.#prepare(this.#view, request, replyBytes);
+          const message = copy ?? this.#view;
+          const replyBytes = this.#reply.write(attempts, seq, consumerSeq, message.timestampUs, left);
+          this.#prepare(message, request, replyBytes);
           return true;
         }
       }
@@ -338,7 +342,10 @@ export class Dispatcher {
   }
 
   #finishRecorded(request: WaitingPull | undefined): void {
-    this.#ledger.held.done();
+    const { held } = this.#ledger;
+    const consumerSeq = held.recorded?.consumerSeq ?? 0;
+    held.done();
+    this.push?.sendRequest(consumerSeq);
     if (request !== undefined) this.#pulls.release(request);
   }
 

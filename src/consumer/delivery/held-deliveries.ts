@@ -1,9 +1,16 @@
 /**
  * Owns deliveries that wait until their attempt is recorded. With limited attempts, the record must come before the
- * message is sent: otherwise the next leader, which doesn't know of the attempt, would allow one too many.
+ * message is sent: otherwise the next leader, which doesn't know of the attempt, would allow one too many. The same
+ * holds for a durable consumer without acks, which delivers each message at most once.
  */
+import type { StoredMessage } from '../../stream/index.ts';
 import type { Effects } from '../core/effects.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
+
+/** Deliveries stop while the copies of one consumer's held messages have this many bytes. */
+const MAX_COPIED_BYTES = 1024 * 1024;
+/** The memory that a copy needs in addition to its message. */
+const COPY_OVERHEAD_BYTES = 256;
 
 export interface HeldDelivery {
   readonly seq: number;
@@ -13,6 +20,27 @@ export interface HeldDelivery {
   readonly left: number;
   /** The pull request that gets the message; undefined for push consumers. */
   readonly request: WaitingPull | undefined;
+  /** The message, if the consumer has no acks: recording its delivery may remove it from the stream. */
+  readonly copy: StoredMessage | undefined;
+}
+
+/** Copies a message that a cursor or a read has put into a reused object. */
+export function copyOf(message: StoredMessage): StoredMessage {
+  const { buffer, start, subjectStart, headersStart, payloadStart, end, seq, timestampUs } = message;
+  return {
+    buffer: Buffer.from(buffer.subarray(start, end)),
+    start: 0,
+    subjectStart: subjectStart - start,
+    headersStart: headersStart - start,
+    payloadStart: payloadStart - start,
+    end: end - start,
+    seq,
+    timestampUs,
+  };
+}
+
+function copiedBytes({ copy }: HeldDelivery): number {
+  return copy === undefined ? 0 : copy.end + COPY_OVERHEAD_BYTES;
 }
 
 export class HeldDeliveries {
@@ -23,6 +51,16 @@ export class HeldDeliveries {
   /** Position in `#recorded` of the next delivery to send. */
   #next = 0;
   readonly #seqs = new Set<number>();
+  #copiedBytes = 0;
+
+  get isEmpty(): boolean {
+    return this.#waiting.length + this.#recorded.length === 0;
+  }
+
+  /** True if no further delivery may be held before some are sent. */
+  get isFull(): boolean {
+    return this.#copiedBytes >= MAX_COPIED_BYTES;
+  }
 
   /** True if an attempt of message `seq` waits here: its ack wait has not begun. */
   has(seq: number): boolean {
@@ -36,6 +74,7 @@ export class HeldDeliveries {
 
   hold(held: HeldDelivery): void {
     this.#seqs.add(held.seq);
+    this.#copiedBytes += copiedBytes(held);
     if (held.request !== undefined) held.request.held++;
     this.#waiting.push(held);
   }
@@ -54,7 +93,10 @@ export class HeldDeliveries {
   /** The delivery that `recorded` returned was sent, or is no longer needed. */
   done(): void {
     const held = this.#recorded[this.#next++];
-    if (held !== undefined) this.#seqs.delete(held.seq);
+    if (held !== undefined) {
+      this.#seqs.delete(held.seq);
+      this.#copiedBytes -= copiedBytes(held);
+    }
     if (this.#next < this.#recorded.length) return;
     this.#recorded = [];
     this.#next = 0;
@@ -71,6 +113,7 @@ export class HeldDeliveries {
     this.#recorded = [];
     this.#next = 0;
     this.#seqs.clear();
+    this.#copiedBytes = 0;
     this.#inEntry = 0;
   }
 }

@@ -32,6 +32,8 @@ export class PushTarget {
   #outstandingBytes = 0;
   /** Reply subject of the flow-control request that the client hasn't answered yet. */
   #flowReply: string | undefined;
+  /** Consumer sequence of the held delivery after which that request is sent; Infinity if it does not wait. */
+  #requestAfter = Infinity;
   #bytesAtRequest = 0;
   #wasActive: boolean;
   #heartbeatAtMs = Infinity;
@@ -91,7 +93,15 @@ export class PushTarget {
     this.#bytesAtRequest = this.#outstandingBytes;
     this.#confirmAtMs = Infinity;
     this.#ledger.flowRequested();
-    this.#effects.status(this.target, FLOW_CONTROL_REQUEST, this.#flowReply);
+    this.#requestAfter = this.#ledger.state.deliveredConsumerSeq;
+    this.sendRequest(0);
+  }
+
+  /** Sends a flow-control request once the deliveries before it have left. `sent`: the latest held one that has. */
+  sendRequest(sent: number): void {
+    if (this.#requestAfter === Infinity || (sent < this.#requestAfter && !this.#ledger.held.isEmpty)) return;
+    this.#requestAfter = Infinity;
+    if (this.#flowReply !== undefined) this.#effects.status(this.target, FLOW_CONTROL_REQUEST, this.#flowReply);
   }
 
   /** Returns true if `subject` answers the current request. The window is then larger. */

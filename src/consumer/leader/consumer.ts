@@ -217,8 +217,9 @@ export class Consumer implements Delivering, Due, Recorded {
   afterRecord(): void {
     if (this.#closed) return;
     this.#core.recorded();
-    // The record proves that this node led when it proposed the entry, not that it still does.
-    if (this.#services.hasLeaderLease()) this.#sendRecorded();
+    // The record proves that this node led when it proposed the entry, not that it still does. Without acks that is
+    // enough, because no later leader delivers these messages.
+    if (this.config.ackPolicy === 'none' || this.#services.hasLeaderLease()) this.#sendRecorded();
     else if (this.#core.ledger.held.recorded !== undefined) this.#effects.turn = true;
     this.#carryOut();
   }

@@ -40,6 +40,8 @@ export class DeliveryTurns {
   readonly #leadership: Leadership;
   #ring: Delivering[] = [];
   readonly #budget: DeliveryBudget = { messages: 0, bytes: 0 };
+  /** Callers of `afterTurn`. */
+  #waiters: (() => void)[] = [];
   #scheduled = false;
   #paused = false;
   #closed = false;
@@ -56,10 +58,21 @@ export class DeliveryTurns {
     this.#schedule();
   }
 
+  /** True if no turn is to come. */
+  get isIdle(): boolean {
+    return !this.#scheduled || this.#closed;
+  }
+
+  /** Resolves after the turn that is to come, if any. */
+  afterTurn(): Promise<void> {
+    return this.isIdle ? Promise.resolve() : new Promise((resolve) => this.#waiters.push(resolve));
+  }
+
   /** The term has ended: no consumer gets a turn any more. */
   close(): void {
     this.#closed = true;
     this.#ring = [];
+    this.#releaseWaiters();
   }
 
   /** Stops deliveries until `resume`. */
@@ -110,6 +123,8 @@ export class DeliveryTurns {
 
   #turn(): void {
     this.#scheduled = false;
+    // They continue when this turn is over.
+    this.#releaseWaiters();
     if (this.#paused) return;
     const ring = this.#ring;
     const unserved: Delivering[] = [];
@@ -132,6 +147,12 @@ export class DeliveryTurns {
     }
     if (at < ring.length) this.#ring = [...ring.slice(at), ...this.#ring];
     if (this.#ring.length > 0) this.#schedule();
+  }
+
+  #releaseWaiters(): void {
+    if (this.#waiters.length === 0) return;
+    for (const resolve of this.#waiters) resolve();
+    this.#waiters = [];
   }
 
   #again(consumer: Delivering): void {

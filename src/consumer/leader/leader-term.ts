@@ -6,7 +6,7 @@
 import type { Seq } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import type { Term } from '../../raft/index.ts';
 import { emptyStoredMessage, type ExtensionHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
@@ -14,7 +14,7 @@ import type { ConsumerAdvisories } from '../advisories.ts';
 import type { Change, ConsumerRegistry } from '../consumer-registry.ts';
 import { FEW_MEMBERS, type Member } from '../member.ts';
 import { encodeOperation } from '../state/operations.ts';
-import type { ConsumerConfig, ConsumerInfo, Outlet } from '../types.ts';
+import type { ConsumerConfig, ConsumerInfo, ConsumerWork, Outlet } from '../types.ts';
 import { Consumer, type ConsumerServices } from './consumer.ts';
 import { DeadlineQueue } from './deadline-queue.ts';
 import { DeliveryTurns } from './delivery-turns.ts';
@@ -26,6 +26,8 @@ import { UnrecordedProgress } from './unrecorded-progress.ts';
 const EMPTY = Buffer.alloc(0);
 /** Longest wait, before leadership is handed over, for the last acks to be replicated. */
 const HANDOVER_PATIENCE_MS = 2_000;
+/** Longest wait of an API call for earlier pull requests and acks. Without a quorum or disk space they stay open. */
+const SETTLE_PATIENCE_MS = 1_000;
 
 /** Services that a leader's term uses and that outlive it. */
 export interface TermServices {
@@ -143,6 +145,26 @@ export class LeaderTerm {
   /** True unless this node is about to hand over leadership. */
   get serving(): boolean {
     return !this.#leaving;
+  }
+
+  /** See `ConsumerSet.settled`. */
+  settled(work: ConsumerWork): Promise<void> | undefined {
+    const { host, runtime } = this.#services;
+    if (work === 'removals' && host.config.retention === 'limits') return undefined;
+    if (this.#turns.isIdle && !this.#lacksRecord(work)) return undefined;
+    return waitAtMost(runtime, SETTLE_PATIENCE_MS, this.#settle(work));
+  }
+
+  /** A delivery that waits for a record, such as the first one to a pinned client, needs a second turn. */
+  async #settle(work: ConsumerWork): Promise<void> {
+    await this.#turns.afterTurn();
+    if (!this.#lacksRecord(work)) return;
+    await this.recorder.allRecorded();
+    await this.#turns.afterTurn();
+  }
+
+  #lacksRecord(work: ConsumerWork): boolean {
+    return work === 'deliveries' ? this.recorder.isAwaited : !this.recorder.isIdle;
   }
 
   /** Finds replicated and direct consumers. */
@@ -327,13 +349,7 @@ export class LeaderTerm {
   beforeHandover(): Promise<void> {
     this.#leaving = true;
     this.#turns.pause();
-    return new Promise((resolve) => {
-      const patience = this.#services.runtime.after(HANDOVER_PATIENCE_MS, resolve);
-      void this.recorder.allRecorded().then(() => {
-        patience.cancel();
-        resolve();
-      });
-    });
+    return waitAtMost(this.#services.runtime, HANDOVER_PATIENCE_MS, this.recorder.allRecorded());
   }
 
   /** The handover did not happen. */

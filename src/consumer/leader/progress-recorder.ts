@@ -66,6 +66,7 @@ export class ProgressRecorder implements ProgressSink {
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
   #urgent = false;
+  #urgentInFlight = false;
   #closed = false;
 
   constructor(services: {
@@ -126,12 +127,22 @@ export class ProgressRecorder implements ProgressSink {
     });
   }
 
+  /** True if no progress waits for its record, or leadership has ended. */
+  get isIdle(): boolean {
+    return this.#closed || (this.#dirty.size === 0 && !this.#sweep && !this.#busy);
+  }
+
+  /** True if a delivery or an answer waits for progress that is not recorded yet. */
+  get isAwaited(): boolean {
+    return !this.isIdle && (this.#urgent || (this.#busy && this.#urgentInFlight));
+  }
+
   /** Resolves once all progress so far is recorded, or leadership has ended. */
   allRecorded(): Promise<void> {
-    if (this.#dirty.size === 0 && !this.#busy) return Promise.resolve();
+    if (this.isIdle) return Promise.resolve();
     return new Promise((resolve) => {
       const waiter = { done: resolve, lost: resolve };
-      if (this.#dirty.size === 0) {
+      if (this.#dirty.size === 0 && !this.#sweep) {
         this.#waitersInFlight.push(waiter);
       } else {
         this.#waiters.push(waiter);
@@ -209,6 +220,7 @@ export class ProgressRecorder implements ProgressSink {
 
   #flush(): void {
     if (this.#busy || this.#closed) return;
+    this.#urgentInFlight = this.#urgent;
     this.#urgent = false;
     const body = this.#dirty.size > 0 || this.#sweep ? this.#build() : undefined;
     if (body === undefined) {

@@ -111,6 +111,17 @@ export class PriorityRule {
     if (this.#pins() && this.pinId !== '' && group?.id === this.pinId) this.renew();
   }
 
+  /**
+   * A request has ended. A client learns its pin from its first message, so a pin that was made for this request ends as
+   * well if it got none: no client could name that pin, and all would wait for its timeout.
+   */
+  ended({ pinId, group, delivered }: WaitingPull): void {
+    if (pinId === '' || pinId !== this.pinId || group?.id === pinId || delivered > 0) return;
+    if (this.#unrecorded) this.#endPin();
+    else this.unpin('timeout');
+    this.#effects.turn = true;
+  }
+
   beforeRecord(): void {
     this.#inEntry = this.#unrecorded;
   }
@@ -129,14 +140,16 @@ export class PriorityRule {
   }
 
   unpin(reason: 'timeout' | 'admin'): void {
-    this.dueMs = Infinity;
-    if (this.pinId !== '') this.#pin('');
+    this.#endPin();
     this.#effects.advise({ kind: 'unpinned', group: this.#group(), reason });
   }
 
   /** The configuration changed: ends the pin if the policy no longer uses one. */
   configured(): void {
-    if (this.#pins()) return;
+    if (!this.#pins()) this.#endPin();
+  }
+
+  #endPin(): void {
     this.dueMs = Infinity;
     if (this.pinId !== '') this.#pin('');
   }

@@ -209,9 +209,16 @@ export class PullQueue {
     this.#endWhere(isUnwilling, () => NO_MESSAGES);
   }
 
-  /** Ends expired requests and sends heartbeats. */
+  /**
+   * Ends expired requests and sends heartbeats. A `no_wait` request that only the limit of pending acks has kept here
+   * ends instead of getting a heartbeat.
+   */
   due(nowMs: number, lastConsumerSeq: number, lastStreamSeq: number): void {
     this.#endWhere((request) => request.expiresAtMs <= nowMs, timeoutStatus);
+    this.#endWhere(
+      (request) => request.heartbeatAtMs <= nowMs && isUnwilling(request),
+      () => NO_MESSAGES,
+    );
     let next = Infinity;
     for (const request of this.#requests) {
       if (request.heartbeatAtMs <= nowMs) {
@@ -275,6 +282,7 @@ export class PullQueue {
 
   #finish(request: WaitingPull, finalStatus: Buffer | undefined): void {
     if (this.#recorded.size > this.#requests.length) this.#effects.record(RECORD_ENDED_PULLS_MS);
+    this.#rule.ended(request);
     request.ended = true;
     request.finalStatus = finalStatus;
     if (request.held === 0) this.#close(request);

@@ -6,6 +6,11 @@ import { ReplicatedConsumer } from './replicated-state.ts';
 import type { ConsumerConfig } from '../types.ts';
 
 const VERSION = 2;
+/**
+ * A page ends with texts: the times as clients wrote them, and one with this prefix for the last delivery and ack.
+ * Earlier versions keep it among the others, where it has no effect.
+ */
+const ACTIVITY = 'active ';
 /** Number of sequences of an initial list per page. */
 export const LIST_PAGE_SEQS = 16_384;
 
@@ -32,6 +37,7 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
   }
   encodePending(writer, state);
   for (const text of state.sentTimes) writer.text(text);
+  if (state.lastDeliveryUs + state.lastAckUs > 0) writer.text(`${ACTIVITY}${state.lastDeliveryUs} ${state.lastAckUs}`);
   return writer.copy();
 }
 
@@ -72,10 +78,21 @@ export function decodeConsumer(page: Buffer): { readonly state: ReplicatedConsum
   state.pin = { id: reader.text(), sinceUs: reader.number() as TimestampUs };
   for (let left = reader.number(); left > 0; left--) state.exhausted.set(reader.number(), reader.number());
   decodePending(reader, state);
-  const sentTimes: string[] = [];
-  while (!reader.atEnd) sentTimes.push(reader.text());
-  state.sentTimes = sentTimes;
+  decodeTexts(reader, state);
   return { state, initialLength };
+}
+
+function decodeTexts(reader: ByteReader, state: ReplicatedConsumer): void {
+  while (!reader.atEnd) {
+    const text = reader.text();
+    if (text.startsWith(ACTIVITY)) {
+      const [deliveryUs, ackUs] = text.slice(ACTIVITY.length).split(' ');
+      state.lastDeliveryUs = Number(deliveryUs) as TimestampUs;
+      state.lastAckUs = Number(ackUs) as TimestampUs;
+    } else {
+      state.sentTimes = [...state.sentTimes, text];
+    }
+  }
 }
 
 function decodePending(reader: ByteReader, { pending }: ReplicatedConsumer): void {

@@ -47,6 +47,9 @@ export class ReplicatedConsumer implements ConsumerIdentity {
    * checkpoints.
    */
   formerFilters: readonly string[] | undefined;
+  /** Times of the latest entries that recorded a delivery, and an ack; 0 if there was none. */
+  lastDeliveryUs = 0 as TimestampUs;
+  lastAckUs = 0 as TimestampUs;
   pending = new AckPending();
   /** The pinned client; an empty id if none. */
   pin: { readonly id: string; readonly sinceUs: TimestampUs } = NO_PIN;
@@ -196,6 +199,8 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     copy.floorConsumerSeq = this.floorConsumerSeq;
     copy.floorStreamSeq = this.floorStreamSeq;
     copy.passedOverBelow = this.passedOverBelow;
+    copy.lastDeliveryUs = this.lastDeliveryUs;
+    copy.lastAckUs = this.lastAckUs;
     copy.pending = this.pending.clone();
     for (const [seq, attempts] of this.exhausted) copy.exhausted.set(seq, attempts);
     for (const inbox of this.waiting) copy.waiting.add(inbox);

@@ -70,6 +70,15 @@ export class Api {
     return backend.leaderOf(assignment);
   }
 
+  /**
+   * Returns the stream whose earlier publishes the call must see. Undefined if it names none, or is a direct get, which
+   * any replica answers at once.
+   */
+  streamOf(subject: string): string | undefined {
+    const found = findEndpoint(subject);
+    return found?.endpoint.place === 'anyReplica' ? undefined : found?.args[0];
+  }
+
   /** Returns the group whose leader the call needs. */
   groupFor(account: string, subject: string): GroupId {
     const found = findEndpoint(subject);
@@ -205,6 +214,8 @@ export class Api {
     const name = call.args[0]!;
     const assignment = await this.#findStream(call.account, name);
     if (assignment === undefined) return this.#missing();
+    const settling = endpoint.sees && this.#backend.localStream(call.account, name)?.consumers.settled(endpoint.sees);
+    if (settling !== undefined) await settling;
     const local = this.#backend.localStream(call.account, name);
     if (local !== undefined && local.stream.status.role === 'leader' && local.stream.status.ready) {
       const answer = await endpoint.handle({ ...call, ...local, assignment });

@@ -1,5 +1,6 @@
 /** Owns the form of a consumer in a backup: its configuration as in the API, and its progress. */
 import {
+  allowedReplicas,
   checkSharing,
   normaliseConsumerConfig,
   type ArchivedConsumer,
@@ -60,11 +61,14 @@ export function readArchivedConsumer(
   const decoded = decodeRequest(json, ARCHIVED_CONSUMER, false);
   if (!decoded.ok) return { ok: false, problem: `consumer ${name}: ${decoded.error}` };
   const { config = {}, state } = decoded.value;
-  const request = toConsumerConfigRequest(config, { name, generatedName: (config.name ?? '') === '' });
+  // The backup may be restored with another number of replicas.
+  const fitted = { ...config, num_replicas: allowedReplicas(config.num_replicas ?? 0, at.stream.config) };
+  const request = toConsumerConfigRequest(fitted, { name, generatedName: (config.name ?? '') === '' });
   const surroundings = surroundingsOf(at, name, undefined);
   const normalised = normaliseConsumerConfig(request, surroundings, false);
-  const error = normalised.ok ? checkSharing(normalised.config, surroundings) : normalised.error;
-  if (!normalised.ok || error !== undefined) return { ok: false, problem: `consumer ${name}: ${error!.description}` };
+  if (!normalised.ok) return { ok: false, problem: `consumer ${name}: ${normalised.error.description}` };
+  const conflict = checkSharing(normalised.config, surroundings);
+  if (conflict !== undefined) return { ok: false, problem: `consumer ${name}: ${conflict.description}` };
   const archived = readState(state ?? {});
   if (archived === undefined) return { ok: false, problem: `consumer ${name}: its state makes no sense` };
   return { ok: true, consumer: { config: normalised.config, state: archived } };

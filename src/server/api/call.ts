@@ -2,6 +2,7 @@
 import type { ApiError } from '../../base/api-errors.ts';
 import { invalidJson } from '../../base/api-errors.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
+import type { ConsumerWork } from '../../consumer/index.ts';
 import type { AccountTurns } from './account-turns.ts';
 import type { ApiBackend, ApiRequest, ApiResponse, LocalStream, StreamProgress } from './backend.ts';
 import { decodeRequest } from './decoder.ts';
@@ -52,6 +53,8 @@ export type Endpoint =
        * "temporarily unavailable".
        */
       leaderless?(call: Call, assignment: StreamAssignment): Promise<Answer> | Answer;
+      /** Effects of earlier pull requests and acks that the call must see. */
+      readonly sees?: ConsumerWork;
       /** Checks that come before the stream is looked up. */
       precheck?(call: Call): ApiError | undefined;
       handle(call: StreamCall): Promise<Answer> | Answer;

@@ -55,6 +55,7 @@ function endpoint(subject: string, form: Form): Endpoint {
     subject,
     responseType: 'consumer_create_response',
     place: 'streamLeader',
+    sees: 'removals',
     bodyFlaw: (call) => flawOf(decodeBody(call, CONSUMER_CREATE_REQUEST)),
     precheck: (call) => checkRequest(call, form),
     handle: create,

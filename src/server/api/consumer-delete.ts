@@ -7,6 +7,7 @@ export const CONSUMER_DELETE: Endpoint = {
   subject: 'CONSUMER.DELETE.*.*',
   responseType: 'consumer_delete_response',
   place: 'streamLeader',
+  sees: 'deliveries',
   precheck: (call) => (isEmptyBody(call.request.body) ? undefined : EMPTY_REQUEST_EXPECTED),
 
   async handle(call) {

@@ -8,6 +8,7 @@ export const CONSUMER_INFO: Endpoint = {
   subject: 'CONSUMER.INFO.*.*',
   responseType: 'consumer_info_response',
   place: 'streamLeader',
+  sees: 'deliveries',
   onlyReads: true,
   bodyFlaw,
   precheck: bodyFlaw,

@@ -13,6 +13,7 @@ export const CONSUMER_LIST: Endpoint = {
   subject: 'CONSUMER.LIST.*',
   responseType: 'consumer_list_response',
   place: 'streamLeader',
+  sees: 'deliveries',
   onlyReads: true,
   failure: EMPTY_PAGE,
 

@@ -15,6 +15,7 @@ export const CONSUMER_RESET: Endpoint = {
   subject: 'CONSUMER.RESET.*.*',
   responseType: 'consumer_reset_response',
   place: 'streamLeader',
+  sees: 'deliveries',
   failure: { reset_seq: 0 },
   handle: reset,
 };

@@ -12,6 +12,7 @@ export const CONSUMER_UNPIN: Endpoint = {
   subject: 'CONSUMER.UNPIN.*.*',
   responseType: 'consumer_unpin_response',
   place: 'streamLeader',
+  sees: 'progress',
   handle: unpin,
 };
 

@@ -16,6 +16,7 @@ export const MESSAGE_DELETE: Endpoint = {
   subject: 'STREAM.MSG.DELETE.*',
   responseType: 'stream_msg_delete_response',
   place: 'streamLeader',
+  sees: 'removals',
 
   async handle(call) {
     if (isEmptyBody(call.request.body)) return failure(BAD_REQUEST);

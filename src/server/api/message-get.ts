@@ -15,6 +15,7 @@ export const MESSAGE_GET: Endpoint = {
   subject: 'STREAM.MSG.GET.*',
   responseType: 'stream_msg_get_response',
   place: 'streamLeader',
+  sees: 'removals',
   onlyReads: true,
 
   async handle(call) {

@@ -29,6 +29,7 @@ export const STREAM_INFO: Endpoint = {
   subject: 'STREAM.INFO.*',
   responseType: 'stream_info_response',
   place: 'streamLeader',
+  sees: 'removals',
   onlyReads: true,
   failure: NO_PAGE,
 

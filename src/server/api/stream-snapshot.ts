@@ -28,6 +28,7 @@ export const STREAM_SNAPSHOT: Endpoint = {
   subject: 'STREAM.SNAPSHOT.*',
   responseType: 'stream_snapshot_response',
   place: 'streamLeader',
+  sees: 'progress',
   precheck: (call) => (isEmptyBody(call.request.body) ? BAD_REQUEST : undefined),
   handle(call) {
     const body = decodeBody(call, REQUEST);

@@ -27,7 +27,7 @@ import {
 import { goDurationText } from '../../base/duration-text.ts';
 import { SubjectOverlap } from '../../base/subject-overlap.ts';
 import { isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
-import { checkRepublish, checkTransform } from './mapping-rules.ts';
+import { checkRepublish, checkTransform, impliedRepublish } from './mapping-rules.ts';
 import { checkMirrorDirect, checkOrigins, mirrorDirectOf, type VisibleStream } from './origin-rules.ts';
 import type { StreamConfig } from '../types.ts';
 
@@ -68,13 +68,14 @@ export type StreamConfigResult =
 
 /** Fills in defaults and runs all checks that don't depend on other streams. Returns the first error. */
 export function normaliseStreamConfig(
-  request: StreamConfigRequest,
+  asked: StreamConfigRequest,
   limits: StreamConfigLimits,
   pedantic: boolean,
 ): StreamConfigResult {
+  const request = { ...asked, republish: impliedRepublish(asked) ?? asked.republish };
   const error =
     checkIdentity(request) ??
-    (pedantic ? checkPedantically(request, limits) : undefined) ??
+    (pedantic ? checkPedantically(asked, limits) : undefined) ??
     checkTimes(request, limits) ??
     checkPolicies(request) ??
     checkFeatures(request) ??
@@ -118,6 +119,7 @@ function checkPedantically(request: StreamConfigRequest, limits: StreamConfigLim
   const unaligned = checkMirrorDirect(request, limits.visible);
   if (unaligned !== undefined) return unaligned;
   if (request.republish?.src === '') return pedanticRefusal('republish source can not be empty');
+  if (impliedRepublish(request) !== undefined) return pedanticRefusal('implicit republish based on subject transform');
   return checkImpliedPedantically(request) ?? checkWindowPedantically(request, limits);
 }
 

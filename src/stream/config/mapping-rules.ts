@@ -30,6 +30,20 @@ export function checkTransform({ subjectTransform }: Pick<StreamConfig, 'subject
   return reason === undefined ? undefined : streamTransformInvalid(reason);
 }
 
+/**
+ * Returns the republish setting that `>` to `>` stands for on a stream that transforms its only subject: every message
+ * under its new subject. Undefined for all other settings.
+ */
+export function impliedRepublish({
+  republish,
+  subjects,
+  subjectTransform,
+}: Pick<StreamConfig, 'republish' | 'subjects' | 'subjectTransform'>): StreamConfig['republish'] {
+  if (republish?.dest !== '>' || (republish.src || '>') !== '>' || subjectTransform === undefined) return undefined;
+  const { src, dest } = subjectTransform;
+  return subjects.length === 1 && subjects[0] === src ? { ...republish, src: dest, dest } : undefined;
+}
+
 export function checkRepublish({
   republish,
   subjects,

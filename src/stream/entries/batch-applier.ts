@@ -10,9 +10,12 @@ import { emptyMessageView, MESSAGE_PREFIX_BYTES, readMessage, type MessageView }
 import { producedBatchLayout, producedReason, type ProducedMessage } from './produced-batch.ts';
 import { isStub, placedBatchLayout, placedTimeUs } from './placed-batch.ts';
 import { PublishChecks, type PublishVerdict } from '../publish/publish-checks.ts';
-import { MSG_ID, STREAM_SOURCE } from '../messages/publish-headers.ts';
+import { MSG_ID, SCHEDULER, STREAM_SOURCE } from '../messages/publish-headers.ts';
 import type { PublishReplies } from '../publish/publish-replies.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
+import { scheduleOn } from '../schedules/schedule-checks.ts';
+import { collectMatching } from '../store/store-queries.ts';
+import { patternIn } from '../store/subject-filter.ts';
 import { parseProvenance } from '../source-positions.ts';
 import type { StoredWatcher, StreamExtension, SubmissionException } from '../types.ts';
 
@@ -251,11 +254,13 @@ export class BatchApplier {
 
   /**
    * Cancels the schedule on the message's subject, which the message replaces, and the schedule of which this is the
-   * last message.
+   * last message. A message that comes from a schedule replaces no other schedule.
    */
   #cancelSchedules(): void {
-    const { store, schedules } = this.#state;
-    schedules.cancel(this.#lastOfSubject());
+    const { store, schedules, entryLevel } = this.#state;
+    const { buffer, subjectStart, headersStart } = this.#view;
+    const replaces = entryLevel < LEVEL_3 || !this.#checks.headers.has(SCHEDULER);
+    if (replaces) schedules.cancel(scheduleOn(this.#state, buffer, subjectStart, headersStart));
     const ended = this.#checks.endedSchedule;
     if (ended === 0) return;
     schedules.cancel(ended);
@@ -286,15 +291,21 @@ export class BatchApplier {
     if (isNew) state.dedupe.add(headers.buffer, start, end, seq, timestampUs);
   }
 
-  /** Removes all earlier messages of the subject, or of the whole stream. */
+  /** Removes all earlier messages of the subject, which may have wildcards, or of the whole stream. */
   #rollUp(seq: number, stored: boolean): void {
-    const { store } = this.#state;
+    const { store, entryLevel } = this.#state;
     if (this.#checks.rollup === 'all') {
       if (store.removeBelow(seq) > 0) this.#headTrimmed = true;
       return;
     }
-    const view = this.#view;
-    const id = store.subjects.find(view.buffer, view.subjectStart, view.headersStart);
+    const { buffer, subjectStart, headersStart } = this.#view;
+    const pattern = entryLevel >= LEVEL_3 ? patternIn(buffer, subjectStart, headersStart) : undefined;
+    if (pattern !== undefined) {
+      for (const earlier of collectMatching(store, pattern, { from: 0, below: seq, limit: Infinity }))
+        store.remove(earlier, true);
+      return;
+    }
+    const id = store.subjects.find(buffer, subjectStart, headersStart);
     if (id >= 0) this.#trimSubject(id, stored ? 1 : 0);
   }
 

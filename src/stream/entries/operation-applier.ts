@@ -94,7 +94,7 @@ export class OperationApplier {
     const before = state.config;
     state.config = config;
     state.configRevision = revision;
-    this.#extension().configChanged(config);
+    this.#extension().configChanged(config, state.entryLevel);
     this.#sweep.begin(before);
     this.#configChanged(config);
     return done(0);

@@ -54,9 +54,9 @@ import {
   TTL,
 } from '../messages/publish-headers.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import { checkSchedule, checkScheduler, lastSchedule, PURGE_SCHEDULE } from '../schedules/schedule-checks.ts';
+import { checkSchedule, checkScheduler, scheduleOn, PURGE_SCHEDULE } from '../schedules/schedule-checks.ts';
 import { parseProvenance } from '../source-positions.ts';
-import { canMatch, subjectFilter } from '../store/subject-filter.ts';
+import { canMatch, patternIn, subjectFilter } from '../store/subject-filter.ts';
 import { lastSeqOf } from '../store/store-queries.ts';
 
 const MAX_HEADERS_BYTES = 65_535;
@@ -210,9 +210,11 @@ export class PublishChecks {
   trust(view: MessageView): void {
     this.#forget();
     const { headers } = this;
-    const { config } = this.#state;
+    const { config, entryLevel } = this.#state;
     if (view.payloadStart > view.headersStart) headers.scan(view.buffer, view.headersStart, view.payloadStart);
-    if (config.allowMsgTtl && headers.has(TTL)) this.ttl = messageTtl(headers, TTL) ?? NO_TTL;
+    // A copied message keeps its time to live while the stream allows none: it counts once `allow_msg_ttl` is set.
+    const keepsTtl = config.allowMsgTtl || entryLevel >= LEVEL_3;
+    if (keepsTtl && headers.has(TTL)) this.ttl = messageTtl(headers, TTL) ?? NO_TTL;
     this.isSchedule = config.allowMsgSchedules && headers.has(SCHEDULE);
   }
 
@@ -226,7 +228,7 @@ export class PublishChecks {
   get endedSchedule(): number {
     const { headers } = this;
     if (!headers.has(SCHEDULER) || headers.text(SCHEDULE_NEXT) !== PURGE_SCHEDULE) return 0;
-    return lastSchedule(headers.text(SCHEDULER), this.#state);
+    return scheduleOn(this.#state, headers.buffer, headers.start(SCHEDULER), headers.end(SCHEDULER));
   }
 
   #forget(): void {
@@ -302,7 +304,11 @@ export class PublishChecks {
       const subject = this.headers.text(EXPECTED_LAST_SUBJECT_SEQUENCE_SUBJECT);
       return entryLevel >= LEVEL_3 && !canMatch(subject) ? 0 : lastSeqOf(store, subjectFilter([subject]));
     }
-    return store.positions.lastOfSubject(view.buffer, view.subjectStart, view.headersStart);
+    const { buffer, subjectStart, headersStart } = view;
+    const pattern = entryLevel >= LEVEL_3 ? patternIn(buffer, subjectStart, headersStart) : undefined;
+    return pattern === undefined
+      ? store.positions.lastOfSubject(buffer, subjectStart, headersStart)
+      : lastSeqOf(store, pattern);
   }
 
   /** Checks the headers of schedules and of their messages, and those that only the server may write. */

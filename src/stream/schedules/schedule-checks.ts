@@ -97,12 +97,16 @@ export function checkScheduler(
   if (!state.config.allowMsgSchedules) return SCHEDULES_DISABLED;
   const bytes = Buffer.from(scheduler);
   const isUsed = state.store.subjects.find(bytes, 0, bytes.length) >= 0;
-  return isUsed && lastSchedule(scheduler, state) === 0 ? INVALID_SCHEDULER : undefined;
+  return isUsed && scheduleOn(state, bytes, 0, bytes.length) === 0 ? INVALID_SCHEDULER : undefined;
 }
 
-/** Sequence of the subject's last message if that is a schedule; otherwise 0. */
-export function lastSchedule(subject: string, { store, schedules }: ReplicatedState): number {
-  const bytes = Buffer.from(subject);
-  const last = store.positions.lastOfSubject(bytes, 0, bytes.length);
-  return schedules.has(last) ? last : 0;
+/**
+ * Sequence of the schedule on the subject in `buffer[start, end)`; 0 if there is none. A schedule replaces all messages of
+ * its subject, so it is the first one there if other schedules have added their messages since.
+ */
+export function scheduleOn({ store, schedules }: ReplicatedState, buffer: Buffer, start: number, end: number): number {
+  const last = store.positions.lastOfSubject(buffer, start, end);
+  if (last === 0 || schedules.has(last)) return last;
+  const first = store.positions.first(store.subjects.find(buffer, start, end));
+  return schedules.has(first) ? first : 0;
 }

@@ -1,6 +1,9 @@
 /** Owns the meaning of a list of filter subjects: a message must match one of them. */
-import { SubjectMatcher } from '../../base/subjects.ts';
+import { hasWildcards, SubjectMatcher } from '../../base/subjects.ts';
 import type { SubjectFilter } from '../types.ts';
+
+const STAR = 0x2a;
+const GREATER = 0x3e;
 
 /** Undefined if every message matches: the list is empty or contains `>`. */
 export function subjectFilter(subjects: readonly string[]): SubjectFilter | undefined {
@@ -18,4 +21,13 @@ export function requestedFilter(subjects: readonly string[]): SubjectFilter {
 /** False if the token `>` is followed by another one. */
 export function canMatch(subject: string): boolean {
   return !subject.startsWith('>.') && !subject.includes('.>.');
+}
+
+/** The filter that the subject in `buffer[start, end)` stands for; undefined, without allocating, if it is literal. */
+export function patternIn(buffer: Buffer, start: number, end: number): SubjectFilter | undefined {
+  let at = start;
+  while (at < end && buffer[at] !== STAR && buffer[at] !== GREATER) at++;
+  if (at === end) return undefined;
+  const subject = buffer.toString('utf8', start, end);
+  return hasWildcards(subject) && canMatch(subject) ? new SubjectMatcher([subject]) : undefined;
 }

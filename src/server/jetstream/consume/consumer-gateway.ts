@@ -43,6 +43,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   /** Clients that have been told of the link that breaks right now, by the reply subject of their pull requests. */
   readonly #told = new Set<string>();
   #flushScheduled = false;
+  /** Callers of `sent`. */
+  readonly #awaitingFlush: (() => void)[] = [];
   readonly #accounts = new Map<string, Buffer>();
 
   constructor(options: {
@@ -173,11 +175,17 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     return true;
   }
 
+  /** Resolves when the messages that were collected in this turn are on their links. Undefined: there are none. */
+  sent(): Promise<void> | undefined {
+    return this.#flushScheduled ? new Promise((resolve) => this.#awaitingFlush.push(resolve)) : undefined;
+  }
+
   /** Sends the messages that were collected in this turn. */
   flush(): void {
     this.#flushScheduled = false;
     this.#flush(this.#outgoing, TRAFFIC.acks);
     this.#flush(this.#relayed, TRAFFIC.relayedAcks);
+    if (this.#awaitingFlush.length > 0) for (const resolve of this.#awaitingFlush.splice(0)) resolve();
   }
 
   #flush(writers: Map<NodeId, ConsumerFrameWriter>, kind: TrafficKind): void {

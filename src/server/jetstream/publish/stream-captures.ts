@@ -3,7 +3,7 @@
  * ingest per stream.
  */
 import { byteString } from '../../../base/byte-string.ts';
-import type { Runtime } from '../../../base/runtime.ts';
+import { waitAtMost, type Runtime } from '../../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { StreamConfig } from '../../../stream/index.ts';
@@ -70,10 +70,15 @@ export class StreamCaptures {
     for (const assignment of this.#cluster.catalogue.streams(account)) this.#update(assignment);
   }
 
-  /** Waits for the publishes to one stream that arrived at this node. See `StreamIngest.settled`. */
-  async settled(account: string, stream: string): Promise<void> {
+  /**
+   * Waits for the publishes to one stream that arrived at this node, at most `patienceMs`. Undefined: there are none. See
+   * `StreamIngest.settled`.
+   */
+  settled(account: string, stream: string, patienceMs?: number): Promise<void> | undefined {
     const assignment = this.#cluster.catalogue.stream(account, stream);
-    if (assignment !== undefined) await this.#captures.get(assignment.group)?.ingest.settled();
+    const ingest = assignment && this.#captures.get(assignment.group)?.ingest;
+    if (ingest === undefined || ingest.isSettled) return undefined;
+    return patienceMs === undefined ? ingest.settled() : waitAtMost(this.#runtime, patienceMs, ingest.settled());
   }
 
   /** Waits for the publishes to all streams that arrived at this node. */

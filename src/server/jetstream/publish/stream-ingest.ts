@@ -194,6 +194,11 @@ export class StreamIngest implements CaptureHandler {
     this.#sendOpen();
   };
 
+  /** True if the outcome of every captured message is known. */
+  get isSettled(): boolean {
+    return this.#open === undefined && this.#pending.size === 0;
+  }
+
   /**
    * Resolves once each message captured before the call is stored, or certainly not stored, or its outcome can't be
    * learned.

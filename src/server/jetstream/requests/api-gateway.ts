@@ -11,7 +11,7 @@ import type { Advisories } from '../upkeep/advisories.ts';
 import { decodeApiResponse, encodeApiRequest } from './api-frames.ts';
 import type { ConsumerGateway } from '../consume/consumer-gateway.ts';
 import { callLeader } from '../leader-call.ts';
-import type { LeaderRoute } from '../leader-route.ts';
+import { PATIENCE_MS, type LeaderRoute } from '../leader-route.ts';
 import { DirectGetGateway } from './direct-get-gateway.ts';
 import type { NodeBackend } from './node-backend.ts';
 import { API_SERVICE } from './node-backend.ts';
@@ -22,6 +22,8 @@ import type { ToldProgress } from './told-progress.ts';
 const MAX_REQUESTS_UNDER_WAY = 10_000;
 /** Clients wait 5 s by default. An answer after this time would reach no one. */
 const ANSWER_TIMEOUT_MS = 10_000;
+/** How long a call waits for earlier publishes, which stay open while a stream has no quorum or no disk space. */
+const PUBLISH_PATIENCE_MS = 1_000;
 const NEXT_PREFIX = Buffer.from('$JS.API.CONSUMER.MSG.NEXT.');
 /** The reference server does not report this call in its audit advisories. */
 const RESET_PREFIX = '$JS.API.CONSUMER.RESET.';
@@ -105,19 +107,42 @@ export class ApiGateway implements ServiceHandler {
 
   async #answer(request: ApiRequest): Promise<ApiResponse> {
     const { account, subject, body, headers } = request;
-    // A client that aborts the upload of an object purges its chunks without waiting for their acknowledgements. So the
-    // purge waits until they are stored.
-    if (subject.startsWith(PURGE_PREFIX)) {
-      await this.#captures.settled(account, subject.slice(PURGE_PREFIX.length));
-    }
+    const arrivedMs = this.#route.nowMs();
+    const earlier = this.#earlierMessages(request);
+    if (earlier.length > 0) await this.#counted(Promise.all(earlier));
     // The node that answers need not lead a stream. It is looked for again before each attempt.
     const lane = this.#route.openLane(this.#api.groupFor(account, subject), () => this.#api.nodeFor(account, subject));
     const response = await callLeader(lane, {
       bytes: body.length + headers.length,
       mayRepeat: this.#api.effectOf(subject) === 'reads',
       ask: (node) => this.#ask(node, request),
+      patienceMs: Math.max(PATIENCE_MS - (this.#route.nowMs() - arrivedMs), PUBLISH_PATIENCE_MS),
     });
     return response ?? (await this.#answerWithoutLeader(request));
+  }
+
+  /**
+   * Returns what a call waits for, so that it overtakes nothing that arrived before it: the outcome of publishes to its
+   * stream, and the departure of acks and pull requests for other nodes, which take the same link as the call.
+   */
+  #earlierMessages({ account, subject }: ApiRequest): Promise<void>[] {
+    const stream = this.#api.streamOf(subject);
+    if (stream === undefined) return [];
+    // A client that aborts the upload of an object purges its chunks without waiting for their acknowledgements, and
+    // none of them may stay.
+    const patienceMs = subject.startsWith(PURGE_PREFIX) ? undefined : PUBLISH_PATIENCE_MS;
+    return [this.#captures.settled(account, stream, patienceMs), this.#consumers.sent()].filter(
+      (wait) => wait !== undefined,
+    );
+  }
+
+  async #counted<T>(work: Promise<T>): Promise<T> {
+    this.#underWay++;
+    try {
+      return await work;
+    } finally {
+      this.#underWay--;
+    }
   }
 
   async #answerWithoutLeader(request: ApiRequest): Promise<ApiResponse> {
@@ -129,14 +154,9 @@ export class ApiGateway implements ServiceHandler {
 
   /** Resolves with undefined if the node could not handle the request. Rejects with `UnavailableError` if it failed. */
   async #ask(node: NodeId, request: ApiRequest): Promise<ApiResponse | undefined> {
-    this.#underWay++;
-    try {
-      const response =
-        node === this.#cluster.node ? await this.#api.handle(request) : await this.#askPeer(node, request);
-      return response.kind === 'leaderless' ? undefined : response;
-    } finally {
-      this.#underWay--;
-    }
+    const isHere = node === this.#cluster.node;
+    const response = await this.#counted(isHere ? this.#api.handle(request) : this.#askPeer(node, request));
+    return response.kind === 'leaderless' ? undefined : response;
   }
 
   async #askPeer(node: NodeId, request: ApiRequest): Promise<ApiResponse> {

@@ -1,0 +1,102 @@
+/** Tests the rules of apply level 3, and that a leader keeps the earlier ones while a member does not know them. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Seq, TimestampUs } from '../../src/base/brand.ts';
+import { PlacedBatchWriter, type StreamSource } from '../../src/stream/index.ts';
+import {
+  baseConfig,
+  encodeHeaders,
+  FakeRuntime,
+  openFixture,
+  readAll,
+  START_US,
+  type Fixture,
+} from './stream-fixture.ts';
+import { pass } from './timed.ts';
+
+const ORIGIN: StreamSource = {
+  name: 'O',
+  optStartSeq: 0,
+  optStartTimeUs: undefined,
+  filterSubject: '',
+  subjectTransforms: [],
+  external: undefined,
+  consumer: undefined,
+};
+
+/** A stream whose members know the rules up to `members.level`. */
+function withMembers(members: { readonly level: number }): Fixture {
+  const knowsRules = (_: unknown, level: number): boolean => level <= members.level;
+  return openFixture(
+    { allowRollupHdrs: true },
+    new FakeRuntime(),
+    undefined,
+    undefined,
+    undefined,
+    undefined,
+    knowsRules,
+  );
+}
+
+/** Publishes a rollup on `a.*` in one entry with a match, and returns the subjects that are left. */
+function rollUp({ submit, group, stream }: Fixture): string[] {
+  submit([{ subject: 'a.2' }, { subject: 'a.*', headers: { 'Nats-Rollup': 'sub' } }, { subject: 'a.3' }]);
+  group.run();
+  return readAll(stream).map((message) => message.split(' ')[1]!);
+}
+
+test('a rollup on a subject with a wildcard removes all earlier matches, also those of its own batch', () => {
+  const fixture = withMembers({ level: 3 });
+  for (const subject of ['a.1', 'b', 'a.*', 'a.1.x']) fixture.publish(subject);
+  assert.deepEqual(rollUp(fixture), ['b', 'a.1.x', 'a.*', 'a.3']);
+});
+
+test('the expected sequence of a subject with a wildcard is that of the last match', () => {
+  const { publish } = withMembers({ level: 3 });
+  for (const subject of ['a.1', 'a.2', 'b']) publish(subject);
+  assert.deepEqual(publish('a.*', { 'Nats-Expected-Last-Subject-Sequence': '2' }), { stream: 'S', seq: 4 });
+});
+
+test('a leader uses new rules only when all members know them, and keeps them from then on', () => {
+  const members = { level: 2 };
+  const fixture = withMembers(members);
+  assert.deepEqual(rollUp(fixture), ['a.2', 'a.*', 'a.3']);
+  members.level = 3;
+  assert.deepEqual(rollUp(fixture), ['a.*', 'a.3']);
+  members.level = 0;
+  assert.deepEqual(rollUp(fixture), ['a.*', 'a.3']);
+});
+
+/** A mirror without `allow_msg_ttl` that has copied one message for each of `ttls`. */
+async function mirrorOf(ttls: readonly string[], maxAgeMs: number): Promise<Fixture> {
+  const fixture = openFixture({ mirror: ORIGIN, maxAgeMs });
+  const writer = new PlacedBatchWriter();
+  for (const [at, ttl] of ttls.entries()) {
+    const headers = Buffer.from(encodeHeaders({ 'Nats-TTL': ttl }));
+    writer.add((at + 1) as Seq, START_US as TimestampUs, {
+      subject: Buffer.from('s'),
+      headers,
+      payload: Buffer.from(ttl),
+    });
+  }
+  const placed = fixture.stream.place(writer.take());
+  fixture.group.run();
+  await placed;
+  return fixture;
+}
+
+test('the time to live of a copied message counts from the moment in which the stream allows it', async () => {
+  const fixture = await mirrorOf(['1s', '1h'], 0);
+  await pass(fixture, 2000);
+  assert.equal(fixture.stream.state().messages, 2);
+  const config = { ...baseConfig, mirror: ORIGIN, allowMsgTtl: true };
+  void fixture.stream.execute({ op: 'configure', config, revision: 2 });
+  await pass(fixture, 1000);
+  assert.deepEqual(readAll(fixture.stream), ['2 s 1h']);
+});
+
+test('a copied message that never expires is removed by max_age while the stream allows no time to live', async () => {
+  const fixture = await mirrorOf(['never'], 1000);
+  await pass(fixture, 2000);
+  assert.equal(fixture.stream.state().messages, 0);
+});
