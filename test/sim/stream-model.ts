@@ -265,6 +265,7 @@ export class StreamModel {
   }
 
   #isFull(message: ModelMessage, rollup: boolean): boolean {
+    if (this.config.retention === 'interest' && !this.needs(message.subject)) return false;
     const { discard, discardNewPerSubject, maxMsgsPerSubject, maxMsgs, maxBytes } = this.config;
     if (discard !== 'new') return false;
     const same = this.matching((subject) => subject === message.subject);

@@ -57,6 +57,14 @@ test('the expected sequence of a subject with a wildcard is that of the last mat
   assert.deepEqual(publish('a.*', { 'Nats-Expected-Last-Subject-Sequence': '2' }), { stream: 'S', seq: 4 });
 });
 
+test('a full interest stream that discards new messages accepts one that no consumer needs', () => {
+  const { publish, extension } = openFixture({ retention: 'interest', discard: 'new', maxMsgs: 1 });
+  extension.interest = (subject) => subject === 'wanted';
+  publish('wanted');
+  assert.deepEqual(publish('other'), { stream: 'S', seq: 2 });
+  assert.match(JSON.stringify(publish('wanted')), /maximum messages exceeded/);
+});
+
 test('a leader uses new rules only when all members know them, and keeps them from then on', () => {
   const members = { level: 2 };
   const fixture = withMembers(members);

@@ -38,6 +38,7 @@ export class BatchApplier {
   constructor(state: ReplicatedState, replies: PublishReplies, extension: () => StreamExtension) {
     this.#state = state;
     this.#checks = new PublishChecks(state);
+    this.#checks.isKept = (view) => this.#isNeeded(view);
     this.#replies = replies;
     this.#extension = extension;
   }
@@ -221,11 +222,7 @@ export class BatchApplier {
   #keep(size: number, timestampUs: TimestampUs): void {
     const view = this.#view;
     const { config, store, schedules } = this.#state;
-    const needed =
-      config.retention !== 'interest' ||
-      // A restore creates the consumers after the messages.
-      config.restoring === true ||
-      this.#extension().needs(view.buffer, view.subjectStart, view.headersStart);
+    const needed = this.#isNeeded(view);
     const watcher = needed && config.restoring !== true ? this.watcher : undefined;
     const previousSeq = watcher === undefined ? 0 : this.#lastOfSubject();
     if (schedules.size > 0) this.#cancelSchedules();
@@ -237,6 +234,14 @@ export class BatchApplier {
     if (this.#checks.headers.has(STREAM_SOURCE)) this.#rememberSource();
     if (this.#checks.rollup !== 'none') this.#rollUp(seq, needed);
     if (needed) this.#enforce();
+  }
+
+  #isNeeded({ buffer, subjectStart, headersStart }: MessageView): boolean {
+    const { retention, restoring } = this.#state.config;
+    // A restore creates the consumers after the messages.
+    return (
+      retention !== 'interest' || restoring === true || this.#extension().needs(buffer, subjectStart, headersStart)
+    );
   }
 
   #rememberSource(): void {

@@ -93,6 +93,8 @@ export class PublishChecks {
   /** Time to live of the last checked message (see message-ttl.ts). */
   ttl = NO_TTL;
   isSchedule = false;
+  /** Returns whether the stream would keep the message. One that it drops at once needs no room. */
+  isKept: (view: MessageView) => boolean = () => true;
   readonly #state: ReplicatedState;
   readonly #beforeLog: { readonly idsAfterUs: number } | undefined;
   /** Sources that had a message refused in this entry. */
@@ -379,7 +381,8 @@ export class PublishChecks {
    * full stream.
    */
   #checkDiscardNew(view: MessageView, size: number): ApiError | undefined {
-    const { config, store } = this.#state;
+    const { config, store, entryLevel } = this.#state;
+    if (entryLevel >= LEVEL_3 && !this.isKept(view)) return undefined;
     const { maxMsgs, maxBytes, maxMsgsPerSubject } = config;
     const stage = this.#stage;
     const id = maxMsgsPerSubject > 0 ? store.subjects.find(view.buffer, view.subjectStart, view.headersStart) : -1;
