@@ -20,9 +20,9 @@ export const MESSAGES_PER_PURGE_STEP = 16_384;
 const MANY_SUBJECTS = 250_000;
 const SUBJECT_COST = 4;
 /** Most notifications of consumers that one step causes. */
-const NOTIFICATIONS_PER_STEP = 131_072;
+const NOTIFICATIONS_PER_STEP = 32_768;
 /** Finding the consumers of a message takes about as long as this many notifications. */
-const LOOKUP_COST = 64;
+const LOOKUP_COST = 8;
 
 export type Purge = Extract<StreamOperation, { readonly op: 'purge' }>;
 
