@@ -577,4 +577,109 @@ export const DIFFERENCES: readonly Difference[] = [
     what: 'A consumer counts in the tier of its stream.',
     why: 'A consumer is part of its stream and has no replicas of its own.',
   },
+  {
+    topic: 'Streams',
+    what: 'A stream that has never had a message has `first_seq` 0, also after a purge or a restore.',
+    why: 'The reference server reports 1 from then on, although nothing has changed.',
+  },
+  {
+    topic: 'Publishing',
+    what: 'A purge forgets the `Nats-Msg-Id` of the messages that it removes.',
+    why: 'A client that purges a stream can fill it again. The reference server answers that the messages are duplicates, and stores nothing.',
+  },
+  {
+    topic: 'Publishing',
+    what: 'A `Nats-Msg-Id` outlasts a restart, also if its message is gone, and a restore.',
+    why: 'The reference server forgets these ids, and stores a repeated message again.',
+  },
+  {
+    topic: 'Publishing',
+    what: 'A rollup removes its messages before the limits of the stream are applied.',
+    why: 'The reference server first removes the oldest messages of a full stream, although the rollup makes room.',
+  },
+  {
+    topic: 'Publishing',
+    what: 'A subject transform also applies to a published subject with a wildcard.',
+    why: 'The reference server stores such a subject unchanged, so that a rollup on it misses the transformed messages.',
+  },
+  {
+    topic: 'Reading',
+    what: 'A filter with `>` before its end matches nothing, in gets as in purges.',
+    why: 'The reference server sometimes takes that `>` for a wildcard, and a purge then moves consumers past messages that it did not remove.',
+  },
+  {
+    topic: 'Streams',
+    what: 'A backup is restored whole, also with messages that its limits no longer allow.',
+    why: 'The reference server refuses a backup with a message above the present `max_msg_size`.',
+  },
+  {
+    topic: 'Streams',
+    what: 'A backup has all deliveries and acks that came before it.',
+    why: 'The reference server may leave out the latest ones.',
+  },
+  {
+    topic: 'Streams',
+    what: 'An `interest` stream keeps a message below the start of a consumer until that consumer is deleted, or the stream is updated.',
+    why: 'No consumer gets such a message. The reference server removes it at other moments, such as a restart.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'The stream sequences in `delivered` and `ack_floor` may be other ones, if no message for the consumer lies in between.',
+    why: 'The reference server moves them over removed and skipped messages at other moments. The same messages are delivered.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'The answer to an update of a consumer shows its new configuration.',
+    why: 'After a restart or a restore, the reference server answers the first update with the old one.',
+  },
+  {
+    topic: 'Consumers',
+    what: '`num_pending` is the exact number of messages that the consumer has yet to deliver.',
+    why: 'The reference server may count messages that were purged, or that lie below the start.',
+  },
+  {
+    topic: 'Consumers',
+    what: '`num_pending` of a consumer with `last_per_subject` counts every message that was stored after its start.',
+    why: 'When the reference server counts again, it counts one for each subject, although it delivers all.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'A consumer with `deliver_policy: last` starts at the last message that still exists.',
+    why: 'Without a filter, the reference server starts at the last sequence, and delivers nothing if that message is gone.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'A message that was delivered before the filter of its consumer changed waits for its ack, until it is acknowledged or removed.',
+    why: 'The reference server may drop it from the consumer or from an `interest` stream, or wait for its ack after it was removed.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'A purge with a filter, or a rollup, ends the wait for the acks of exactly the messages that it removes.',
+    why: 'The reference server may move the ack floor past other messages, or keep waiting for removed ones.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'A purge of messages that are out of attempts leaves `ack_floor.consumer_seq` where it is.',
+    why: 'The reference server raises it, although these messages were never acknowledged.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'A consumer of a work queue that gets a new filter starts again at the first message that its old filter skipped.',
+    why: 'No other consumer may take these messages. With the reference server they stay in the queue for ever.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'Consumers without acks release messages also if they are older than the change of their stream to `interest` retention.',
+    why: 'The reference server keeps the messages that such a consumer has delivered.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'A token is also accepted as the user name of a login.',
+    why: 'Old clients send it that way. The reference server refuses them.',
+  },
+  {
+    topic: 'Cluster',
+    what: 'A server that is stopping keeps each client for 250 ms or more, and answers its open requests meanwhile.',
+    why: 'The reference server closes connections at once, and these requests get no answer.',
+  },
 ];

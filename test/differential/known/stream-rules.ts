@@ -1,0 +1,107 @@
+/** Owns the rules for intended differences in publishing, reading and purging. */
+import type { Mismatch } from '../comparison.ts';
+import { errorCodeOf, type Json } from '../program.ts';
+import { answersToMessage, consumerAt, done, isRollup, storedMessages } from './facts.ts';
+import type { Evidence, KnownDifference } from './rule.ts';
+
+const WRONG_LAST_SEQUENCE = 10071;
+const RESTORE_FAILED = 10062;
+
+export const STREAM_RULES: readonly KnownDifference[] = [
+  {
+    row: 'STREAM.INFO of a new stream lists no deleted sequences.',
+    diverges: false,
+    explains: ({ path }, { after }) => /state.(num_)?deleted$/.test(path) && after.stream?.state.last_seq === 0,
+  },
+  {
+    row: 'A stream that has never had a message has `first_seq` 0',
+    diverges: false,
+    explains: ({ path, ours, theirs }) => path.endsWith('state.first_seq') && ours === 0 && theirs === 1,
+  },
+  {
+    row: 'A repeated `Nats-Msg-Id` is acknowledged as a duplicate before',
+    diverges: false,
+    explains: (mismatch, evidence) => {
+      const [ours, theirs] = answersToMessage(mismatch, evidence);
+      return isDuplicate(ours) && errorCodeOf(theirs) === WRONG_LAST_SEQUENCE;
+    },
+  },
+  {
+    row: 'A purge forgets the `Nats-Msg-Id` of the messages that it removes',
+    diverges: true,
+    explains: (mismatch, evidence) =>
+      answersUpTo(mismatch, evidence).some(([ours, theirs]) => isDuplicate(theirs) && !isDuplicate(ours)) &&
+      done(evidence, 'purge').length > 0,
+  },
+  {
+    row: 'A `Nats-Msg-Id` outlasts a restart, also if its message is gone, and a restore.',
+    diverges: true,
+    explains: (mismatch, evidence) => {
+      const wasGone = (seq: unknown): boolean =>
+        done(evidence, 'restart').some(
+          ({ before }) => !storedMessages(evidence, before).some((each) => each.seq === seq),
+        );
+      return answersUpTo(mismatch, evidence).some(
+        ([ours, theirs]) =>
+          isDuplicate(ours) && !isDuplicate(theirs) && (wasGone(ours?.['seq']) || done(evidence, 'restore').length > 0),
+      );
+    },
+  },
+  {
+    row: 'A rollup removes its messages before the limits of the stream are applied.',
+    diverges: true,
+    explains: ({ path }, { of, step, after }) => {
+      const isLimited = ['max_msgs', 'max_bytes'].some((limit) => Number(after.stream?.config[limit]) > 0);
+      return of === 'state' && isRollup(step) && isLimited && !/last_seq|config/.test(path);
+    },
+  },
+  {
+    row: 'A subject transform also applies to a published subject with a wildcard.',
+    diverges: true,
+    explains: (_, { step, after }) =>
+      step.kind === 'publish' &&
+      step.messages.some(({ subject }) => subject.endsWith('*')) &&
+      after.stream?.config['subject_transform'] !== undefined,
+  },
+  {
+    row: 'Mirrors with `mirror_direct` answer direct gets of their origin only',
+    diverges: false,
+    explains: (_, evidence) =>
+      evidence.step.kind === 'directGet' &&
+      done(evidence, 'copy').some(({ answer }) => (answer as Json)['mirror_direct'] === true),
+  },
+  {
+    row: 'A backup is restored whole, also with messages that its limits no longer allow.',
+    diverges: true,
+    explains: (_, { of, step, answer, theirAnswer, before }) => {
+      const isRefused =
+        of === 'answer' && errorCodeOf(answer) === undefined && errorCodeOf(theirAnswer) === RESTORE_FAILED;
+      return step.kind === 'restore' && isRefused && Number(before.stream?.config['max_msg_size']) > 0;
+    },
+  },
+  {
+    row: 'A filter with `>` before its end matches nothing',
+    diverges: false,
+    explains: (_, evidence) =>
+      evidence.of === 'answer' && evidence.step.kind !== 'purge' && hasMisplacedWildcard(evidence),
+  },
+  {
+    row: 'A filter with `>` before its end matches nothing',
+    diverges: true,
+    explains: (mismatch, evidence) =>
+      hasMisplacedWildcard(evidence) && consumerAt(mismatch, evidence, /./) !== undefined,
+  },
+];
+
+function hasMisplacedWildcard({ step }: Evidence): boolean {
+  return 'request' in step && JSON.stringify(step.request).includes('.>.');
+}
+
+function isDuplicate(answer: Json | undefined): boolean {
+  return answer?.['duplicate'] === true;
+}
+
+/** Both answers to each message of the step up to that of the mismatch: one that differs shifts all later sequences. */
+function answersUpTo({ path }: Mismatch, evidence: Evidence): (Json | undefined)[][] {
+  return Array.from({ length: parseInt(path) + 1 }, (_, at) => answersToMessage({ path: String(at) }, evidence));
+}

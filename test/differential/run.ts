@@ -1,0 +1,77 @@
+/**
+ * Owns `npm run differential`: runs random programs on Millrace and on the reference server in PEER, or without PEER on
+ * a disturbed cluster and a single server. docs/internals/differential.md has the options.
+ */
+import { parseArgs } from 'node:util';
+import { MILLRACE } from '../harness/server-process.ts';
+import { generateProgram } from './generator.ts';
+import { selectSteps, type Program } from './program.ts';
+import { describeFinding, Totals } from './report.ts';
+import { inWaves, shrink, symptomOf } from './shrink.ts';
+import { Tester, withDisturbedCluster, withReference } from './tester.ts';
+import type { Outcome } from './trial.ts';
+
+const { values } = parseArgs({
+  options: {
+    programs: { type: 'string', default: '500' },
+    seed: { type: 'string', default: '1' },
+    steps: { type: 'string' },
+    together: { type: 'string', default: '100' },
+    minutes: { type: 'string' },
+    shrink: { type: 'string', default: '5' },
+  },
+});
+
+function wholeNumber(text: string, least: number): number {
+  const number = Number(text);
+  if (!Number.isSafeInteger(number) || number < least) throw new Error(`"${text}" is no whole number from ${least} on`);
+  return number;
+}
+
+function chosenPrograms(): Program[] {
+  const seed = wholeNumber(values.seed, 0);
+  const positions = values.steps?.split(',').map((text) => wholeNumber(text, 0));
+  if (positions !== undefined) return [selectSteps(generateProgram(seed), positions)];
+  return Array.from({ length: wholeNumber(values.programs, 1) }, (_, offset) => generateProgram(seed + offset));
+}
+
+/** The findings by symptom, each group with its earliest difference first. */
+function groupsOf(findings: readonly Outcome[]): Outcome[][] {
+  const groups = new Map<string | undefined, Outcome[]>();
+  for (const each of findings.toSorted((a, b) => a.steps - b.steps)) {
+    groups.set(symptomOf(each), [...(groups.get(symptomOf(each)) ?? []), each]);
+  }
+  return [...groups.values()].sort((a, b) => b.length - a.length);
+}
+
+const programs = chosenPrograms();
+const together = wholeNumber(values.together, 1);
+const toShrink = values.steps === undefined ? wholeNumber(values.shrink, 0) : 0;
+const endMs = values.minutes === undefined ? Infinity : wholeNumber(values.minutes, 1) * 60_000;
+const peer = process.env['PEER'] ?? '';
+const comparison = peer === '' ? withDisturbedCluster(MILLRACE) : withReference(MILLRACE, peer);
+const totals = new Totals();
+const tester = await Tester.start(comparison);
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => void tester.stop().finally(() => process.exit(1)));
+try {
+  for (let from = 0; from < programs.length; from += together) {
+    for (const outcome of await tester.run(programs.slice(from, from + together), programs.length === 1))
+      totals.add(outcome);
+    console.error(totals.summary);
+    if (performance.now() > endMs) break;
+  }
+  const groups = groupsOf(totals.findings);
+  const run = inWaves((wave) => tester.run(wave, true));
+  const shortest = await Promise.all(groups.map(async ([first], at) => (at < toShrink ? shrink(first!, run) : first!)));
+  for (const [at, outcome] of shortest.entries()) {
+    const seeds = groups[at]!.map(({ program }) => program.seed);
+    console.log(
+      `${describeFinding(outcome, comparison)}\n  ${seeds.length} with this symptom: ${seeds.slice(0, 10).join(' ')}\n`,
+    );
+  }
+} finally {
+  await tester.stop();
+}
+console.log([...totals.knownDifferences, totals.summary].join('\n'));
+process.exitCode = totals.findings.length === 0 ? 0 : 1;
