@@ -418,7 +418,6 @@ export class ClientConnection implements SessionConnection, Flushable {
   report(): ConnectionReport {
     const { traffic, options, identity, subscriptions } = this.#session;
     return {
-      ...traffic,
       connectionId: this.connectionId,
       clientType: this.#clientType,
       ip: this.host,
@@ -438,6 +437,8 @@ export class ClientConnection implements SessionConnection, Flushable {
       user: this.#session.user,
       signed: identity.signed,
       security: this.security,
+      // Last, because V8 is slow to add members to a copy.
+      ...traffic,
     };
   }
 
