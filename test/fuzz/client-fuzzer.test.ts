@@ -1,4 +1,4 @@
-import { test } from 'node:test';
+import { test } from '../harness/computing-test.ts';
 import { fuzzClients } from './client-fuzzer.ts';
 
 test('50,000 broken clients get the same answers however their bytes are cut, and leave nothing behind', () =>

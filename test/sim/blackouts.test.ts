@@ -1,6 +1,7 @@
 /** Tests memory streams when all or most nodes restart at once: messages are lost, but durable consumers are kept. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { test } from '../harness/computing-test.ts';
+import { assertFound } from './bug-search.ts';
 import { PLANTED_MEMORY_BUGS } from './planted-memory-bugs.ts';
 import { simulate } from './simulation.ts';
 
@@ -9,8 +10,6 @@ const SEEDS = 25;
 const REGRESSIONS: readonly number[] = [48, 76, 88];
 /** Seeds in which surviving nodes must drop their data. */
 const SURVIVOR_SEEDS: readonly number[] = [1, 6, 11, 12];
-/** Most seeds that may pass before one must reveal the planted bug. */
-const LUCKY_SEEDS = 20;
 const SHOWN_EVENTS = 40;
 
 const only = process.env['SIM_SEED'];
@@ -31,12 +30,6 @@ for (const seed of only === undefined ? SURVIVOR_SEEDS : []) {
   });
 }
 
-for (const { what, interference, change } of PLANTED_MEMORY_BUGS) {
-  test(`the simulation finds a planted bug: ${what}`, async () => {
-    for (let seed = 1; seed <= LUCKY_SEEDS; seed++) {
-      const { violations } = await simulate({ seed, kind: 'blackouts', interference: interference(), change });
-      if (violations.length > 0) return;
-    }
-    assert.fail('no run has shown it');
-  });
+for (const bug of PLANTED_MEMORY_BUGS) {
+  test(`the simulation finds a planted bug: ${bug.what}`, () => assertFound(bug, 'blackouts'));
 }

@@ -1,9 +1,9 @@
 /** Tests the checkers with constructed histories, valid and invalid ones. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { GroupId, LogIndex, Term } from '../../src/raft/index.ts';
 import type { PeerMessage } from '../../src/raft/messages.ts';
+import { test } from '../harness/computing-test.ts';
 import {
   checkContent,
   LogChecker,

@@ -1,6 +1,6 @@
 /** Tests scaling and moving streams, and removing nodes, under random faults. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { test } from '../harness/computing-test.ts';
 import { simulate } from './simulation.ts';
 
 const SEEDS = 20;

@@ -1,7 +1,8 @@
 /** Tests whole nodes under crashes, power cuts, damaged disks, network faults and wrong clocks. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { PLANTED_BUGS, type PlantedBug } from './planted-bugs.ts';
+import { test } from '../harness/computing-test.ts';
+import { assertFound } from './bug-search.ts';
+import { PLANTED_BUGS } from './planted-bugs.ts';
 import { simulate, type SimulationResult } from './simulation.ts';
 
 const SEEDS = 30;
@@ -10,8 +11,6 @@ const DRIFTING_SEEDS: readonly number[] = [1, 2, 3, 4, 5, 6, 119];
 const TIMING_SEEDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 /** Seeds that once revealed a defect. */
 const REGRESSIONS: readonly number[] = [681, 1158, 1230, 1856, 2638, 2876, 3461, 7112, 20684, 80155];
-/** Most seeds that may pass before one must reveal the planted bug. */
-const LUCKY_SEEDS = 30;
 const SHOWN_EVENTS = 40;
 
 const only = process.env['SIM_SEED'];
@@ -20,14 +19,6 @@ const seeds =
 
 function assertKept({ violations, recent }: SimulationResult): void {
   assert.deepEqual(violations, [], recent.slice(-SHOWN_EVENTS).join('\n'));
-}
-
-async function isFound(bug: PlantedBug): Promise<boolean> {
-  for (let seed = 1; seed <= LUCKY_SEEDS; seed++) {
-    const result = await simulate({ seed, interference: bug.interference(), change: bug.change });
-    if (result.violations.length > 0) return true;
-  }
-  return false;
 }
 
 for (const seed of seeds) {
@@ -57,7 +48,5 @@ test('two runs with the same seed are identical', async () => {
 });
 
 for (const bug of PLANTED_BUGS) {
-  test(`the simulation finds a planted bug: ${bug.what}`, async () => {
-    assert.ok(await isFound(bug));
-  });
+  test(`the simulation finds a planted bug: ${bug.what}`, () => assertFound(bug, 'plain'));
 }

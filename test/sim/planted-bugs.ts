@@ -15,6 +15,8 @@ const SKIPPED_ENTRY = 7;
 
 export interface PlantedBug {
   readonly what: string;
+  /** A seed that has revealed the bug, and with which the search starts. 1 by default. */
+  readonly seed?: number;
   readonly interference: () => Interference;
   readonly change: (plan: Plan) => Plan;
 }

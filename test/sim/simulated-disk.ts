@@ -98,11 +98,37 @@ export class SimulatedDisk {
     return [...this.#durable.keys()].sort().map((key) => Buffer.from(key, 'hex'));
   }
 
+  /** Returns all that a process could read. It may copy the whole disk. */
   visible(): Map<string, Buffer> {
     if (this.#unsynced.length === 0) return this.#durable;
     const all = new Map(this.#durable);
     for (const batch of this.#unsynced) applyTo(all, batch);
     return all;
+  }
+
+  /** Returns what a process reads under `key`, synced or not. */
+  read(key: Buffer): Buffer | undefined {
+    const hex = key.toString('hex');
+    for (let at = this.#unsynced.length - 1; at >= 0; at--) {
+      const change = this.#unsynced[at]!.changes.findLast(([changed]) => changed === hex);
+      if (change !== undefined) return change[1];
+    }
+    return this.#durable.get(hex);
+  }
+
+  /** Returns what a process reads in `range`, in the order of the keys. */
+  entriesIn(range: KeyRange): [key: string, value: Buffer][] {
+    const from = range.from.toString('hex');
+    const to = range.to.toString('hex');
+    const found = new Map<string, Buffer>();
+    const note = (value: Buffer | undefined, key: string): void => {
+      if (key < from || key >= to) return;
+      if (value === undefined) found.delete(key);
+      else found.set(key, value);
+    };
+    this.#durable.forEach(note);
+    for (const { changes } of this.#unsynced) for (const [key, value] of changes) note(value, key);
+    return [...found].sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
   async write(batch: DiskBatch, sync: boolean): Promise<void> {
@@ -143,19 +169,18 @@ class Mounted implements KeyValueDisk {
   }
 
   getNow(key: Buffer): Buffer | undefined {
-    const value = this.#open.visible().get(key.toString('hex'));
+    const value = this.#open.read(key);
     return value === undefined ? undefined : Buffer.from(value);
   }
 
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
     await Promise.resolve();
-    const values = new Map(this.#open.visible());
-    for (const key of within(values, range)) yield [Buffer.from(key, 'hex'), Buffer.from(values.get(key)!)];
+    for (const [key, value] of this.#open.entriesIn(range)) yield [Buffer.from(key, 'hex'), Buffer.from(value)];
   }
 
   async *keys(range: KeyRange): AsyncIterable<Buffer> {
     await Promise.resolve();
-    for (const key of within(this.#open.visible(), range)) yield Buffer.from(key, 'hex');
+    for (const [key] of this.#open.entriesIn(range)) yield Buffer.from(key, 'hex');
   }
 
   batch(): DiskBatch {
@@ -177,12 +202,6 @@ class Mounted implements KeyValueDisk {
     if (this.#disk === undefined) throw new Error('the simulated disk was taken away');
     return this.#disk;
   }
-}
-
-function within(values: ReadonlyMap<string, Buffer>, range: KeyRange): string[] {
-  const from = range.from.toString('hex');
-  const to = range.to.toString('hex');
-  return [...values.keys()].filter((key) => key >= from && key < to).sort();
 }
 
 function applyTo(values: Map<string, Buffer>, batch: Batch): void {

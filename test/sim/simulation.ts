@@ -35,6 +35,8 @@ const SETTLE_LIMIT_MS = 60_000;
 const SERVED_LIMIT_MS = 120_000;
 const FIRST_STRIKE_MS = 500;
 const LEASE_CHECK_MS = 10;
+/** Pause between checks of whether the recovery is complete. A check costs more than most events. */
+const SETTLE_CHECK_MS = 5;
 const DRAIN_INTERVAL_MS = 20;
 const REVIVE_INTERVAL_MS = 100;
 /** Idle groups must hibernate within this time. */
@@ -413,7 +415,13 @@ class Simulation {
   }
 
   async #until(what: string, condition: () => boolean, limitMs: number): Promise<boolean> {
-    const held = await this.#time.runUntil(() => this.#failed || condition(), limitMs);
+    let nextCheckMs = 0;
+    const isMet = (): boolean => {
+      if (this.#time.nowMs < nextCheckMs) return false;
+      if (!this.#isFaulty) nextCheckMs = this.#time.nowMs + SETTLE_CHECK_MS;
+      return condition();
+    };
+    const held = await this.#time.runUntil(() => this.#failed || isMet(), limitMs);
     if (!held) {
       const waiting = this.#workloads.map((workload) => workload.describeWaiting());
       const operator = this.#operator?.describe() ?? '';

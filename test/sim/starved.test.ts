@@ -1,6 +1,6 @@
 /** Tests nodes that lack processor time: all of them, some, or one after the other. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { test } from '../harness/computing-test.ts';
 import type { Fault, Plan } from './plan.ts';
 import { simulate } from './simulation.ts';
 

@@ -1,6 +1,7 @@
 /** Tests mirrors and sources under random faults. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { test } from '../harness/computing-test.ts';
+import { assertFound } from './bug-search.ts';
 import { PLANTED_TAKER_BUGS } from './planted-taker-bugs.ts';
 import { simulate } from './simulation.ts';
 
@@ -8,8 +9,6 @@ const SEEDS = 3;
 const MOVING_SEEDS = 1;
 /** Seeds that once revealed a defect, here or in the simulation's own rules. */
 const REGRESSIONS: readonly number[] = [10031, 20040];
-/** Most seeds that may pass before one must reveal the planted bug. */
-const LUCKY_SEEDS = 20;
 const SHOWN_EVENTS = 40;
 
 const only = process.env['SIM_SEED'];
@@ -33,18 +32,12 @@ for (const seed of seedsOf(MOVING_SEEDS, [])) {
 }
 
 test('with mirrors and sources, two runs with the same seed are identical', async () => {
-  const first = await simulate({ seed: 5, kind: 'taking' });
-  const second = await simulate({ seed: 5, kind: 'taking' });
+  const first = await simulate({ seed: 2, kind: 'taking' });
+  const second = await simulate({ seed: 2, kind: 'taking' });
   assert.deepEqual(second.recent, first.recent);
   assert.equal(second.digest, first.digest);
 });
 
-for (const { what, interference, change } of PLANTED_TAKER_BUGS) {
-  test(`the simulation finds a planted bug: ${what}`, async () => {
-    for (let seed = 1; seed <= LUCKY_SEEDS; seed++) {
-      const { violations } = await simulate({ seed, kind: 'taking', interference: interference(), change });
-      if (violations.length > 0) return;
-    }
-    assert.fail('no run has shown it');
-  });
+for (const bug of PLANTED_TAKER_BUGS) {
+  test(`the simulation finds a planted bug: ${bug.what}`, () => assertFound(bug, 'taking'));
 }

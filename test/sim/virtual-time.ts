@@ -13,11 +13,25 @@ interface Event {
 }
 
 const EPOCH_US = 1_700_000_000_000_000;
+/** A turn of the real event loop costs more than most events. Only native code needs one, to free its memory. */
+const STEPS_PER_TURN = 1024;
+
+function afterTurn(task: () => void): void {
+  setImmediate(task);
+}
+
+/** Runs `task` when all settled promises are handled: a tick that a promise's handler schedules waits for the others. */
+function afterPromises(task: () => void): void {
+  void Promise.resolve().then(() => {
+    process.nextTick(task);
+  });
+}
 
 export class VirtualTime {
   readonly #heap: Event[] = [];
   #nowMs = 0;
   #lastOrder = 0;
+  #steps = 0;
 
   get nowMs(): number {
     return this.#nowMs;
@@ -46,8 +60,7 @@ export class VirtualTime {
       if (event.task === undefined) continue;
       this.#nowMs = event.atMs;
       event.task();
-      // Wait for a macrotask, so that all promises settled by this event are handled before the next one.
-      await new Promise((resolve) => setImmediate(resolve));
+      await new Promise<void>(++this.#steps % STEPS_PER_TURN === 0 ? afterTurn : afterPromises);
       return true;
     }
   }

@@ -1,8 +1,8 @@
 /** Tests what hosts spend on frames and elections, with virtual time, a simulated network and simulated disks. */
 import assert from 'node:assert/strict';
-import test from 'node:test';
 import type { GroupId } from '../../src/raft/index.ts';
 import { DEFAULT_TIMING } from '../../src/raft/timing.ts';
+import { test } from '../harness/computing-test.ts';
 import { HostCluster, type TestNode } from './host-cluster.ts';
 
 const HOP_MS = 0.1;

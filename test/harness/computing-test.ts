@@ -1,0 +1,39 @@
+/**
+ * Owns a replacement of `test` from node:test for files that do nothing but compute, such as simulations. From its first
+ * test on, node:test tracks every promise and callback of the process, which makes these files a quarter slower. So all
+ * their tests run first, and node:test only reports the outcomes.
+ */
+import { test as report } from 'node:test';
+import { setFlagsFromString } from 'node:v8';
+
+interface Declared {
+  readonly title: string;
+  readonly body: () => Promise<void> | void;
+}
+
+const declared: Declared[] = [];
+
+/** Declares a test. Call it while the file is loaded. */
+export function test(title: string, body: Declared['body']): void {
+  if (declared.push({ title, body }) === 1) setImmediate(() => void runAll());
+}
+
+async function runAll(): Promise<void> {
+  // Much code becomes hot, but not for long. With less inlining, optimising it pays sooner.
+  setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
+  process.once('exit', failUnsettled);
+  const outcomes: Promise<void>[] = [];
+  for (const { body } of declared) {
+    const outcome = Promise.resolve().then(body);
+    outcomes.push(outcome);
+    await Promise.allSettled([outcome]);
+  }
+  process.off('exit', failUnsettled);
+  for (const [at, { title }] of declared.entries()) report(title, () => outcomes[at]);
+}
+
+/** A test that never settles would otherwise end the process as a success. */
+function failUnsettled(): void {
+  console.error('the process ended before its tests did');
+  process.exitCode = 1;
+}
