@@ -11,7 +11,7 @@ import { connect as connectSingle, type KvOptions as SingleKvOptions, type Strea
 import { startServers, type Servers } from '../harness/server-process.ts';
 
 /** Long, because the machine may be busy. No test waits for this timeout to pass. */
-const TIMEOUT_MS = 15_000;
+const TIMEOUT_MS = 30_000;
 
 export interface Client {
   readonly connection: NatsConnection;

@@ -28,14 +28,14 @@ function connectTo({ port }: ServerProcess): Promise<NatsConnection> {
 }
 
 async function withCluster(
-  mirrorReplicas: number,
+  { mirrorReplicas, oneProcess }: { readonly mirrorReplicas: number; readonly oneProcess: boolean },
   run: (cluster: {
     readonly nodes: readonly ServerProcess[];
     readonly connections: ReadonlyMap<ServerProcess, NatsConnection>;
     readonly originNode: ServerProcess;
   }) => Promise<void>,
 ): Promise<void> {
-  const servers = await startServers({ nodes: 3 });
+  const servers = await startServers({ nodes: 3, oneProcess });
   const connections = new Map<ServerProcess, NatsConnection>();
   try {
     for (const node of servers.nodes) {
@@ -69,7 +69,7 @@ async function comesToAnswer(connection: NatsConnection, stream: string): Promis
 
 describe('mirrors that answer for their origin', () => {
   test('if the only node of a stream is killed, its mirror answers direct gets on every remaining node', () =>
-    withCluster(3, async ({ nodes, connections, originNode }) => {
+    withCluster({ mirrorReplicas: 3, oneProcess: false }, async ({ nodes, connections, originNode }) => {
       await comesToAnswer(connections.get(originNode)!, ORIGIN);
       await originNode.kill('SIGKILL');
       for (const node of nodes) if (node !== originNode) await comesToAnswer(connections.get(node)!, MIRROR);
@@ -79,7 +79,7 @@ describe('mirrors that answer for their origin', () => {
     }));
 
   test('a mirror answers direct gets on its own node while its origin is up, and on every node once that is deleted', () =>
-    withCluster(1, async ({ nodes, connections, originNode }) => {
+    withCluster({ mirrorReplicas: 1, oneProcess: true }, async ({ nodes, connections, originNode }) => {
       const [first] = connections.values();
       const jsm = await first!.jetstreamManager(PATIENT);
       const mirrorNode = (await jsm.streams.info(MIRROR)).cluster?.leader;

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { AckPolicy, connect, type JetStreamManager, type NatsConnection, type StreamInfo } from 'nats';
+import { nextBeat } from '../harness/pace.ts';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { withNodes } from './real-nodes.ts';
@@ -57,6 +58,7 @@ class Load {
         return js.publish(this.#subject, id, { msgID: id, timeout: PUBLISH_MS });
       });
       this.acked++;
+      await nextBeat();
     }
   }
 }
@@ -92,7 +94,7 @@ async function assertAllThere(asking: JetStreamManager, stream: string, acked: n
 
 describe('streams whose replicas change', () => {
   test('a stream grows from one replica to five and shrinks back to one while messages are published', () =>
-    withNodes(5, async ({ connection, jsm, asking }) => {
+    withNodes({ nodes: 5, oneProcess: true }, async ({ connection, jsm, asking }) => {
       await jsm.streams.add({ name: 'GROWS', subjects: ['grows'] });
       const load = new Load(connection, 'grows');
       await load.further(200);
@@ -141,7 +143,7 @@ describe('streams whose replicas change', () => {
     }));
 
   test('a stream with one replica moves to another node with all its messages, and no publish fails meanwhile', () =>
-    withNodes(3, async ({ connection, jsm, asking }) => {
+    withNodes({ nodes: 3, oneProcess: true }, async ({ connection, jsm, asking }) => {
       await jsm.streams.add({ name: 'MOVES', subjects: ['moves'] });
       const load = new Load(connection, 'moves');
       await load.further(200);

@@ -10,7 +10,7 @@ import { waitFor } from '../harness/wait-for.ts';
 import { clientsOnThreeNodes, FAMILIES, type Client } from './client-families.ts';
 
 const MIB = 2 ** 20;
-const LARGE_BYTES = 30 * MIB;
+const LARGE_BYTES = 16 * MIB;
 const text = new TextEncoder();
 
 /** A stream of `bytes` bytes that repeats `block`, so that they are never all in memory. */

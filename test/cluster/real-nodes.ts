@@ -4,7 +4,7 @@
  */
 import { connect, type JetStreamManager, type JsMsg, type NatsConnection, type PubAck } from 'nats';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
-import { startServers, type Servers } from '../harness/server-process.ts';
+import { startServers, type ServerOptions, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 /** A publish whose leader dies gets no answer. After this time the client repeats it. */
@@ -20,8 +20,11 @@ export interface RunningNodes {
 }
 
 /** Calls `run` with a cluster of this many nodes, and a client that reconnects without limit. */
-export async function withNodes(nodes: number, run: (running: RunningNodes) => Promise<void>): Promise<void> {
-  const servers = await startServers({ nodes });
+export async function withNodes(
+  nodes: number | ServerOptions,
+  run: (running: RunningNodes) => Promise<void>,
+): Promise<void> {
+  const servers = await startServers(typeof nodes === 'number' ? { nodes } : nodes);
   const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
   try {
     const jsm = await connection.jetstreamManager(PATIENT);

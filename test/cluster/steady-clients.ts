@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, type ConsumerMessages, type JetStreamManager, type NatsConnection } from 'nats';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
+import { nextBeat } from '../harness/pace.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { publishUntilAcked } from './real-nodes.ts';
 
@@ -97,6 +98,7 @@ export class SteadyClients {
       } catch (error) {
         if (!this.#isStopped()) throw error;
       }
+      await nextBeat();
     }
   }
 

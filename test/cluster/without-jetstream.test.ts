@@ -75,7 +75,7 @@ test('a cluster without JetStream passes messages, requests and queue groups bet
   }));
 
 test('clients of a node without JetStream can use the streams of the other nodes', async () =>
-  withClients(await startServers({ nodes: 3, withoutJetStream: 1 }), async (clients) => {
+  withClients(await startServers({ nodes: 3, withoutJetStream: 1, oneProcess: true }), async (clients) => {
     const [storing, , routing] = clients as [NatsConnection, NatsConnection, NatsConnection];
     const jsm = await waitFor('JetStream behind n3', () => routing.jetstreamManager(PATIENT));
     await assert.rejects(jsm.streams.add({ name: 'THREE', subjects: ['three'], num_replicas: 3 }), /no suitable peers/);

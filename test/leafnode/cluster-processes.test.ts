@@ -26,13 +26,14 @@ interface Estate {
 
 async function withEstate(
   binaries: readonly [string | undefined, string | undefined],
+  { oneProcess }: { readonly oneProcess: boolean },
   run: (estate: Estate) => Promise<void>,
 ) {
   const started: Servers[] = [];
   const connections: NatsConnection[] = [];
   const start = async (name: 'hub' | 'leaf', binary: string | undefined, leafNodes: string): Promise<Servers> => {
     const config = `leafnodes { ${leafNodes} }`;
-    const common = { nodes: 3, name, jetstream: `domain: ${name}`, config };
+    const common = { nodes: 3, oneProcess, name, jetstream: `domain: ${name}`, config };
     const servers = await startServers({ ...common, ...(binary !== undefined && { binary }) });
     started.push(servers);
     return servers;
@@ -67,7 +68,7 @@ for (const [who, binaries, skip] of [
 ] as const) {
   describe(`two clusters with ${who}`, { skip }, () => {
     test('deliver everything once, and store it once', () =>
-      withEstate(binaries, async ({ connections }) => {
+      withEstate(binaries, { oneProcess: true }, async ({ connections }) => {
         const received = connections.map((connection) => {
           const texts: string[] = [];
           connection.subscribe('all', {
@@ -117,7 +118,7 @@ for (const [who, binaries, skip] of [
       }));
 
     test('keep the order and deliver nothing twice while each node is killed and restarted', () =>
-      withEstate(binaries, async ({ servers: [hub, leaf], connections }) => {
+      withEstate(binaries, { oneProcess: false }, async ({ servers: [hub, leaf], connections }) => {
         const traffic = new CrossTraffic(connections);
         try {
           await traffic.flows();

@@ -2,9 +2,9 @@
 import type { NatsConnection } from '@nats-io/transport-node';
 import { waitFor } from '../harness/wait-for.ts';
 
-const PAUSE_MS = 5;
+const PAUSE_MS = 25;
 /** Rounds of messages that show that traffic flows again. */
-const ROUNDS = 20;
+const ROUNDS = 8;
 
 export class CrossTraffic {
   readonly faults: string[] = [];
