@@ -1,8 +1,8 @@
 /**
  * Runs the test files whose path contains the filter given on the command line (all without one).
  * Node 20's `node --test` knows no globs and exits 0 when it found nothing to run, so the files are listed here, and
- * finding none is a failure. Nor does it say what a file that timed out was doing, so that is added at the end. The files
- * run as JavaScript; what is printed names the sources.
+ * finding none is a failure. Nor does it say what a file that timed out was doing, so that is added at the end, after the
+ * slowest files. The files run as JavaScript; what is printed names the sources.
  */
 import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -11,33 +11,38 @@ import { Transform } from 'node:stream';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { withSourcePlaces } from '../src/base/source-stack.ts';
+import { planRun } from './harness/run-plan.ts';
 import { RunningTests } from './harness/running-tests.ts';
-import { bundleTests } from './harness/test-bundle.ts';
+import { bundleTests, programOf } from './harness/test-bundle.ts';
 
-const TEST_FILE_TIMEOUT_MS = 240_000;
-/** One more than there are cores: many files wait for elections and time-outs of the servers that they start. */
-const FILES_AT_ONCE = availableParallelism() + 1;
+const TEST_FILE_TIMEOUT_MS = 600_000;
+/** More than there are cores: many files wait for elections and time-outs of the servers that they start. */
+const FILES_AT_ONCE = 2 * availableParallelism();
+const SLOWEST_SHOWN = 10;
 const root = import.meta.dirname;
 const filter = process.argv[2] ?? '';
 
-const files = readdirSync(root, { recursive: true, encoding: 'utf8' })
-  .filter((name) => name.endsWith('.test.ts') && name.includes(filter))
-  .map((name) => join(root, name))
-  .sort();
+const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(
+  (name) => name.endsWith('.test.ts') && name.includes(filter),
+);
 
 if (files.length === 0) {
   console.error(`no test file matches "${filter}" in ${relative(process.cwd(), root)}`);
   process.exit(1);
 }
 
-const bundle = await bundleTests(root, files);
+const bundled = await bundleTests(
+  root,
+  files.map((file) => join(root, file)),
+);
+const programs = planRun(files).map((planned) => programOf(bundled, planned));
 // The runner gives its own options to the processes of the tests, which don't need to compile anything.
 process.execArgv = [];
 // With this variable, each of the many processes would first read all certificates of Node.js. Tests bring their own.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
 let failed = false;
-const stream = run({ files: bundle.files, concurrency: FILES_AT_ONCE, timeout: TEST_FILE_TIMEOUT_MS });
+const stream = run({ files: programs, concurrency: FILES_AT_ONCE, timeout: TEST_FILE_TIMEOUT_MS });
 const running = new RunningTests(stream);
 stream.on('test:fail', () => {
   failed = true;
@@ -45,7 +50,8 @@ stream.on('test:fail', () => {
 stream
   .pipe(new spec())
   .on('end', () => {
-    for (const line of running.unfinished(bundle.directory)) console.error(line);
+    if (programs.length > 1) console.log(['', 'Slowest files:', ...running.slowest(bundled, SLOWEST_SHOWN)].join('\n'));
+    for (const line of running.unfinished(bundled)) console.error(line);
     process.exitCode = failed ? 1 : 0;
   })
   .pipe(

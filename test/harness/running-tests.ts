@@ -1,4 +1,4 @@
-/** Owns which tests have started but not ended, to report what a file was doing when it timed out. */
+/** Owns which tests have started and ended, to report the slowest files, and what a file was doing when it timed out. */
 import { relative } from 'node:path';
 import type { TestsStream } from 'node:test';
 
@@ -14,6 +14,7 @@ export class RunningTests {
   /** For each file, the suites and tests that have started, outer ones first. */
   readonly #begun = new Map<string, TestEvent[]>();
   readonly #timedOut = new Set<string>();
+  readonly #durationsMs = new Map<string, number>();
 
   constructor(events: Pick<TestsStream, 'on'>) {
     events.on('test:dequeue', (event) => {
@@ -21,6 +22,7 @@ export class RunningTests {
     });
     events.on('test:complete', (event) => {
       this.#ended(event);
+      if (event.file === event.name) this.#durationsMs.set(event.file, event.details.duration_ms);
     });
     events.on('test:fail', ({ file, name, details }) => {
       const { failureType } = details.error as Error & { readonly failureType?: string };
@@ -35,6 +37,14 @@ export class RunningTests {
       const where = names.length === 0 ? 'with no test under way' : `in ${names.join(' > ')}`;
       return `${relative(root, file)} timed out ${where}`;
     });
+  }
+
+  /** Returns a line for each of the `count` files that took longest. A folder stands for files that share a process. */
+  slowest(root: string, count: number): string[] {
+    const longest = [...this.#durationsMs].sort(([, a], [, b]) => b - a).slice(0, count);
+    return longest.map(
+      ([file, ms]) => `${(ms / 1000).toFixed(1).padStart(7)} s  ${relative(root, file).replace(/(\.test)?\.mjs$/, '')}`,
+    );
   }
 
   /** Notes that a test has started. The file itself counts as a test around all others. */

@@ -2,10 +2,11 @@
  * Owns making JavaScript of the test files before they run. Otherwise each of their processes would compile all sources
  * that it loads, which takes longer than most tests.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'esbuild';
+import type { TestProcess } from './run-plan.ts';
 
 /** Packages are found from there. */
 const cache = resolve(import.meta.dirname, '..', '..', 'node_modules', '.cache');
@@ -26,14 +27,8 @@ const sourcePlaces: Plugin = {
   },
 };
 
-/**
- * Returns the files to run, and the folder in which they lie as their sources do in `directory`. It is removed when this
- * process ends.
- */
-export async function bundleTests(
-  directory: string,
-  sources: readonly string[],
-): Promise<{ readonly directory: string; readonly files: readonly string[] }> {
+/** Returns a folder in which the files lie as their sources do in `directory`. It is removed when this process ends. */
+export async function bundleTests(directory: string, sources: readonly string[]): Promise<string> {
   mkdirSync(cache, { recursive: true });
   const output = mkdtempSync(join(cache, 'tests-'));
   process.once('exit', () => {
@@ -56,6 +51,14 @@ export async function bundleTests(
     sourcesContent: false,
     logLevel: 'warning',
   });
-  const files = sources.map((source) => join(output, relative(directory, source)).replace(/ts$/, 'mjs'));
-  return { directory: output, files };
+  return output;
+}
+
+/** Returns the file that a process must run. `directory`: the folder that `bundleTests` has returned. */
+export function programOf(directory: string, { name, files }: TestProcess): string {
+  const bundled = files.map((file) => file.replace(/ts$/, 'mjs'));
+  if (bundled.length === 1) return join(directory, bundled[0]!);
+  const program = join(directory, `${name}.mjs`);
+  writeFileSync(program, bundled.map((file) => `import './${file}';\n`).join(''));
+  return program;
 }

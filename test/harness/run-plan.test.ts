@@ -1,0 +1,11 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { planRun } from './run-plan.ts';
+
+test('every file runs once, long ones first, and files of a shared folder in one process', () => {
+  assert.deepEqual(planRun(['docs/a.test.ts', 'stream/b.test.ts', 'cluster/c.test.ts', 'stream/a.test.ts']), [
+    { name: 'cluster/c.test.ts', files: ['cluster/c.test.ts'] },
+    { name: 'stream', files: ['stream/a.test.ts', 'stream/b.test.ts'] },
+    { name: 'docs/a.test.ts', files: ['docs/a.test.ts'] },
+  ]);
+});
