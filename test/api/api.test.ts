@@ -134,7 +134,7 @@ test('lists of names have pages of 1024', async () => {
   }
   const first = await node.call('STREAM.NAMES');
   const second = await node.call('STREAM.NAMES', { offset: 1024 });
-  assert.deepEqual([first?.['total'], first?.['offset'], (first?.['streams'] as string[]).length], [1030, 0, 1024]);
+  assert.deepEqual([first?.['total'], first?.['offset'], (first!['streams'] as string[]).length], [1030, 0, 1024]);
   assert.deepEqual(second?.['streams'], ['S1024', 'S1025', 'S1026', 'S1027', 'S1028', 'S1029']);
   assert.equal((await node.call('STREAM.NAMES', { offset: 99_999 }))?.['offset'], 1030);
 });
@@ -145,8 +145,8 @@ test('without a leader, a member answers STREAM.INFO, and other calls fail', asy
   await node.call('STREAM.CREATE.S', { name: 'S', num_replicas: 3 });
   cluster.leaders.clear();
   const info = await node.call('STREAM.INFO.S');
-  assert.deepEqual((info?.['cluster'] as { readonly replicas: object[] }).replicas.length, 3);
-  assert.equal('leader' in (info?.['cluster'] as object), false);
+  assert.deepEqual((info!['cluster'] as { readonly replicas: object[] }).replicas.length, 3);
+  assert.equal('leader' in (info!['cluster'] as object), false);
   for (const call of ['STREAM.PURGE.S', 'CONSUMER.NAMES.S', 'CONSUMER.INFO.S.c']) {
     assert.equal(errCode(await node.call(call)), 10008, call);
   }
@@ -160,7 +160,7 @@ test('a list of streams names those whose leaders do not answer', async () => {
   cluster.leaders.delete('A');
   const list = await node.call('STREAM.LIST');
   assert.deepEqual([list?.['total'], list?.['missing']], [2, ['A']]);
-  assert.equal((list?.['streams'] as object[]).length, 1);
+  assert.equal((list!['streams'] as object[]).length, 1);
 });
 
 test('a node whose replica is not up to date forwards direct gets to another node', async () => {

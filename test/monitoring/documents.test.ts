@@ -84,7 +84,7 @@ test('/connz sorts, finds one by id, and shows subscriptions and users on reques
       assert.deepEqual([found['authorized_user'], found['account'], found['name_tag']], ['u', 'A', 'A']);
       assert.equal((await rows('/connz?acc=A'))[0]?.['cid'], 2);
       const [detailed] = await rows('/connz?cid=1&subs=detail');
-      assert.equal((detailed?.['subscriptions_list_detail'] as Row[])[0]?.['qgroup'], 'q');
+      assert.equal((detailed!['subscriptions_list_detail'] as Row[])[0]?.['qgroup'], 'q');
     },
   ));
 
@@ -122,15 +122,15 @@ test('/jsz has totals, and details as far as they are asked for', () =>
     const full = (await get('/jsz?consumers=1&config=1&raft=1')).json();
     assert.equal(full['streams_leader'], 1);
     const [account] = full['account_details'] as Row[];
-    const [events, orders] = account?.['stream_detail'] as Row[];
+    const [events, orders] = account!['stream_detail'] as Row[];
     assert.deepEqual([events?.['name'], events?.['stream_raft_group']], ['EVENTS', 'S-R3F-EVENTS']);
     assert.equal(orders?.['stream_raft_group'], 'S-R3F-ORDERS');
     assert.deepEqual(orders['config'], { name: 'ORDERS', max_bytes: -1 });
     assert.deepEqual((orders['consumer_detail'] as Row[])[0]?.['config'], { durable_name: 'C' });
     const lean = (await get('/jsz?consumers=1&stream-leader-only=1')).json()['account_details'] as Row[];
-    const [only, ...rest] = lean[0]?.['stream_detail'] as Row[];
+    const [only, ...rest] = lean[0]!['stream_detail'] as Row[];
     assert.deepEqual([rest.length, only?.['config']], [0, undefined]);
-    assert.equal((only?.['consumer_detail'] as Row[])[0]?.['config'], undefined);
+    assert.equal((only!['consumer_detail'] as Row[])[0]?.['config'], undefined);
   }));
 
 test('/jsz shows for each account its own limits and calls, and 0 where it has no limit', () => {

@@ -98,7 +98,7 @@ test('after a missing delivery, a mirror creates a new consumer that starts afte
   upstream.deliver(1, () => true);
   upstream.deliver(1);
   await pass(3000);
-  assert.equal((upstream.requests[1]?.json['config'] as { opt_start_seq?: number }).opt_start_seq, 3);
+  assert.equal((upstream.requests[1]!.json['config'] as { opt_start_seq?: number }).opt_start_seq, 3);
   upstream.deliver(10);
   await pass(20);
   assert.deepEqual(payloads({ upstream, pass, ...taking }), ['1', '2', '3', '4', '5']);
@@ -200,7 +200,7 @@ test('an older server gets a request without the options that it does not suppor
   upstream.refusal = undefined;
   await pass(15_000);
   const [, second] = upstream.requests;
-  assert.equal((second?.json['config'] as { sourcing?: boolean }).sourcing, undefined);
+  assert.equal((second!.json['config'] as { sourcing?: boolean }).sourcing, undefined);
   assert.match(second?.subject ?? '', /^\$JS\.API\.CONSUMER\.CREATE\.UP\.JS_MIRROR_.{8}-.{8}$/);
   assert.equal(second?.headers.length, 0);
 });
