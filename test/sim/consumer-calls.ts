@@ -82,6 +82,7 @@ function callOf(
       maxMemoryBytes: Infinity,
     },
     accountLimits: () => undefined,
+    memory: { lend: <T>(_bytes: number, task: () => Promise<T>) => task() },
   };
   const call: Pick<StreamCall, 'account' | 'args' | 'stream' | 'consumers' | 'leaderSinceUs'> = {
     account: ACCOUNT,
@@ -95,6 +96,6 @@ function callOf(
     ...call,
     backend,
     request: { account: ACCOUNT, subject, headers, body },
-    assignment: { name: spec.config.name },
+    assignment: { name: spec.config.name, members: [] },
   } as unknown as StreamCall;
 }
