@@ -78,11 +78,13 @@ export const PLANTED_TAKER_BUGS: readonly PlantedBug[] = [
   },
   {
     what: 'a source that begins anew one message too far',
+    seed: 2,
     interference: () => ({ taker: hastySource }),
     change: (plan) => plan,
   },
   {
     what: 'a source that is used after its removal',
+    seed: 5,
     interference: () => ({ taker: faithfulTaker }),
     change: (plan) => plan,
   },
