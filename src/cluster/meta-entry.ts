@@ -26,7 +26,8 @@ const JOIN_SERVICE = 'cluster.join';
 const OBSERVE_SERVICE = 'cluster.observe';
 /** Request of a restarted node that still has its part of the group, and may have been removed while it was down. */
 const COME_BACK_SERVICE = 'cluster.comeBack';
-const JOIN_TIMEOUT_MS = 10_000;
+/** Far longer than a change of members, which may be waiting for this very node, can hold up the answer. */
+const JOIN_TIMEOUT_MS = 60_000;
 const JOIN_RETRY_MS = 500;
 const META_ID_CHARS = 16;
 const NO_BODY = Buffer.alloc(0);
