@@ -193,6 +193,7 @@ async function follow(copies: readonly MirrorCopy[], sides: Sides, context: Cont
       if (!isPassing(error)) throw error;
       const problem = describe(error);
       if (problem !== complaint) context.note(`${problem}; trying again`);
+      // oxlint-disable-next-line no-useless-assignment -- the next round reads it
       complaint = problem;
     }
     await new Promise<void>((resolve) => {

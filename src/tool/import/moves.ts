@@ -135,6 +135,7 @@ export function overlaps(
   here: readonly StreamInfo[],
 ): readonly string[] {
   const others = here.filter(({ config }) => !coming.some(({ name }) => name === config.name));
+  // oxlint-disable-next-line typescript/no-useless-default-assignment -- a mirror has no subjects, despite the type
   return others.flatMap(({ config: { name, subjects = [] } }) => {
     const taken = new SubjectOverlap(subjects);
     return coming.flatMap((move) => {

@@ -38,7 +38,7 @@ export function cut(text: string, columns: number): string {
   return `${kept}…`;
 }
 
-// eslint-disable-next-line no-control-regex -- control characters are replaced here
+// oxlint-disable-next-line no-control-regex -- control characters are replaced here
 const CONTROLS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f]/g;
 const CONTROLS_OF_A_LINE = new RegExp(String.raw`${ESCAPE}|[\u0000-\u001f\u007f-\u009f]`, 'g');
 const PICTURES = 0x2400;

@@ -1,6 +1,4 @@
-import eslint from '@eslint/js';
-import { defineConfig, globalIgnores } from 'eslint/config';
-import tseslint from 'typescript-eslint';
+import { RULES_FOR_ALL, RULES_FOR_JAVASCRIPT, RULES_FOR_TYPESCRIPT } from './scripts/lint-rules.js';
 
 /**
  * Which folders of src/ a folder may import. `server` may import all of them, and nobody imports `server`. `tool`, the
@@ -52,7 +50,7 @@ function importDirection(folder, allowed) {
     message: `${folder}/ must not import ${other}/.`,
   }));
   for (const other of allowed.filter((name) => name !== 'base')) {
-    patterns.push({ regex: `^(\\.\\./)+${other}/(?!index\\.ts$)`, message: `Import ${other}/ through its index.ts.` });
+    patterns.push({ group: [`../**/${other}/**`, `!../**/${other}/index.ts`], message: `Import ${other}/ through its index.ts.` });
   }
   return patterns;
 }
@@ -93,29 +91,33 @@ const BROWSER = Object.fromEntries(
   ].map((name) => [name, 'readonly']),
 );
 
-export default defineConfig(
-  globalIgnores(['dist/', 'node_modules/', 'data/', 'src/cluster/generated/']),
-  eslint.configs.recommended,
-  tseslint.configs.strictTypeChecked,
-  {
-    languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
+/** Keeps the deciding code in `files` pure. It repeats `patterns`, because a later list of imports replaces an earlier one. */
+function pureCore(files, patterns) {
+  const platform = { regex: '^node:', message: 'The core touches nothing of the platform.' };
+  return {
+    files: [files],
     rules: {
-      '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
-      '@typescript-eslint/no-floating-promises': [
-        'error',
-        { allowForKnownSafeCalls: [{ from: 'package', package: 'node:test', name: ['test', 'describe', 'it'] }] },
-      ],
-      '@typescript-eslint/switch-exhaustiveness-check': 'error',
-      '@typescript-eslint/no-non-null-assertion': 'off',
+      'no-restricted-globals': ['error', 'Date', 'process', 'setTimeout', 'setInterval', 'setImmediate', 'performance'],
+      'no-restricted-properties': ['error', { object: 'Math', property: 'random' }],
+      'no-restricted-imports': ['error', { patterns: [...patterns, platform] }],
+      'oxc/no-async-await': 'error',
+      'node/no-top-level-await': 'error',
     },
-  },
-  { files: ['**/*.{js,cjs}'], extends: [tseslint.configs.disableTypeChecked] },
-  {
-    files: ['bin/*.js', '**/*.cjs'],
-    languageOptions: { sourceType: 'commonjs', globals: { process: 'readonly', setImmediate: 'readonly' } },
-    rules: { '@typescript-eslint/no-require-imports': 'off' },
-  },
-  { files: ['src/server/monitoring/console/assets/*.js'], languageOptions: { globals: BROWSER } },
+  };
+}
+
+export default {
+  plugins: ['typescript', 'oxc', 'node'],
+  categories: { correctness: 'off' },
+  // Lint needs all types anyway, so it also reports the compiler's errors.
+  options: { typeAware: true, typeCheck: true, reportUnusedDisableDirectives: 'error' },
+  ignorePatterns: ['src/cluster/generated/'],
+  rules: RULES_FOR_ALL,
+  overrides: [
+  { files: ['**/*.ts'], rules: RULES_FOR_TYPESCRIPT },
+  { files: ['**/*.{js,cjs}'], rules: RULES_FOR_JAVASCRIPT },
+  { files: ['bin/*.js', '**/*.cjs'], env: { node: true }, rules: { 'typescript/no-require-imports': 'off' } },
+  { files: ['src/server/monitoring/console/assets/*.js'], globals: BROWSER },
   ...Object.entries(MAY_IMPORT).map(([folder, allowed]) => restrictImports(folder, importDirection(folder, allowed))),
   ...RAFT_FOLDERS.map((folder) =>
     restrictImports(`raft/${folder}`, [...importDirection('raft', MAY_IMPORT.raft), ...importDirectionInRaft(folder)]),
@@ -125,17 +127,7 @@ export default defineConfig(
   ...Object.entries(SERVER_MAY_IMPORT).map(([folder, allowed]) =>
     restrictImports(`server/${folder}`, [...FROM_SERVER, ...importDirectionInServer(folder, allowed)]),
   ),
-  {
-    files: ['src/raft/core/**/*.ts', 'src/consumer/{core,acks,delivery,pull}/**/*.ts'],
-    rules: {
-      'no-restricted-globals': ['error', 'Date', 'process', 'setTimeout', 'setInterval', 'setImmediate', 'performance'],
-      'no-restricted-properties': ['error', { object: 'Math', property: 'random' }],
-      'no-restricted-syntax': [
-        'error',
-        { selector: ':function[async=true]', message: 'The core is synchronous.' },
-        { selector: 'AwaitExpression', message: 'The core is synchronous.' },
-        { selector: 'ImportDeclaration[source.value=/^node:/]', message: 'The core touches nothing of the platform.' },
-      ],
-    },
-  },
-);
+  pureCore('src/raft/core/**/*.ts', [...importDirection('raft', MAY_IMPORT.raft), ...importDirectionInRaft('core')]),
+  pureCore('src/consumer/{core,acks,delivery,pull}/**/*.ts', importDirection('consumer', MAY_IMPORT.consumer)),
+  ],
+};
