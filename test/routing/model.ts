@@ -36,6 +36,8 @@ export interface Expectation {
   readonly responder: 'yes' | 'no' | 'unknown';
   /** Whether something without a queue group listens to exactly this subject, as a push consumer requires. */
   readonly hasExactInterest: boolean;
+  /** Also true for such interest beyond a link that denies the subject, because a wider filter may pass that link. */
+  readonly mayHaveExactInterest: boolean;
   readonly differences: ReadonlySet<Difference>;
 }
 
@@ -60,8 +62,11 @@ interface Way {
   readonly isFarInGroup: boolean;
   /** A stream import leaves the reply subject as it is, so answers stay in the importing account. */
   readonly leadsBack: boolean;
-  /** Whether the sender sees the filters here as interest in its own subject, and whether narrowed to a literal. */
-  readonly interest: 'filter' | 'literal' | 'none';
+  /**
+   * The subject with `?` for each token that no import has narrowed to a literal. Undefined: the sender does not see the
+   * filters here as interest in its own subject.
+   */
+  readonly interest: string | undefined;
   /** Members by queue name. A service import, or a mapping behind a link, makes a new message with new groups. */
   readonly groups: Map<string, Arrival[]>;
 }
@@ -76,7 +81,7 @@ export function expectation(world: World, sending: Sending): Expectation {
   const rivals: Arrival[][] = [];
   const differences = new Set<Difference>();
   const handledAtReference: Way[] = [];
-  const found = { exactInterest: false, farHandler: false };
+  const found = { exactInterest: [] as Way['fate'][], farHandler: false };
 
   /** The message enters an account: from its sender, over a link, or through a service import. */
   function enter(place: Place, subject: string, way: Way, { isMapped = true, isRequest = false } = {}): void {
@@ -107,7 +112,7 @@ export function expectation(world: World, sending: Sending): Expectation {
         continue;
       }
       const fate = isRequest && way.fate === 'sure' ? 'maybe' : way.fate;
-      const interest = way.interest === 'filter' && isLiteral(each.from) ? 'literal' : way.interest;
+      const interest = way.interest === undefined ? undefined : renamed(each, way.interest);
       arrive(each.target, renamed(each, subject), { ...way, fate, interest, cameFrom: undefined, leadsBack: false });
       const isLinked = world.links.some(({ hub, spoke }) => hub === each.target || spoke === each.target);
       const hasTwin = imports.some(
@@ -140,7 +145,7 @@ export function expectation(world: World, sending: Sending): Expectation {
       if (isUp && place.site.isReference && matches(deniedDown ?? '', subject)) differences.add('deniedBothWays');
       const further = { ...way, cameFrom: place, isFromHub: !isUp, isFar: true, isFarInGroup: true };
       const isDenied = denied !== undefined && matches(denied, subject);
-      enter(to, subject, isDenied ? { ...further, fate: 'lost', interest: 'none' } : further);
+      enter(to, subject, isDenied ? { ...further, fate: 'lost' } : further);
     }
   }
 
@@ -152,11 +157,13 @@ export function expectation(world: World, sending: Sending): Expectation {
     if (way.isFromHub && site.isReference && site.nodes > 1) differences.add('everyNode');
   }
 
-  function noteInterest(filter: string, { interest }: Way): void {
-    if (interest === 'literal' || (interest === 'filter' && isLiteral(filter))) found.exactInterest = true;
+  function noteInterest(filter: string, { interest, fate }: Way): void {
+    const isNarrow = (token: string, i: number): boolean => token !== '?' || isLiteral(filter.split('.')[i] ?? '>');
+    if (interest?.split('.').every(isNarrow) === true) found.exactInterest.push(fate);
   }
 
-  enter(sending.place, sending.subject, { ...START, groups: new Map() }, { isMapped: sending.byClient });
+  const interest = sending.subject.replace(/[^.]+/g, '?');
+  enter(sending.place, sending.subject, { ...START, interest, groups: new Map() }, { isMapped: sending.byClient });
   for (const { groups } of handledAtReference) {
     if ([...groups.values()].flat().some(({ way }) => way.isFarInGroup)) differences.add('namedGroups');
   }
@@ -172,7 +179,8 @@ export function expectation(world: World, sending: Sending): Expectation {
       most: choices.filter(({ able }) => able.some(isAnswered)).length,
     },
     responder: choices.some(({ isOptional }) => !isOptional) ? 'yes' : unsure,
-    hasExactInterest: found.exactInterest,
+    hasExactInterest: found.exactInterest.some((fate) => fate !== 'lost'),
+    mayHaveExactInterest: found.exactInterest.length > 0,
     differences,
   };
 }
@@ -184,7 +192,6 @@ const START = {
   isFar: false,
   isFarInGroup: false,
   leadsBack: true,
-  interest: 'filter',
 } as const;
 
 function mappingOf({ mappings }: World, place: Place, subject: string): Mapping | undefined {
@@ -192,13 +199,13 @@ function mappingOf({ mappings }: World, place: Place, subject: string): Mapping 
 }
 
 function anew(way: Way): Way {
-  return { ...way, groups: new Map(), isFarInGroup: false, interest: 'none' };
+  return { ...way, groups: new Map(), isFarInGroup: false, interest: undefined };
 }
 
 /** Members at the sender's site come first. The copy may be lost if it can go to a member that does not get it. */
 function choiceAmong(arrivals: readonly Arrival[]): { readonly able: Arrival[]; readonly isOptional: boolean } {
   const near = arrivals.filter(({ way }) => !way.isFarInGroup);
-  const considered = near.some(({ way }) => way.fate === 'sure') ? near : arrivals;
+  const considered = near.length > 0 && near.every(({ way }) => way.fate === 'sure') ? near : arrivals;
   return {
     able: considered.filter(({ way }) => way.fate !== 'lost'),
     isOptional: considered.some(({ way }) => way.fate !== 'sure'),

@@ -10,7 +10,7 @@ export interface Outcome {
   noResponders: number;
 }
 
-export type Wanted = Omit<Expectation, 'subject' | 'hasExactInterest'>;
+export type Wanted = Omit<Expectation, 'subject' | 'hasExactInterest' | 'mayHaveExactInterest'>;
 
 const NOTHING: Wanted = { copies: [], answers: { least: 0, most: 0 }, responder: 'unknown', differences: new Set() };
 
@@ -34,7 +34,8 @@ export function wantedOf(world: World, probe: Probe): Wanted {
       probe.kind === 'push' ? { subject: pushesTo, storedAs: feedSubject('push') } : { subject: republishesTo };
     const expected = expectation(world, { place, byClient: false, ...sending });
     const isSent = probe.kind === 'republish' || expected.hasExactInterest;
-    return { ...NOTHING, copies: isSent ? expected.copies : [], differences: expected.differences };
+    const unsure = expected.mayHaveExactInterest ? expected.copies.map((copy) => ({ ...copy, isOptional: true })) : [];
+    return { ...NOTHING, copies: isSent ? expected.copies : unsure, differences: expected.differences };
   }
   const { client, subject, kind } = probe;
   const expected = expectation(world, { place: client.place, subject, byClient: true });
