@@ -7,7 +7,7 @@ import type { ReplicatedState } from '../replicated-state.ts';
 import type { StreamClock } from '../stream-clock.ts';
 
 /** Most messages checked at once, or removed by one operation, so that either takes only a few milliseconds. */
-const MAX_BELOW = 50_000;
+const MAX_BELOW = 10_000;
 const MAX_SINGLE = 2048;
 
 export interface ExpiredMessages {
