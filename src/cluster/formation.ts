@@ -39,6 +39,8 @@ const ANYBODY_AFTER_MS = 6000;
 const REQUEST_TIMEOUT_MS = 1500;
 /** Wait between two attempts, drawn from [min, 2 min), so that competing nodes don't repeat at the same time. */
 const RETRY_MS = 200;
+/** Each failed attempt doubles that wait, up to this many times: on slow machines, attempts would overlap for ever. */
+const MAX_DOUBLINGS = 4;
 const META_ID_CHARS = 16;
 
 export interface FormationOptions {
@@ -58,6 +60,8 @@ export class Formation {
   #done = false;
   #timer: Timer | undefined;
   #highestRound = 0;
+  /** Attempts in a row that formed no group. */
+  #failures = 0;
 
   constructor(options: FormationOptions) {
     this.#options = options;
@@ -80,12 +84,13 @@ export class Formation {
     try {
       const participants = this.#participants();
       if (participants !== undefined) await this.#attempt(participants);
+      this.#failures = participants === undefined ? 0 : this.#failures + 1;
     } finally {
       this.#attempting = false;
     }
     if (this.#isDone()) return;
     this.#timer?.cancel();
-    const delayMs = RETRY_MS * (1 + this.#options.runtime.random());
+    const delayMs = RETRY_MS * 2 ** Math.min(this.#failures, MAX_DOUBLINGS) * (1 + this.#options.runtime.random());
     this.#timer = this.#options.runtime.after(delayMs, () => void this.reconsider());
   }
 
@@ -124,7 +129,8 @@ export class Formation {
     const promises = await this.#ask(nodes, { step: 'prepare', ballot, value: undefined });
     if (promises.size < quorum || this.#isDone()) return;
     const value = highestAccepted(promises.values()) ?? this.#newGroup(self, [...promises.keys()]);
-    const acceptances = await this.#ask([...promises.keys()], { step: 'accept', ballot, value });
+    // Also nodes whose promise is missing: an earlier value may name them as voters, and only acceptors can open it.
+    const acceptances = await this.#ask(nodes, { step: 'accept', ballot, value });
     if (acceptances.size < quorum || this.#isDone()) return;
     logger.info({ metaId: value.id, voters: value.voters, round }, 'meta.agreed');
     await this.#ask(nodes, { step: 'formed', ballot, value });
