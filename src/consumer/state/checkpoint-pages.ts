@@ -107,6 +107,8 @@ export class CheckpointPages {
         list.advance();
         return false;
       }
+      // A sequence of a list is often one byte, but takes as long to encode as many.
+      if (list !== undefined) bytes += LIST_PAGE_SEQS * Float64Array.BYTES_PER_ELEMENT;
       const page = this.#nextPage();
       if (page === undefined) return true;
       if (page.value === undefined) sink.delete(page.key);

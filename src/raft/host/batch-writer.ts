@@ -81,8 +81,16 @@ export class BatchWriter {
       if (group.isInUse && group.needsDisk) writes.push([group, group.collect(batch)]);
     }
     this.#waiting = renewedIfEmpty(this.#waiting);
-    if (!batch.isEmpty) void this.#commit(batch, writes);
-    else for (const [group, write] of writes) group.written(write);
+    if (batch.isEmpty) this.#completeAtOnce(writes);
+    else void this.#commit(batch, writes);
+  }
+
+  /** Nothing waits for the disk here, so all slices of a checkpoint could follow each other in one turn. */
+  #completeAtOnce(writes: Writes): void {
+    for (const [group, write] of writes) {
+      if (group.needsDisk) this.#postpone();
+      group.written(write);
+    }
   }
 
   /** False if any waiting write needs a free disk, so that overlapping batches can't put it off for ever. */
