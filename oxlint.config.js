@@ -50,7 +50,10 @@ function importDirection(folder, allowed) {
     message: `${folder}/ must not import ${other}/.`,
   }));
   for (const other of allowed.filter((name) => name !== 'base')) {
-    patterns.push({ group: [`../**/${other}/**`, `!../**/${other}/index.ts`], message: `Import ${other}/ through its index.ts.` });
+    patterns.push({
+      group: [`../**/${other}/**`, `!../**/${other}/index.ts`],
+      message: `Import ${other}/ through its index.ts.`,
+    });
   }
   return patterns;
 }
@@ -114,20 +117,23 @@ export default {
   ignorePatterns: ['src/cluster/generated/'],
   rules: RULES_FOR_ALL,
   overrides: [
-  { files: ['**/*.ts'], rules: RULES_FOR_TYPESCRIPT },
-  { files: ['**/*.{js,cjs}'], rules: RULES_FOR_JAVASCRIPT },
-  { files: ['bin/*.js', '**/*.cjs'], env: { node: true }, rules: { 'typescript/no-require-imports': 'off' } },
-  { files: ['src/server/monitoring/console/assets/*.js'], globals: BROWSER },
-  ...Object.entries(MAY_IMPORT).map(([folder, allowed]) => restrictImports(folder, importDirection(folder, allowed))),
-  ...RAFT_FOLDERS.map((folder) =>
-    restrictImports(`raft/${folder}`, [...importDirection('raft', MAY_IMPORT.raft), ...importDirectionInRaft(folder)]),
-  ),
-  restrictImports('tool', importDirection('tool', ['base', 'archive'])),
-  restrictImports('server', FROM_SERVER),
-  ...Object.entries(SERVER_MAY_IMPORT).map(([folder, allowed]) =>
-    restrictImports(`server/${folder}`, [...FROM_SERVER, ...importDirectionInServer(folder, allowed)]),
-  ),
-  pureCore('src/raft/core/**/*.ts', [...importDirection('raft', MAY_IMPORT.raft), ...importDirectionInRaft('core')]),
-  pureCore('src/consumer/{core,acks,delivery,pull}/**/*.ts', importDirection('consumer', MAY_IMPORT.consumer)),
+    { files: ['**/*.ts'], rules: RULES_FOR_TYPESCRIPT },
+    { files: ['**/*.{js,cjs}'], rules: RULES_FOR_JAVASCRIPT },
+    { files: ['bin/*.js', '**/*.cjs'], env: { node: true }, rules: { 'typescript/no-require-imports': 'off' } },
+    { files: ['src/server/monitoring/console/assets/*.js'], globals: BROWSER },
+    ...Object.entries(MAY_IMPORT).map(([folder, allowed]) => restrictImports(folder, importDirection(folder, allowed))),
+    ...RAFT_FOLDERS.map((folder) =>
+      restrictImports(`raft/${folder}`, [
+        ...importDirection('raft', MAY_IMPORT.raft),
+        ...importDirectionInRaft(folder),
+      ]),
+    ),
+    restrictImports('tool', importDirection('tool', ['base', 'archive'])),
+    restrictImports('server', FROM_SERVER),
+    ...Object.entries(SERVER_MAY_IMPORT).map(([folder, allowed]) =>
+      restrictImports(`server/${folder}`, [...FROM_SERVER, ...importDirectionInServer(folder, allowed)]),
+    ),
+    pureCore('src/raft/core/**/*.ts', [...importDirection('raft', MAY_IMPORT.raft), ...importDirectionInRaft('core')]),
+    pureCore('src/consumer/{core,acks,delivery,pull}/**/*.ts', importDirection('consumer', MAY_IMPORT.consumer)),
   ],
 };

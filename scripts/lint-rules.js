@@ -41,7 +41,12 @@ const WITH_TYPES = `
 `;
 
 function asErrors(names, prefix = '') {
-  return Object.fromEntries(names.trim().split(/\s+/).map((name) => [prefix + name, 'error']));
+  return Object.fromEntries(
+    names
+      .trim()
+      .split(/\s+/)
+      .map((name) => [prefix + name, 'error']),
+  );
 }
 
 export const RULES_FOR_ALL = {
@@ -54,8 +59,14 @@ export const RULES_FOR_JAVASCRIPT = asErrors(JAVASCRIPT);
 
 export const RULES_FOR_TYPESCRIPT = {
   ...asErrors(WITH_TYPES, 'typescript/'),
-  'typescript/no-floating-promises': ["error", {"allowForKnownSafeCalls": [{"from": "package", "package": "node:test", "name": ["test", "describe", "it"]}]}],
-  'typescript/restrict-plus-operands': ["error", {"allowAny": false, "allowBoolean": false, "allowNullish": false, "allowNumberAndString": false, "allowRegExp": false}],
-  'typescript/restrict-template-expressions': ["error", {"allowNumber": true}],
-  'typescript/return-await': ["error", "error-handling-correctness-only"],
+  'typescript/no-floating-promises': [
+    'error',
+    { allowForKnownSafeCalls: [{ from: 'package', package: 'node:test', name: ['test', 'describe', 'it'] }] },
+  ],
+  'typescript/restrict-plus-operands': [
+    'error',
+    { allowAny: false, allowBoolean: false, allowNullish: false, allowNumberAndString: false, allowRegExp: false },
+  ],
+  'typescript/restrict-template-expressions': ['error', { allowNumber: true }],
+  'typescript/return-await': ['error', 'error-handling-correctness-only'],
 };

@@ -170,7 +170,8 @@ export class GroupStorage {
   }
 
   cachedRecord(index: LogIndex): Buffer | undefined {
-    const loose = this.#memory === undefined ? this.#cached.get(index)?.record : this.#memory.getNow(entryKey(this.group, index));
+    const loose =
+      this.#memory === undefined ? this.#cached.get(index)?.record : this.#memory.getNow(entryKey(this.group, index));
     return loose ?? this.cold.packs.cachedEntry(index)?.record;
   }
 

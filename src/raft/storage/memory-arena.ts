@@ -104,7 +104,8 @@ export class MemoryArena {
   #slabFor(length: number): Slab {
     if (this.#open !== undefined && this.#open.usedBytes + length <= SLAB_BYTES) return this.#open;
     const bytes = Math.max(SLAB_BYTES, length);
-    const memory = (bytes === SLAB_BYTES ? this.#spare.pop() : undefined) ?? new ArrayBuffer(bytes, { maxByteLength: bytes });
+    const memory =
+      (bytes === SLAB_BYTES ? this.#spare.pop() : undefined) ?? new ArrayBuffer(bytes, { maxByteLength: bytes });
     this.#open = { memory, values: new Set(), usedBytes: 0, liveBytes: 0 };
     this.#slabs.add(this.#open);
     return this.#open;
