@@ -44,7 +44,7 @@ test('links in the documentation lead to pages and headings that exist', () => {
 });
 
 test('source files named in docs/internals exist', () => {
-  const sources = filesIn('src', '.ts');
+  const sources = [...filesIn('src', '.ts'), ...filesIn('test', '.ts')].map((source) => `/${source}`);
   const missing: string[] = [];
   for (const page of PAGES.filter((name) => name.startsWith(join('docs', 'internals')))) {
     const text = readFileSync(join(ROOT, page), 'utf8');
