@@ -437,6 +437,7 @@ export class Server {
       await node.storage.close();
     }
     await this.#frontEnd.close();
+    this.#routing.router.close();
     await this.#monitoring?.close();
     this.#clockReport?.close();
     this.#metrics.close();

@@ -3,7 +3,7 @@
  * nodes. The server starts, watches and stops all of that through this class.
  */
 import type { Logger } from '../../base/logger.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP } from '../../raft/index.ts';
 import type { BatchLimits } from '../../stream/index.ts';
@@ -300,8 +300,10 @@ export class JetStreamService {
 
   /** Resolves once all publishes that arrived at this node are answered, or no answer can be expected any more. */
   async publishesAnswered(): Promise<void> {
-    const patience = new Promise<void>((resolve) => this.#options.runtime.after(ANSWER_PATIENCE_MS, resolve));
+    let timer: Timer | undefined;
+    const patience = new Promise<void>((resolve) => (timer = this.#options.runtime.after(ANSWER_PATIENCE_MS, resolve)));
     await Promise.race([this.#captures.allSettled(), patience]);
+    timer?.cancel();
   }
 
   /**

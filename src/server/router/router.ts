@@ -130,6 +130,11 @@ export class SubjectRouter implements Router {
     }));
   }
 
+  /** Call this when no connection is left. */
+  close(): void {
+    this.#serviceImports.close();
+  }
+
   /** Registers a connection, so that `noResponders` finds it. */
   attach(subscriber: Subscriber): void {
     this.#subscribers.set(subscriber.connectionId, subscriber);

@@ -85,6 +85,12 @@ export class ReplyTable {
     this.#timer = undefined;
   }
 
+  closeAll(): void {
+    this.#open.clear();
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
   /** Closes the temporary subject of a request that has no responder after all. Undefined: it was closed already. */
   takeBack(subject: string): OpenReply | undefined {
     const opened = this.find(subject.slice(this.prefix.length));

@@ -64,6 +64,11 @@ export class ServiceImports {
     };
   }
 
+  /** Stops waiting for answers. */
+  close(): void {
+    for (const { replies } of this.#surroundings.waysBack.values()) replies.closeAll();
+  }
+
   /**
    * Returns the original reply subject, and its account, for which the temporary `subject` stands in `account`.
    * Undefined: this node knows none.
@@ -209,6 +214,7 @@ class WayBack implements Subscriber {
 
   close(): void {
     this.#unsubscribe();
+    this.replies.closeAll();
     this.#surroundings.waysBack.delete(this.replies.prefix);
     this.#reverse?.close();
   }
