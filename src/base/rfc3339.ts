@@ -18,30 +18,34 @@ export function formatRfc3339(timestampUs: number): string {
 
 /** Longest text that `writeRfc3339` writes. */
 export const MAX_RFC3339_BYTES = 32;
-const US_PER_DAY = 86_400_000_000;
+const US_PER_SECOND = 1_000_000;
+const SECONDS_PER_DAY = 86_400;
+const DATE_BYTES = 11;
 const ZERO = 0x30;
-/** The last day written, because consecutive times are mostly on the same day. */
+/** Date and time of day that were written last, because consecutive times are mostly close to each other. */
+const written = Buffer.from(ZERO_TIME.slice(0, -1), 'latin1');
 let writtenDay = -1;
-let writtenDate = '';
+let writtenSecond = -1;
+
+function setWritten(second: number): void {
+  const day = Math.floor(second / SECONDS_PER_DAY);
+  if (day !== writtenDay) written.write(new Date(second * 1000).toISOString(), 0, DATE_BYTES, 'latin1');
+  const ofDay = second - day * SECONDS_PER_DAY;
+  writePaddedDecimal(written, DATE_BYTES, Math.floor(ofDay / 3600), 2);
+  writePaddedDecimal(written, DATE_BYTES + 3, Math.floor(ofDay / 60) % 60, 2);
+  writePaddedDecimal(written, DATE_BYTES + 6, ofDay % 60, 2);
+  writtenDay = day;
+  writtenSecond = second;
+}
 
 /** Writes the text of `formatRfc3339` to `target` at `at`. Returns where it ends. */
 export function writeRfc3339(target: Buffer, at: number, timestampUs: number): number {
-  const day = Math.floor(timestampUs / US_PER_DAY);
   if (timestampUs <= 0) return at + target.write(formatRfc3339(timestampUs), at, 'latin1');
-  if (day !== writtenDay) {
-    writtenDay = day;
-    writtenDate = new Date((day * US_PER_DAY) / 1000).toISOString().slice(0, 11);
-  }
-  let to = at;
-  for (let i = 0; i < writtenDate.length; i++) target[to++] = writtenDate.charCodeAt(i);
-  const us = timestampUs - day * US_PER_DAY;
-  const seconds = Math.floor(us / 1_000_000);
-  to = writePaddedDecimal(target, to, Math.floor(seconds / 3600), 2);
-  target[to++] = 0x3a;
-  to = writePaddedDecimal(target, to, Math.floor(seconds / 60) % 60, 2);
-  target[to++] = 0x3a;
-  to = writePaddedDecimal(target, to, seconds % 60, 2);
-  const micros = us - seconds * 1_000_000;
+  const second = Math.floor(timestampUs / US_PER_SECOND);
+  if (second !== writtenSecond) setWritten(second);
+  target.set(written, at);
+  let to = at + written.length;
+  const micros = (timestampUs - second * US_PER_SECOND) | 0;
   if (micros !== 0) {
     target[to++] = 0x2e;
     to = writePaddedDecimal(target, to, micros, 6);

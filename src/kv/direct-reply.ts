@@ -1,5 +1,4 @@
 /** Owns the replies to direct gets: stored messages with the stream's own headers added, and statuses. */
-import type { TimestampUs } from '../base/brand.ts';
 import { copyBytes, writeDecimal } from '../base/byte-writing.ts';
 import { AddedHeaders } from '../base/header-block.ts';
 import { replyRun, REPLY_PREFIX_BYTES, writeReplyPrefix } from '../base/reply-run.ts';
@@ -51,10 +50,6 @@ export function endOfBatchReply(progress: BatchProgress, upToSeq?: number): Buff
 export class ReplyWriter {
   /** Start of a reply to a message without headers, up to and including `Nats-Subject: `. */
   readonly #head: Buffer;
-  /** The header line with the time of the last message; for batches also with the name of the next header. */
-  #timeLine = Buffer.alloc(0);
-  #timeAndPendingLine = Buffer.alloc(0);
-  #timeUs = -1;
   /** The replies are in `buffer[0, end)`. */
   buffer = Buffer.alloc(0);
   end = 0;
@@ -117,14 +112,12 @@ export class ReplyWriter {
     at = copyBytes(target, at, source, subjectStart, headersStart);
     at = copyBytes(target, at, SEQUENCE_LINE, 0, SEQUENCE_LINE.length);
     at = writeDecimal(target, at, message.seq);
-    if (message.timestampUs !== this.#timeUs) this.#setTime(message.timestampUs);
     // For whole buffers `set` is faster than `copy`, which creates a view first.
-    if (progress === undefined) {
-      target.set(this.#timeLine, at);
-      at += this.#timeLine.length;
-    } else {
-      target.set(this.#timeAndPendingLine, at);
-      at = writeDecimal(target, at + this.#timeAndPendingLine.length, progress.numPending);
+    target.set(TIME_LINE, at);
+    at = writeRfc3339(target, at + TIME_LINE.length, message.timestampUs);
+    if (progress !== undefined) {
+      target.set(PENDING_LINE, at);
+      at = writeDecimal(target, at + PENDING_LINE.length, progress.numPending);
       at = copyBytes(target, at, LAST_LINE, 0, LAST_LINE.length);
       at = writeDecimal(target, at, progress.lastSeq);
     }
@@ -133,15 +126,5 @@ export class ReplyWriter {
     at = copyBytes(target, at, source, payloadStart, end);
     writeReplyPrefix(target, this.end, headersBytes, at - bodyStart);
     this.end = at;
-  }
-
-  /** Formats the time once for all messages of an entry, which share it. */
-  #setTime(timestampUs: TimestampUs): void {
-    this.#timeUs = timestampUs;
-    const line = Buffer.alloc(TIME_LINE.length + MAX_RFC3339_BYTES + PENDING_LINE.length);
-    const lineEnd = writeRfc3339(line, copyBytes(line, 0, TIME_LINE, 0, TIME_LINE.length), timestampUs);
-    const end = copyBytes(line, lineEnd, PENDING_LINE, 0, PENDING_LINE.length);
-    this.#timeLine = line.subarray(0, lineEnd);
-    this.#timeAndPendingLine = line.subarray(0, end);
   }
 }
