@@ -125,3 +125,10 @@ export function writeVarint(target: Buffer, at: number, value: number): number {
   target[to] = rest;
   return to + 1;
 }
+
+/** A copy of `source[start, end)` that may be kept for long. One from Node's pool would keep 8 KiB alive. */
+export function lastingCopy(source: Buffer, start = 0, end = source.length): Buffer {
+  const copy = Buffer.alloc(end - start);
+  copyBytes(copy, 0, source, start, end);
+  return copy;
+}

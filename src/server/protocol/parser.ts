@@ -84,7 +84,7 @@ export class ProtocolParser {
   #needed = 0;
 
   /** The control line of the last PUB or HPUB, including its LF, and the offsets of its parts. */
-  readonly #line = Buffer.allocUnsafe(REMEMBERED_LINE_BYTES);
+  readonly #line = Buffer.allocUnsafeSlow(REMEMBERED_LINE_BYTES);
   #lineBytes = 0;
   readonly #lineParts = { subjectStart: 0, subjectEnd: 0, replyStart: 0, replyEnd: 0, headers: 0, total: 0 };
 

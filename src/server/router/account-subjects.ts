@@ -118,7 +118,7 @@ export class AccountSubjects implements Flushable {
       this.#services.add(Buffer.from(buffer.subarray(start, start + decidedBytes)), result);
       return result;
     }
-    this.#cache.store(buffer, start, end, { result, byPrefix: scope === 'prefix' });
+    this.#cache.store(buffer, start, end, { result, byPrefix: scope === 'prefix', generation: this.#generation });
     return result;
   }
 

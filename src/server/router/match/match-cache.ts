@@ -5,6 +5,7 @@
  * Keys are whole subjects, or prefixes including the last dot. Replies go to inboxes whose last token is never used
  * again. If no subscription distinguishes such tokens, one entry serves all subjects with the prefix.
  */
+import { lastingCopy } from '../../../base/byte-writing.ts';
 import { equalBytes } from '../../protocol/index.ts';
 import type { MatchResult } from './match-result.ts';
 
@@ -15,6 +16,8 @@ const MAX_SLOTS = 16 * 1024;
  * would fill the memory.
  */
 const MAX_TARGETS = 1_000_000;
+/** Slots checked for each new entry. A result that is no longer valid may keep closed connections in memory. */
+const SWEPT_PER_STORE = 16;
 const DOT = 0x2e;
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
@@ -29,6 +32,7 @@ export class MatchCache {
   #slots: (Entry | undefined)[] = new Array<Entry | undefined>(INITIAL_SLOTS).fill(undefined);
   #count = 0;
   #targets = 0;
+  #nextSwept = 0;
   /** For the subject of the last look-up: its hash, the hash of its prefix, and the end of the prefix. */
   #subjectHash = 0;
   #prefixHash = 0;
@@ -60,13 +64,14 @@ export class MatchCache {
     buffer: Buffer,
     start: number,
     end: number,
-    entry: { readonly result: MatchResult; readonly byPrefix: boolean },
+    entry: { readonly result: MatchResult; readonly byPrefix: boolean; readonly generation: number },
   ): void {
+    this.#sweep(entry.generation);
     if (this.#count * 2 > this.#slots.length && this.#slots.length < MAX_SLOTS) this.#grow();
     this.#hash(buffer, start, end);
     if (this.#prefixEnd === end) return;
     const hash = entry.byPrefix ? this.#prefixHash : this.#subjectHash;
-    const key = Buffer.from(buffer.subarray(start, entry.byPrefix ? this.#prefixEnd : end));
+    const key = lastingCopy(buffer, start, entry.byPrefix ? this.#prefixEnd : end);
     if (this.#targets + entry.result.targets > MAX_TARGETS) this.clear();
     this.#place({ hash, key, result: entry.result });
   }
@@ -83,6 +88,18 @@ export class MatchCache {
     this.#slots.fill(undefined);
     this.#count = 0;
     this.#targets = 0;
+  }
+
+  #sweep(generation: number): void {
+    const slots = this.#slots;
+    for (let left = SWEPT_PER_STORE; left > 0; left--) {
+      const slot = (this.#nextSwept = (this.#nextSwept + 1) & (slots.length - 1));
+      const result = slots[slot]?.result;
+      if (result === undefined || result.validAt(generation)) continue;
+      slots[slot] = undefined;
+      this.#count--;
+      this.#targets -= result.targets;
+    }
   }
 
   #at(hash: number, buffer: Buffer, start: number, end: number): MatchResult | undefined {
