@@ -51,7 +51,40 @@ export interface ConsumerConfig {
   readonly metadata: Readonly<Record<string, string>>;
   /** Nothing is delivered before this time. */
   readonly pauseUntilUs?: TimestampUs | undefined;
+  /** The `millrace.` keys of the metadata that are in force; undefined if there are none. Acks are then explicit. */
+  readonly jobs?: JobSettings | undefined;
 }
+
+/** Settings that make a consumer a job queue. 0 and an empty list mean off. */
+export interface JobSettings {
+  readonly deadLetter?: DeadLetterSettings;
+  /** Delay of a nak without a delay of its own, by attempt. The last one repeats. */
+  readonly nakDelaysMs: readonly number[];
+  /** So many delayed messages don't count against `maxAckPending`. */
+  readonly maxDelayed: number;
+  /** A worker's messages are delivered again this long after its connection ended. */
+  readonly releaseAfterDisconnectMs: number;
+  readonly order?: OrderSettings;
+}
+
+export interface DeadLetterSettings {
+  /** The copy of a dead message has the subject `<prefix>.<original subject>`. */
+  readonly prefix: string;
+  readonly onMaxDeliver: boolean;
+  readonly onTerm: boolean;
+}
+
+export interface OrderSettings {
+  readonly by: OrderKey;
+  /** Most messages that may wait for their key while later messages are delivered. */
+  readonly window: number;
+}
+
+/** The part of a message that is its key. Positions of subject tokens count from 1. */
+export type OrderKey =
+  | { readonly kind: 'subject' }
+  | { readonly kind: 'tokens'; readonly positions: readonly number[] }
+  | { readonly kind: 'header'; readonly name: string };
 
 export interface SequencePair {
   readonly consumerSeq: ConsumerSeq;

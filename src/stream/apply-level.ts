@@ -8,7 +8,8 @@
  * 3: each message has a time of its own; a filter with `>` before its end matches nothing; a rollup or an expected
  *    sequence on a subject with wildcards applies to all matches; the message of a schedule cancels no schedule on its
  *    target; copied messages keep their time to live; deleting a consumer releases the messages below its start;
- *    consumers follow the stream's number of replicas; a full stream accepts a message that no consumer needs.
+ *    consumers follow the stream's number of replicas; a full stream accepts a message that no consumer needs;
+ *    streams and consumers may have settings in their metadata (base/setting-keys.ts).
  *
  * Up to level 2, an entry names a rule by its kind or by a member. From level 3 on, the header of every entry has the
  * level (entry-format.ts), and code that applies it asks `ReplicatedState.entryLevel`.

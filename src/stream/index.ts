@@ -15,6 +15,7 @@ export { createStream, type CreatedStream, type StreamEvents, type StreamOptions
 export { emptyPlacedBatch, PlacedBatchWriter } from './entries/placed-batch.ts';
 export { SeqList } from './store/seq-list.ts';
 export { requestedFilter, subjectFilter } from './store/subject-filter.ts';
+export { streamSettingsOf, withStreamSettings } from './config/stream-settings.ts';
 export { originsOf } from './config/origin-rules.ts';
 export type { SourcePosition } from './source-positions.ts';
 export type { Shortage, StoreGate } from './publish/store-gate.ts';

@@ -52,6 +52,10 @@ export interface StreamConfig {
   readonly allowBatched: boolean;
   readonly allowMsgSchedules: boolean;
   readonly persistMode: 'default' | 'async';
+  /** True if a direct get must see every write that was acknowledged before it began (`millrace.reads`). */
+  readonly linearizableReads?: boolean;
+  /** True if consumers of the account may store their dead letters here (`millrace.accept_dead_letters`). */
+  readonly acceptsDeadLetters?: boolean;
   /** True while the stream is restored from an archive. Until then it captures nothing, and clients don't see it. */
   readonly restoring?: true;
 }

@@ -169,6 +169,10 @@ export class FakeNode implements ApiBackend {
     return true;
   }
 
+  knowsNewestRules(): boolean {
+    return true;
+  }
+
   nodes(): readonly { node: NodeId; up: boolean; tags: readonly string[]; lastContactMs: number; jetstream: true }[] {
     return [...this.#cluster.nodes.keys()].map((node) => ({
       node,

@@ -7,6 +7,7 @@ export {
   withPause,
   type ConsumerConfigResult,
 } from './normalise.ts';
+export { jobSettingsOf, withJobSettings } from './job-settings.ts';
 export { isPriorityGroup } from './priority-checks.ts';
 export { checkSharing, isSourcing } from './sharing-checks.ts';
 export { checkConsumerUpdate, consumerConfigsEqual } from './update-rules.ts';

@@ -1,8 +1,11 @@
 /** Owns the form of a consumer in a backup: its configuration as in the API, and its progress. */
+import { heldInBackup } from '../../base/setting-keys.ts';
 import {
   allowedReplicas,
   checkSharing,
+  jobSettingsOf,
   normaliseConsumerConfig,
+  withJobSettings,
   type ArchivedConsumer,
   type ArchivedConsumerState,
   type ArchivedDelivery,
@@ -12,6 +15,7 @@ import { surroundingsOf } from './consumer-create.ts';
 import { CONSUMER_CREATE_REQUEST, consumerConfigJson, toConsumerConfigRequest } from './consumer-wire.ts';
 import { decodeRequest, int64, mapOf, struct, uint64 } from './decoder.ts';
 import type { Decoded } from './decoder.ts';
+import { shownMetadata } from './stream-wire.ts';
 
 const SEQUENCES = struct('SequencePair', { consumer_seq: uint64, stream_seq: uint64 });
 const DELIVERY = struct('Pending', { sequence: uint64, timestamp: int64 });
@@ -35,7 +39,7 @@ export function archivedConsumerJson({ config, state }: ArchivedConsumer): objec
     return [String(streamSeq), { Sequence: consumerSeq, Timestamp: 0 }];
   });
   return {
-    config: consumerConfigJson(config, config.metadata),
+    config: consumerConfigJson(config, shownMetadata(jobSettingsOf(config))),
     state: {
       delivered: { consumer_seq: state.deliveredConsumerSeq, stream_seq: state.deliveredStreamSeq },
       ack_floor: { consumer_seq: state.floorConsumerSeq, stream_seq: state.floorStreamSeq },
@@ -65,7 +69,13 @@ export function readArchivedConsumer(
   const fitted = { ...config, num_replicas: allowedReplicas(config.num_replicas ?? 0, at.stream.config) };
   const request = toConsumerConfigRequest(fitted, { name, generatedName: (config.name ?? '') === '' });
   const surroundings = surroundingsOf(at, name, undefined);
-  const normalised = normaliseConsumerConfig(request, surroundings, false);
+  const plain = normaliseConsumerConfig(request, surroundings, false);
+  if (!plain.ok) return { ok: false, problem: `consumer ${name}: ${plain.error.description}` };
+  const normalised = withJobSettings(plain.config, {
+    stream: at.stream.config,
+    held: heldInBackup(config.metadata),
+    rulesAreKnown: () => at.backend.knowsNewestRules(at.stream.status.voters),
+  });
   if (!normalised.ok) return { ok: false, problem: `consumer ${name}: ${normalised.error.description}` };
   const conflict = checkSharing(normalised.config, surroundings);
   if (conflict !== undefined) return { ok: false, problem: `consumer ${name}: ${conflict.description}` };

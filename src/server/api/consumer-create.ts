@@ -18,12 +18,15 @@ import {
   SUBJECT_FILTER_WITH_MANY,
 } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
+import { NOTHING_HELD } from '../../base/setting-keys.ts';
 import {
   checkConsumerUpdate,
   checkSharing,
   consumerConfigsEqual,
   isSourcing,
+  jobSettingsOf,
   normaliseConsumerConfig,
+  withJobSettings,
 } from '../../consumer/index.ts';
 import type {
   ConsumerConfig,
@@ -135,7 +138,13 @@ async function create(call: StreamCall): Promise<Answer> {
   const request =
     existing === undefined ? asked : { ...asked, ...startOf(existing, asked), ...keptOf(existing, sourcing) };
   const surroundings = surroundingsOf(call, request.name, existing?.config);
-  const normalised = normaliseConsumerConfig(request, surroundings, body.value.pedantic ?? false);
+  const plain = normaliseConsumerConfig(request, surroundings, body.value.pedantic ?? false);
+  if (!plain.ok) return failure(plain.error);
+  const normalised = withJobSettings(plain.config, {
+    stream: call.stream.config,
+    held: existing === undefined ? NOTHING_HELD : jobSettingsOf(existing.config),
+    rulesAreKnown: () => call.backend.knowsNewestRules(call.assignment.members),
+  });
   if (!normalised.ok) return failure(normalised.error);
 
   const refusal = checkAction(action, existing, normalised.config);

@@ -12,6 +12,7 @@ import type { Decoded, SentTime } from './decoder.ts';
 import { strings } from './stream-wire.ts';
 import { formatAsSent } from '../../base/go-time.ts';
 import { formatRfc3339 } from '../../base/rfc3339.ts';
+import { withoutActive } from '../../base/setting-keys.ts';
 import { msToNanos, nanosToMs } from './wire.ts';
 
 const NS_PER_US = 1000;
@@ -102,7 +103,7 @@ export function toConsumerConfigRequest(
     headersOnly: json.headers_only ?? false,
     numReplicas: json.num_replicas ?? 0,
     memStorage: json.mem_storage ?? false,
-    metadata: json.metadata ?? {},
+    metadata: withoutActive(json.metadata ?? {}),
     ...ackingOf(json),
     ...deliveryOf(json),
     ...featuresOf(json),

@@ -4,8 +4,16 @@
  * account.
  */
 import { noSuitablePeers, STREAM_NAME_IN_USE, SUBJECTS_OVERLAP } from '../../base/api-errors.ts';
+import { NOTHING_HELD } from '../../base/setting-keys.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
-import { checkStreamCreate, normaliseStreamConfig, streamConfigsEqual, overlapWith } from '../../stream/index.ts';
+import {
+  checkStreamCreate,
+  normaliseStreamConfig,
+  streamConfigsEqual,
+  streamSettingsOf,
+  overlapWith,
+  withStreamSettings,
+} from '../../stream/index.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import { failure } from './call.ts';
 import type { Answer, Call, Endpoint } from './call.ts';
@@ -45,10 +53,14 @@ export const STREAM_CREATE: Endpoint = {
   },
 };
 
-async function create(call: Call, config: StreamConfig): Promise<Created> {
+async function create(call: Call, wanted: StreamConfig): Promise<Created> {
   const { backend, account } = call;
   await backend.catalogueBarrier();
-  const existing = backend.catalogue.stream(account, config.name);
+  const existing = backend.catalogue.stream(account, wanted.name);
+  const held = existing === undefined ? NOTHING_HELD : streamSettingsOf(assignedConfig(existing));
+  const settled = withStreamSettings(wanted, held, () => backend.knowsNewestRules([]));
+  if (!settled.ok) return { refusal: failure(settled.error) };
+  const { config } = settled;
   if (existing !== undefined) return sameOrRefused(existing, config);
   const noRoom = checkRoom(backend, account, config);
   if (noRoom !== undefined) {

@@ -3,7 +3,7 @@ import type { NodeId, TimestampUs } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import type { GroupStatus, PeerStatus } from '../../raft/index.ts';
-import type { StreamConfig } from '../../stream/index.ts';
+import { streamSettingsOf, type StreamConfig } from '../../stream/index.ts';
 import type { ApiBackend, LocalStream } from './backend.ts';
 import { originsJson } from './origins-json.ts';
 import { dynamicMetadata, placementJson, streamConfigJson, streamStateJson } from './stream-wire.ts';
@@ -23,7 +23,7 @@ export function streamInfoJson(
 ): object {
   const { stream } = local;
   return {
-    config: streamConfigJson(stream.config, dynamicMetadata(stream.config.metadata, backend.serverVersion)),
+    config: streamConfigJson(stream.config, dynamicMetadata(streamSettingsOf(stream.config), backend.serverVersion)),
     created: formatRfc3339(assignment.createdUs),
     state: streamStateJson(stream.state(), details),
     domain: backend.domain || undefined,

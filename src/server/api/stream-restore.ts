@@ -18,8 +18,9 @@ import {
 } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
 import { UnavailableError } from '../../base/errors.ts';
+import { heldInBackup } from '../../base/setting-keys.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
-import { normaliseStreamConfig } from '../../stream/index.ts';
+import { normaliseStreamConfig, withStreamSettings } from '../../stream/index.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import { encodeError, encodeSuccess } from './answer-envelope.ts';
 import { decodeBody, failure, isEmptyBody, success } from './call.ts';
@@ -90,7 +91,9 @@ function prepare(call: Call): Prepared {
   if ((json.name ?? '') !== '' && json.name !== name) return { ok: false, error: STREAM_NAME_MISMATCH };
   if (/[\\/]/.test(name)) return { ok: false, error: STREAM_NAME_HAS_SEPARATORS };
   const request = toStreamConfigRequest({ ...json, name });
-  return normaliseStreamConfig(request, configLimits(call.backend, call.account, request.numReplicas), false);
+  const plain = normaliseStreamConfig(request, configLimits(call.backend, call.account, request.numReplicas), false);
+  if (!plain.ok) return plain;
+  return withStreamSettings(plain.config, heldInBackup(json.metadata), () => call.backend.knowsNewestRules([]));
 }
 
 async function findMirror({ backend, account, args }: Call): Promise<Begun> {

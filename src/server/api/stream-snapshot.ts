@@ -1,10 +1,11 @@
 /** Owns STREAM.SNAPSHOT: answers the request. The backup itself is sent separately. */
 import { BAD_REQUEST, SNAPSHOT_SUBJECT_INVALID } from '../../base/api-errors.ts';
 import { hasWildcards, isValidSubject } from '../../base/subjects.ts';
+import { streamSettingsOf } from '../../stream/index.ts';
 import { decodeBody, failure, isEmptyBody, success } from './call.ts';
 import type { Endpoint } from './call.ts';
 import { flag, int, text } from './decoder.ts';
-import { sortedByKey, streamConfigJson, streamStateJson } from './stream-wire.ts';
+import { shownMetadata, streamConfigJson, streamStateJson } from './stream-wire.ts';
 
 const REQUEST = {
   rootType: 'JSApiStreamSnapshotRequest',
@@ -45,7 +46,7 @@ export const STREAM_SNAPSHOT: Endpoint = {
       windowBytes: Math.max(chunkBytes, clamp(window || DEFAULT_WINDOW_BYTES, KIB, 32 * MIB)),
     });
     return success({
-      config: streamConfigJson(stream.config, sortedByKey(stream.config.metadata)),
+      config: streamConfigJson(stream.config, shownMetadata(streamSettingsOf(stream.config))),
       state: streamStateJson(stream.state(), {}),
     });
   },

@@ -17,7 +17,9 @@ import {
   normaliseStreamConfig,
   samePlacement,
   streamConfigsEqual,
+  streamSettingsOf,
   overlapWith,
+  withStreamSettings,
 } from '../../stream/index.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import { failure } from './call.ts';
@@ -67,7 +69,10 @@ async function update(call: Call, wanted: StreamConfig): Promise<Updated> {
   const current = assignedConfig(existing);
   const checked = checkStreamUpdate(current, wanted);
   if (!checked.ok) return { refusal: failure(checked.error) };
-  const { config } = checked;
+  const rulesAreKnown = (): boolean => backend.knowsNewestRules(existing.members);
+  const settled = withStreamSettings(checked.config, streamSettingsOf(current), rulesAreKnown);
+  if (!settled.ok) return { refusal: failure(settled.error) };
+  const { config } = settled;
   if (streamConfigsEqual(current, config)) return { assignment: existing };
   const refusal = await checkSurroundings(call, existing, config);
   if (refusal !== undefined) return { refusal };

@@ -13,6 +13,7 @@ import type { LongJson } from './long-json.ts';
 import type { Decoded, SentTime, Shape } from './decoder.ts';
 import { formatAsSent } from '../../base/go-time.ts';
 import { formatRfc3339 } from '../../base/rfc3339.ts';
+import { withActive, withoutActive, type HeldSettings } from '../../base/setting-keys.ts';
 import { msToNanos, nanosToMs } from './wire.ts';
 
 const SUBJECT_TRANSFORM = { src: text, dest: text } as const;
@@ -123,7 +124,7 @@ function basicsOf(json: StreamConfigJson): Omit<StreamConfig, Feature> {
       inactiveThresholdMs: nanosToMs(json.consumer_limits?.inactive_threshold ?? 0),
       maxAckPending: json.consumer_limits?.max_ack_pending ?? 0,
     },
-    metadata: json.metadata ?? {},
+    metadata: withoutActive(json.metadata ?? {}),
   };
 }
 
@@ -257,18 +258,21 @@ export function placementJson(placement: NonNullable<StreamConfig['placement']>)
   return { cluster: placement.cluster || undefined, tags: placement.tags.length > 0 ? placement.tags : undefined };
 }
 
-/**
- * The stored metadata plus the answering server's version and API level. Used in answers about a single stream or
- * consumer, not in lists.
- */
-export function dynamicMetadata(
-  stored: Readonly<Record<string, string>>,
-  serverVersion: string,
-): Readonly<Record<string, string>> {
-  return sortedByKey({ ...stored, [SERVER_LEVEL_KEY]: String(API_LEVEL), [SERVER_VERSION_KEY]: serverVersion });
+/** The stored metadata plus the features in force. */
+export function shownMetadata({ metadata, active }: HeldSettings): Readonly<Record<string, string>> {
+  return sortedByKey(withActive(metadata, active));
 }
 
-export function sortedByKey(metadata: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+/**
+ * The shown metadata plus the answering server's version and API level. Used in answers about a single stream or
+ * consumer, not in lists.
+ */
+export function dynamicMetadata(settings: HeldSettings, serverVersion: string): Readonly<Record<string, string>> {
+  const shown = withActive(settings.metadata, settings.active);
+  return sortedByKey({ ...shown, [SERVER_LEVEL_KEY]: String(API_LEVEL), [SERVER_VERSION_KEY]: serverVersion });
+}
+
+function sortedByKey(metadata: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(metadata).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 

@@ -4,6 +4,7 @@
 import { API_LEVEL } from '../../base/api-level.ts';
 import { formatRfc3339 } from '../../base/rfc3339.ts';
 import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
+import { jobSettingsOf } from '../../consumer/index.ts';
 import { META_GROUP, type GroupStatus } from '../../raft/index.ts';
 import {
   consumerClusterJson,
@@ -378,7 +379,7 @@ function* consumerJson(
     yield {
       ...consumerInfoJson(info, {
         stream: assignment.name,
-        metadata: dynamicMetadata(info.config.metadata, service.backend.serverVersion),
+        metadata: dynamicMetadata(jobSettingsOf(info.config), service.backend.serverVersion),
         cluster: cluster.clustered
           ? consumerClusterJson({ backend: service.backend, assignment, view }, info)
           : undefined,

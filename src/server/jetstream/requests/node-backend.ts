@@ -43,6 +43,7 @@ import { ArchiveService } from './archives/archive-service.ts';
 import { DirectMirrors } from './direct-mirrors.ts';
 import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
+import { newestRulesAreKnown } from '../apply-rules.ts';
 import type { LocalStreams } from '../local-streams.ts';
 import type { ToldProgress } from './told-progress.ts';
 import { VisibleCatalogue } from './visible-catalogue.ts';
@@ -186,6 +187,10 @@ export class NodeBackend implements ApiBackend {
 
   nodes(): readonly NodeInfo[] {
     return this.#cluster.nodes();
+  }
+
+  knowsNewestRules(members: readonly NodeId[]): boolean {
+    return newestRulesAreKnown(members, this.#cluster.nodes());
   }
 
   place(wish: PlacementWish): PlacementResult {

@@ -1,0 +1,143 @@
+/** Owns the settings in a consumer's metadata that make it a job queue: dead letters, retries and order by key. */
+import { consumerCreateFailed } from '../../base/api-errors.ts';
+import { parseDurationNs } from '../../base/go-duration.ts';
+import { SettingKeys, type Features, type HeldSettings } from '../../base/setting-keys.ts';
+import { isLiteralSubject, subjectsCollide } from '../../base/subjects.ts';
+import type { StreamConfig } from '../../stream/index.ts';
+import type { ConsumerConfig, DeadLetterSettings, JobSettings, OrderKey, OrderSettings } from '../types.ts';
+import type { ConsumerConfigResult } from './normalise.ts';
+
+const DEAD_LETTER = 'dead_letter';
+const DEAD_LETTER_ON = 'dead_letter_on';
+const MAX_DELAYED = 'max_delayed';
+const NAK_DELAY = 'nak_delay';
+const ORDER_BY = 'order_by';
+const ORDER_WINDOW = 'order_window';
+const RELEASE = 'release_after_disconnect';
+const FEATURES: Features = [
+  [DEAD_LETTER, DEAD_LETTER_ON],
+  [MAX_DELAYED],
+  [NAK_DELAY],
+  [ORDER_BY, ORDER_WINDOW],
+  [RELEASE],
+];
+
+const DEFAULT_ORDER_WINDOW = 100_000;
+/** Most delayed or passed-over messages of a consumer. Each takes memory on every replica. */
+const MAX_COUNT = 1_000_000;
+const MAX_DELAY_MS = 8760 * 3_600_000;
+const MAX_NAK_DELAYS = 64;
+const MAX_TOKEN_POSITION = 255;
+const MAX_PREFIX_BYTES = 255;
+const NS_PER_MS = 1e6;
+
+/** The allowed values, as refusals name them. */
+const COUNT_FORM = `a whole number from 1 to ${MAX_COUNT}`;
+const RELEASE_FORM = 'a duration from 1ms to 8760h, such as 2s';
+const NAK_DELAY_FORM = `a list of up to ${MAX_NAK_DELAYS} durations from 0s to 8760h, such as 1s,10s,1m`;
+const PREFIX_FORM = `a subject of up to ${MAX_PREFIX_BYTES} bytes without wildcards that does not begin with $`;
+const REASONS_FORM = 'max_deliver, term or max_deliver,term';
+const ORDER_FORM = `subject, tokens:<positions from 1 to ${MAX_TOKEN_POSITION}, such as 2,3> or header:<name>`;
+
+export interface JobSurroundings {
+  readonly stream: Pick<StreamConfig, 'subjects'>;
+  readonly held: HeldSettings;
+  /** Tells whether every node of the cluster knows these settings. */
+  readonly rulesAreKnown: () => boolean;
+}
+
+/** Adds the settings that the metadata of a normalised configuration asks for, or refuses them. */
+export function withJobSettings(config: ConsumerConfig, surroundings: JobSurroundings): ConsumerConfigResult {
+  const keys = new SettingKeys(config.metadata, FEATURES, surroundings.held, surroundings.rulesAreKnown);
+  const [first] = keys.names;
+  if (first === undefined) return { ok: true, config };
+  const deadLetter = readDeadLetter(keys);
+  const order = readOrder(keys);
+  const jobs: JobSettings = {
+    ...(deadLetter && { deadLetter }),
+    nakDelaysMs: keys.read(NAK_DELAY, NAK_DELAY_FORM, parseDelays) ?? [],
+    maxDelayed: keys.read(MAX_DELAYED, COUNT_FORM, parseCount) ?? 0,
+    releaseAfterDisconnectMs: keys.read(RELEASE, RELEASE_FORM, (text) => parseDelay(text) || undefined) ?? 0,
+    ...(order && { order }),
+  };
+  if (config.ackPolicy !== 'explicit') keys.refuse(first, 'requires the ack policy explicit');
+  if (config.direct) keys.refuse(first, 'is not allowed on a direct consumer');
+  if (deadLetter !== undefined && receivesOwnDeadLetters(config, deadLetter.prefix, surroundings.stream)) {
+    keys.refuse(DEAD_LETTER, 'forms a cycle: the consumer would receive its own dead letters');
+  }
+  if (keys.problem !== undefined) return { ok: false, error: consumerCreateFailed(keys.problem) };
+  return { ok: true, config: { ...config, jobs } };
+}
+
+/** The consumer's metadata and the features in force. */
+export function jobSettingsOf({ metadata, jobs }: ConsumerConfig): HeldSettings {
+  const active: string[] = [];
+  if (jobs === undefined) return { metadata, active };
+  if (jobs.deadLetter !== undefined) active.push(DEAD_LETTER);
+  if (jobs.maxDelayed > 0) active.push(MAX_DELAYED);
+  if (jobs.nakDelaysMs.length > 0) active.push(NAK_DELAY);
+  if (jobs.order !== undefined) active.push(ORDER_BY);
+  if (jobs.releaseAfterDisconnectMs > 0) active.push(RELEASE);
+  return { metadata, active };
+}
+
+function readDeadLetter(keys: SettingKeys): DeadLetterSettings | undefined {
+  const prefix = keys.read(DEAD_LETTER, PREFIX_FORM, (text) => (isPrefix(text) ? text : undefined));
+  const reasons = keys.read(DEAD_LETTER_ON, REASONS_FORM, (text) =>
+    parseList(text, (item) => (item === 'max_deliver' || item === 'term' ? item : undefined)),
+  );
+  if (prefix === undefined) return undefined;
+  return { prefix, onMaxDeliver: reasons?.includes('max_deliver') ?? true, onTerm: reasons?.includes('term') ?? true };
+}
+
+function isPrefix(text: string): boolean {
+  return isLiteralSubject(text) && !/^\$|[\s\p{Cc}]/u.test(text) && Buffer.byteLength(text) <= MAX_PREFIX_BYTES;
+}
+
+/** Finds the cycle within one stream. The sender ends cycles through several streams (dead/dead-letter.ts). */
+function receivesOwnDeadLetters(
+  { filterSubjects }: ConsumerConfig,
+  prefix: string,
+  { subjects }: JobSurroundings['stream'],
+): boolean {
+  const collidesWithCopies = (subject: string): boolean => subjectsCollide(subject, `${prefix}.>`);
+  return subjects.some(collidesWithCopies) && (filterSubjects.length === 0 || filterSubjects.some(collidesWithCopies));
+}
+
+function readOrder(keys: SettingKeys): OrderSettings | undefined {
+  const by = keys.read(ORDER_BY, ORDER_FORM, parseOrderKey);
+  const window = keys.read(ORDER_WINDOW, COUNT_FORM, parseCount) ?? DEFAULT_ORDER_WINDOW;
+  return by && { by, window };
+}
+
+function parseOrderKey(text: string): OrderKey | undefined {
+  if (text === 'subject') return { kind: 'subject' };
+  // A header name is printable ASCII without a colon.
+  const name = /^header:([!-9;-~]+)$/.exec(text)?.[1];
+  if (name !== undefined) return { kind: 'header', name };
+  if (!text.startsWith('tokens:')) return undefined;
+  const positions = parseList(text.slice('tokens:'.length), (item) => parseCount(item, MAX_TOKEN_POSITION));
+  return positions && new Set(positions).size === positions.length ? { kind: 'tokens', positions } : undefined;
+}
+
+function parseDelays(text: string): number[] | undefined {
+  const delays = parseList(text, parseDelay);
+  return delays !== undefined && delays.length <= MAX_NAK_DELAYS ? delays : undefined;
+}
+
+/** Whole milliseconds, rounded up. */
+function parseDelay(text: string): number | undefined {
+  const nanos = parseDurationNs(text);
+  if (nanos === undefined || text.startsWith('-') || nanos > MAX_DELAY_MS * NS_PER_MS) return undefined;
+  return Math.ceil(Math.round(nanos) / NS_PER_MS);
+}
+
+function parseCount(text: string, most = MAX_COUNT): number | undefined {
+  return /^[1-9][0-9]*$/.test(text) && Number(text) <= most ? Number(text) : undefined;
+}
+
+/** Parses items that are separated by commas. Undefined if `parseItem` rejects one of them. */
+function parseList<T>(text: string, parseItem: (item: string) => T | undefined): T[] | undefined {
+  const items = text.split(',').map((item) => parseItem(item.trim()));
+  return items.every((item) => item !== undefined) ? items : undefined;
+}
