@@ -8,9 +8,11 @@
 
 type Metadata = Readonly<Record<string, string>>;
 
-const SETTING_PREFIX = 'millrace.';
+export const SETTING_PREFIX = 'millrace.';
 /** Lists the features in force, separated by commas. Answers and backups have it; the stored metadata does not. */
 const ACTIVE_KEY = '_millrace.active';
+/** Not a setting: the command line keeps the former configuration of a closed stream under this key. */
+export const CLOSED_KEY = 'millrace.closed';
 const MAX_QUOTED_CHARS = 80;
 
 /** For each feature, the names of its settings without the prefix. The first one turns the feature on. */
@@ -34,7 +36,7 @@ export class SettingKeys {
     const isHeld = (name: string): boolean => metadata[SETTING_PREFIX + name] === held.metadata[SETTING_PREFIX + name];
     const isDormant = (main: string): boolean => isHeld(main) && !held.active.includes(main);
     for (const [key, value] of Object.entries(metadata)) {
-      if (!key.startsWith(SETTING_PREFIX)) continue;
+      if (!isSettingKey(key)) continue;
       const name = key.slice(SETTING_PREFIX.length);
       const feature = features.find((names) => names.includes(name));
       if (isHeld(name) && (feature === undefined || isDormant(feature[0]))) continue;
@@ -45,7 +47,10 @@ export class SettingKeys {
       } else if (metadata[SETTING_PREFIX + feature[0]] === undefined || isDormant(feature[0])) {
         this.refuse(name, `requires ${SETTING_PREFIX}${feature[0]}`);
       } else if (!isHeld(name) && !rulesAreKnown()) {
-        this.refuse(name, 'can not be set until every server of the cluster runs a version that knows it');
+        this.refuse(
+          name,
+          'can not be set until every server of the cluster has connected with a version that knows it',
+        );
       }
     }
   }
@@ -71,6 +76,10 @@ export class SettingKeys {
   refuse(name: string, reason: string): void {
     this.#problem ??= `${SETTING_PREFIX}${name} ${reason}`;
   }
+}
+
+export function isSettingKey(key: string): boolean {
+  return key.startsWith(SETTING_PREFIX) && key !== CLOSED_KEY;
 }
 
 function quoted(text: string): string {

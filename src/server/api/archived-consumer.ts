@@ -74,7 +74,7 @@ export function readArchivedConsumer(
   const normalised = withJobSettings(plain.config, {
     stream: at.stream.config,
     held: heldInBackup(config.metadata),
-    rulesAreKnown: () => at.backend.knowsNewestRules(at.stream.status.voters),
+    rulesAreKnown: () => at.backend.knowsNewestRules(),
   });
   if (!normalised.ok) return { ok: false, problem: `consumer ${name}: ${normalised.error.description}` };
   const conflict = checkSharing(normalised.config, surroundings);

@@ -155,8 +155,8 @@ export interface ApiBackend {
   isUp(node: NodeId): boolean;
   /** All known nodes, including this one. */
   nodes(): readonly Pick<NodeInfo, 'node' | 'up' | 'tags' | 'lastContactMs' | 'limits' | 'jetstream'>[];
-  /** True if `members`, and all other nodes whose version is known, can apply the newest kinds of entries. */
-  knowsNewestRules(members: readonly NodeId[]): boolean;
+  /** True if every member of the cluster is known to have the newest rules for applying entries. */
+  knowsNewestRules(): boolean;
   /** See `ClusterNode.place`. */
   place(wish: PlacementWish): PlacementResult;
   /** See `ClusterNode.removeNode`. Also publishes an advisory. @throws {UnavailableError} */

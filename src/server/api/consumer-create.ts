@@ -143,7 +143,7 @@ async function create(call: StreamCall): Promise<Answer> {
   const normalised = withJobSettings(plain.config, {
     stream: call.stream.config,
     held: existing === undefined ? NOTHING_HELD : jobSettingsOf(existing.config),
-    rulesAreKnown: () => call.backend.knowsNewestRules(call.assignment.members),
+    rulesAreKnown: () => call.backend.knowsNewestRules(),
   });
   if (!normalised.ok) return failure(normalised.error);
 

@@ -4,12 +4,11 @@
  * of the stream and its consumers changes.
  */
 import type { ConsumerInfo, StreamInfo, StreamSource } from '@nats-io/jetstream';
+import { CLOSED_KEY } from '../../base/setting-keys.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { isNoResponders, ToolError } from '../failure.ts';
 import type { StreamDocument } from './stream-config.ts';
 
-/** Key in the metadata for the former configuration. */
-const MARK = 'millrace.closed';
 /** Prefix of the only subject of a closed stream, on which no client publishes. */
 const CLOSED_SUBJECTS = '$MILLRACE.CLOSED.';
 /** End of the pauses that `holdDeliveries` sets. */
@@ -29,25 +28,25 @@ interface Former {
 }
 
 export function isClosed({ metadata }: StreamDocument): boolean {
-  return metadata?.[MARK] !== undefined;
+  return metadata?.[CLOSED_KEY] !== undefined;
 }
 
 /** Returns the configuration before the stream was closed. Returns that of an open stream unchanged. */
 export function openConfig(config: StreamDocument): StreamDocument {
   const former = formerOf(config);
   if (former === undefined) return config;
-  const metadata = Object.fromEntries(Object.entries(config.metadata!).filter(([key]) => key !== MARK));
+  const metadata = Object.fromEntries(Object.entries(config.metadata!).filter(([key]) => key !== CLOSED_KEY));
   const { subjects, sources = [] } = former;
   return { ...config, metadata, subjects: [...subjects], ...(sources.length > 0 && { sources: [...sources] }) };
 }
 
 function formerOf({ metadata, name }: StreamDocument): Former | undefined {
-  const text = metadata?.[MARK];
+  const text = metadata?.[CLOSED_KEY];
   if (text === undefined) return undefined;
   try {
     return JSON.parse(text) as Former;
   } catch (error) {
-    throw new ToolError(`the metadata "${MARK}" of ${name} is not JSON`, { cause: error });
+    throw new ToolError(`the metadata "${CLOSED_KEY}" of ${name} is not JSON`, { cause: error });
   }
 }
 
@@ -121,7 +120,7 @@ export async function refusePublishes(
   await api.request(`STREAM.UPDATE.${stream}`, {
     ...config,
     ...(config.mirror === undefined && { subjects: [`${CLOSED_SUBJECTS}${stream}`], sources: [] }),
-    metadata: { ...config.metadata, [MARK]: JSON.stringify(former) },
+    metadata: { ...config.metadata, [CLOSED_KEY]: JSON.stringify(former) },
   });
   if (config.mirror === undefined) await awaitQuiet(api, stream);
 }

@@ -189,8 +189,8 @@ export class NodeBackend implements ApiBackend {
     return this.#cluster.nodes();
   }
 
-  knowsNewestRules(members: readonly NodeId[]): boolean {
-    return newestRulesAreKnown(members, this.#cluster.nodes());
+  knowsNewestRules(): boolean {
+    return !this.clustered || newestRulesAreKnown(this.catalogue.nodes(), this.#cluster.nodes());
   }
 
   place(wish: PlacementWish): PlacementResult {
