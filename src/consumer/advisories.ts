@@ -3,12 +3,14 @@ import { byteString } from '../base/byte-string.ts';
 import type { TimestampUs } from '../base/brand.ts';
 import { formatRfc3339 } from '../base/rfc3339.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type { Outlet } from './types.ts';
+import type { DeadMessage, Outlet } from './types.ts';
 import { randomToken } from '../base/random-token.ts';
 
 const ID_LENGTH = 22;
 const PREFIX = '$JS.EVENT.ADVISORY.CONSUMER';
 const TYPE_PREFIX = 'io.nats.jetstream.advisory.v1.';
+/** Types of the advisories that the reference server doesn't have. */
+const OWN_TYPE_PREFIX = 'io.millrace.advisory.v1.';
 const METRIC_PREFIX = '$JS.EVENT.METRIC.CONSUMER.ACK';
 const METRIC_TYPE = 'io.nats.jetstream.metric.v1.consumer_ack';
 const NS_PER_MS = 1_000_000;
@@ -31,6 +33,8 @@ export type Advisory =
   | { readonly kind: 'unpinned'; readonly group: string; readonly reason: 'timeout' | 'admin' }
   /** A sample of how long an ack took. */
   | { readonly kind: 'acked'; readonly attempt: AttemptFacts; readonly ackMs: number }
+  /** A dead message left the stream before its dead letter was stored, and `further` others without an advisory. */
+  | { readonly kind: 'deadLetterLost'; readonly message: DeadMessage; readonly further: number }
   | { readonly kind: 'maxDeliveries'; readonly streamSeq: number; readonly deliveries: number };
 
 export class ConsumerAdvisories {
@@ -89,6 +93,18 @@ export class ConsumerAdvisories {
       case 'acked':
         this.#publishSample(consumer, advisory.attempt, advisory.ackMs);
         return;
+      case 'deadLetterLost': {
+        const { message, further } = advisory;
+        this.#send(`${PREFIX}.DEAD_LETTER_LOST.${this.#stream}.${consumer}`, `${OWN_TYPE_PREFIX}dead_letter_lost`, {
+          stream: this.#stream,
+          consumer,
+          stream_seq: message.seq,
+          deliveries: message.deliveries,
+          reason: message.reason,
+          ...(further > 0 && { further }),
+        });
+        return;
+      }
       case 'maxDeliveries': {
         const { streamSeq, deliveries } = advisory;
         this.#publish('MAX_DELIVERIES', 'max_deliver', consumer, { stream_seq: streamSeq, deliveries });

@@ -1,7 +1,9 @@
 /** Owns the answer to a consumer info request: the replicated state, and what only the leader can add. */
 import type { ConsumerSeq, Seq } from '../base/brand.ts';
+import { fromByteString } from '../base/byte-string.ts';
+import type { LanesSummary } from './order/key-lanes.ts';
 import type { ReplicatedConsumer } from './state/replicated-state.ts';
-import type { ConsumerInfo } from './types.ts';
+import type { ConsumerInfo, JobSettings, JobsInfo } from './types.ts';
 
 /** Facts that only the leader knows. */
 export interface LeaderFacts {
@@ -10,6 +12,8 @@ export interface LeaderFacts {
   readonly priorityGroup: ConsumerInfo['priorityGroup'];
   readonly deliveredUs: ConsumerInfo['delivered']['lastActiveUs'];
   readonly ackedUs: ConsumerInfo['ackFloor']['lastActiveUs'];
+  /** Undefined without order by key. */
+  readonly lanes: LanesSummary | undefined;
 }
 
 const NO_LEADER: LeaderFacts = {
@@ -18,16 +22,20 @@ const NO_LEADER: LeaderFacts = {
   priorityGroup: undefined,
   deliveredUs: undefined,
   ackedUs: undefined,
+  lanes: undefined,
 };
 
-export function consumerInfo(state: ReplicatedConsumer, numPending: number, facts = NO_LEADER): ConsumerInfo {
+/** `numAhead`: the number of matching messages after the consumer's position. */
+export function consumerInfo(state: ReplicatedConsumer, numAhead: number, facts = NO_LEADER): ConsumerInfo {
+  const { jobs, config } = state;
+  const deliveredSeq = jobs ? Math.max(jobs.highestDelivered, state.floorStreamSeq) : state.deliveredStreamSeq;
   return {
     name: state.name,
     createdUs: state.createdUs,
-    config: state.config,
+    config,
     delivered: {
       consumerSeq: state.deliveredConsumerSeq as ConsumerSeq,
-      streamSeq: state.deliveredStreamSeq as Seq,
+      streamSeq: deliveredSeq as Seq,
       lastActiveUs: facts.deliveredUs ?? (state.lastDeliveryUs || undefined),
     },
     ackFloor: {
@@ -38,8 +46,21 @@ export function consumerInfo(state: ReplicatedConsumer, numPending: number, fact
     numAckPending: state.pending.size,
     numRedelivered: state.numRedelivered,
     numWaiting: facts.numWaiting,
-    numPending,
+    numPending: numAhead + state.numDeferred,
     pushBound: facts.pushBound,
     priorityGroup: facts.priorityGroup,
+    ...(config.jobs && { jobs: jobsInfo(state, config.jobs, facts.lanes) }),
+  };
+}
+
+function jobsInfo(state: ReplicatedConsumer, { order }: JobSettings, lanes: LanesSummary | undefined): JobsInfo {
+  const fullest = lanes?.fullest;
+  return {
+    numDead: state.numDead,
+    numDelayed: state.jobs?.delayed.size ?? 0,
+    numPassedOver: state.numDeferred,
+    numBlockedKeys: lanes?.blocked ?? 0,
+    fullestKey: fullest && { key: fromByteString(fullest.key), count: fullest.count },
+    windowFull: order !== undefined && state.numDeferred >= order.window,
   };
 }

@@ -25,6 +25,7 @@ import {
   type ExtensionHost,
   type StreamConfig,
 } from '../stream/index.ts';
+import { stepsOf, type Replica } from './state/apply-steps.ts';
 import { takeUpState } from './state/archived-state.ts';
 import { CheckpointPages, parsePageKey } from './state/checkpoint-pages.ts';
 import { ByteReader } from './state/compact-bytes.ts';
@@ -34,7 +35,7 @@ import { LastingConsumers } from './state/lasting-consumers.ts';
 import { InterestSweep } from './interest-sweep.ts';
 import { MemberIndex, type Member } from './member.ts';
 import { decodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
-import { PROGRESS_VERSION, SWEEP_ID, replaySteps, type ProgressSteps } from './state/progress-log.ts';
+import { PROGRESS_VERSION, SWEEP_ID, replaySteps } from './state/progress-log.ts';
 import type { ReplicatedClock } from './state/replicated-clock.ts';
 import { ReplicatedConsumer } from './state/replicated-state.ts';
 import { RunningDigest } from './state/running-digest.ts';
@@ -60,11 +61,12 @@ export class ConsumerRegistry {
   readonly #pages: CheckpointPages;
   readonly #digest = new RunningDigest();
   readonly #sweep: InterestSweep;
+  readonly #replica: Replica;
   /** Consumers by name, in order of creation, which is the same on every replica. */
   readonly #members = new Map<string, Member>();
   readonly #byId = new Map<number, Member>();
   readonly index = new MemberIndex();
-  /** Contains all consumers with pending or exhausted messages. Removals concern no others. */
+  /** Contains all consumers that track messages, such as pending ones. Removals concern no others. */
   readonly #tracking = new Set<Member>();
   /** Undefined after a consumer was added or deleted. */
   #sortedNames: readonly string[] | undefined;
@@ -82,6 +84,10 @@ export class ConsumerRegistry {
     this.#sweep = new InterestSweep(host, { tracking: this.#tracking, index: this.index });
     this.#pages = new CheckpointPages(() => this.#encodeGlobals());
     this.#lasting = new LastingConsumers(host);
+    const release = (seq: number): void => {
+      this.#release(seq);
+    };
+    this.#replica = { stream: host, digest: this.#digest, release };
   }
 
   get size(): number {
@@ -281,6 +287,8 @@ export class ConsumerRegistry {
     for (const inbox of before.waiting) after.waiting.add(inbox);
     after.pin = before.pin;
     after.sentTimes = before.sentTimes;
+    // Dead messages before the new start are not delivered again, so they still need their dead letters.
+    for (const message of before.jobs?.dead.through(seq - 1) ?? []) after.withJobs().dead.add(message);
     this.#byId.delete(before.id);
     this.#byId.set(after.id, member);
     this.#pages.deleted(before);
@@ -352,7 +360,7 @@ export class ConsumerRegistry {
     if (retention === 'limits') return;
     // Only sourcing consumers hold work-queue messages that another consumer may have finished already.
     if (retention === 'workqueue' && !consumer.config.sourcing) return;
-    this.#sweep.extend(Math.min(consumer.floorStreamSeq + 1, consumer.exhausted.lowest));
+    this.#sweep.extend(Math.min(consumer.floorStreamSeq + 1, consumer.lowestSetAside));
   }
 
   #register(member: Member): void {
@@ -383,7 +391,7 @@ export class ConsumerRegistry {
       if (member === undefined) continue;
       this.#pages.willChange(member.replicated);
       this.#tracking.add(member);
-      replaySteps(new ByteReader(steps), this.#stepsOf(member.replicated, timestampUs));
+      replaySteps(new ByteReader(steps), stepsOf(member.replicated, timestampUs, this.#replica));
       this.#mixState(member.replicated);
       if (!member.replicated.tracksAny) this.#tracking.delete(member);
       this.#dropListIfDone(member.replicated);
@@ -393,52 +401,6 @@ export class ConsumerRegistry {
   #dropListIfDone(state: ReplicatedConsumer): void {
     const { initial, floorStreamSeq } = state;
     if (initial.first !== 0 && initial.isReady && floorStreamSeq >= initial.seqs.at(-1)!) this.#pages.dropList(state);
-  }
-
-  #stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs): ProgressSteps {
-    const acks = state.config.ackPolicy !== 'none';
-    const release = (seq: number): void => {
-      this.#release(seq);
-    };
-    return {
-      deliver: (seq, count, atMs) => {
-        state.lastDeliveryUs = entryUs;
-        for (let next = seq; next < seq + count; next++) {
-          state.deliver(next, atMs);
-          // The message left the stream after the leader had delivered it, so its ack is no longer needed.
-          if (acks && !this.#host.isLive(next as Seq)) state.finish(next);
-          else if (!acks) release(next);
-        }
-      },
-      redeliver: (seq, count, atMs) => {
-        state.lastDeliveryUs = entryUs;
-        for (let next = seq; next < seq + count; next++) state.redeliver(next, atMs);
-      },
-      finish: (seq, count) => {
-        state.lastAckUs = entryUs;
-        for (let next = seq; next < seq + count; next++) if (state.finish(next)) release(next);
-      },
-      finishThrough: (consumerSeq, seq) => {
-        state.lastAckUs = entryUs;
-        state.finishThrough(consumerSeq, seq, release);
-      },
-      exhaust: (seq) => {
-        state.exhaust(seq);
-      },
-      touch: (seq, deliveredMs) => {
-        state.touch(seq, deliveredMs);
-      },
-      wait: (inbox) => {
-        state.waiting.add(inbox);
-      },
-      unwait: (inbox) => {
-        state.waiting.delete(inbox);
-      },
-      pin: (id, sinceUs) => {
-        state.pin = { id, sinceUs: sinceUs as TimestampUs };
-        this.#digest.mix(sinceUs);
-      },
-    };
   }
 
   /**
@@ -461,6 +423,10 @@ export class ConsumerRegistry {
     digest.mix(state.pending.size);
     digest.mix(state.pending.lowest);
     digest.mix(state.exhausted.size);
+    if (state.jobs === undefined) return;
+    digest.mix(state.jobs.dead.size);
+    digest.mix(state.jobs.delayed.size);
+    digest.mix(state.jobs.deferred.size);
   }
 
   // ---- removed messages -----------------------------------------------------------------------------------------
@@ -469,7 +435,7 @@ export class ConsumerRegistry {
     for (const { replicated } of this.#tracking) {
       if (!replicated.tracks(seq)) continue;
       this.#pages.willChange(replicated);
-      replicated.finish(seq);
+      replicated.remove(seq);
       this.#digest.mix(seq);
     }
   }

@@ -13,7 +13,7 @@ const NO_SUBJECT = Buffer.alloc(0);
 
 interface Consumers {
   readonly index: MemberIndex;
-  /** Contains all consumers with pending or exhausted messages. */
+  /** Contains all consumers that track messages, such as pending ones. */
   readonly tracking: ReadonlySet<Member>;
 }
 

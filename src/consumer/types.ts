@@ -114,6 +114,32 @@ export interface ConsumerInfo {
   readonly numPending: number;
   readonly pushBound: boolean;
   readonly priorityGroup: PriorityGroupState | undefined;
+  /** Only for a consumer with job settings. */
+  readonly jobs?: JobsInfo | undefined;
+}
+
+export interface JobsInfo {
+  /** Messages whose dead letter is not stored yet. They are not part of `numAckPending`. */
+  readonly numDead: number;
+  /** Messages that wait after a nak with a delay. They are part of `numAckPending`. */
+  readonly numDelayed: number;
+  /** Messages that wait for their key. They are part of `numPending`. */
+  readonly numPassedOver: number;
+  /** Keys for which messages wait. Only the leader knows them. */
+  readonly numBlockedKeys: number;
+  /** The key for which most messages wait, and their number. */
+  readonly fullestKey?: { readonly key: string; readonly count: number } | undefined;
+  /** True if no further message can be passed over. */
+  readonly windowFull: boolean;
+}
+
+export type DeadReason = 'max_deliver' | 'term';
+
+/** A message that waits until a stream has stored its dead letter. */
+export interface DeadMessage {
+  readonly seq: number;
+  readonly deliveries: number;
+  readonly reason: DeadReason;
 }
 
 /**
@@ -164,6 +190,18 @@ export interface ArchivedConsumerState {
   readonly floorStreamSeq: number;
   /** Messages that wait for their ack, in order of stream sequence. */
   readonly pending: readonly ArchivedDelivery[];
+  readonly jobs?: ArchivedJobs | undefined;
+}
+
+export interface ArchivedJobs {
+  /** Highest stream sequence that was delivered. `deliveredStreamSeq` also covers deferred messages. */
+  readonly highestDelivered: number;
+  /** Messages that wait for their key, ascending. */
+  readonly deferred: readonly number[];
+  /** Pending messages that wait after a nak with a delay. */
+  readonly delayed: readonly number[];
+  /** Oldest mark first. */
+  readonly dead: readonly DeadMessage[];
 }
 
 export interface ArchivedDelivery {

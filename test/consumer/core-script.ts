@@ -2,7 +2,13 @@
  * Owns the commands of the scripts in test/consumer/scripts, which drive the core of one consumer.
  *
  *     consumer [maxAckPending=2] [followers=yes]   creates the core with these settings; always first
+ *     configure [millrace.order_by=subject]   changes settings; an empty value removes a `millrace.` key
  *     store 3 | remove 1     stores so many messages, or removes one
+ *     publish a b a [Key=k]  stores a message for each subject, with these headers
+ *     limit 3                removes all messages below this sequence
+ *     failover               a new leader continues from a checkpoint of the recorded state
+ *     dead | copied 1 ..     takes the dead messages to send, or reports their dead letters as stored
+ *     info                   shows the numbers of a consumer info
  *     pull inbox [batch=5] [expires=1000] [heartbeat=100] [max_bytes=200] [no_wait=true] [group=g] [id=pin]
  *     turn                   gives the consumer a turn to deliver
  *     ack 1 .. | term 1 ..   acknowledges or terminates messages, by their sequences in the stream
@@ -22,7 +28,16 @@ import type { Advisory } from '../../src/consumer/advisories.ts';
 import { ConsumerCore } from '../../src/consumer/core/core.ts';
 import type { Delivery } from '../../src/consumer/core/dispatcher.ts';
 import { Effects, type Outgoing } from '../../src/consumer/core/effects.ts';
-import type { ConsumerConfig, DeliveryTarget } from '../../src/consumer/index.ts';
+import {
+  withJobSettings,
+  type ConsumerConfig,
+  type ConsumerInfo,
+  type DeliveryTarget,
+} from '../../src/consumer/index.ts';
+import { stepsOf } from '../../src/consumer/state/apply-steps.ts';
+import { decodeConsumer, encodeConsumer } from '../../src/consumer/state/consumer-page.ts';
+import { RunningDigest } from '../../src/consumer/state/running-digest.ts';
+import { NOTHING_HELD } from '../../src/base/setting-keys.ts';
 import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { replaySteps, type ProgressSteps } from '../../src/consumer/state/progress-log.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
@@ -30,7 +45,7 @@ import { APPLY_LEVEL, type StreamExtension } from '../../src/stream/index.ts';
 import { parseCommand, type ScriptRun } from '../harness/golden-scripts.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
 import { consumerConfig } from './configs.ts';
-import { FakeStream, STATUS_FOLLOWER, encodeMessage } from './fake-stream.ts';
+import { FakeStream, STATUS_FOLLOWER, encodeMessage, type FakeEntry } from './fake-stream.ts';
 
 const EPOCH_US = 1_700_000_000_000_000;
 const NS_PER_MS = 1e6;
@@ -53,6 +68,8 @@ export class ConsumerScript implements ScriptRun {
   /** The last delivery of each message: attempts and consumer sequence. */
   readonly #delivered = new Map<number, { readonly attempts: number; readonly consumerSeq: number }>();
   #flowRequest = '';
+  /** The settings of `consumer` and of each `configure`. */
+  readonly #settings = new Map<string, string>();
   #core: ConsumerCore | undefined;
 
   takeEvents(): string[] {
@@ -65,16 +82,36 @@ export class ConsumerScript implements ScriptRun {
     const { name, args, options } = parseCommand(line);
     if (name === 'consumer') this.#core = this.#create(options);
     assert.ok(this.#core !== undefined, 'a script begins with "consumer"');
-    if (name !== 'consumer') this.#act(this.#core, name, args, options);
+    if (name === 'failover') this.#core = this.#failOver(this.#core);
+    else if (name !== 'consumer') this.#act(this.#core, name, args, options);
     this.#report(this.#core);
   }
 
   #create(options: ReadonlyMap<string, string>): ConsumerCore {
-    const values = [...options].filter(([name]) => name !== 'followers').map(([name, text]) => [name, valueOf(text)]);
-    const config = consumerConfig(Object.fromEntries(values) as Partial<ConsumerConfig>);
     const voters = options.has('followers') ? ['n1', 'n2', 'n3'] : ['n1'];
     this.#stream.status = { ...STATUS_FOLLOWER, voters: voters as NodeId[] };
-    const replicated = new ReplicatedConsumer({ id: 1, name: 'C', createdUs: 0 as TimestampUs }, config, 1);
+    const identity = { id: 1, name: 'C', createdUs: 0 as TimestampUs };
+    return this.#lead(new ReplicatedConsumer(identity, this.#configWith(options), 1));
+  }
+
+  #configWith(options: ReadonlyMap<string, string>): ConsumerConfig {
+    for (const [name, text] of options) if (name !== 'followers') this.#settings.set(name, text);
+    const settings = [...this.#settings];
+    const metadata = Object.fromEntries(settings.filter(([name, text]) => name.includes('.') && text !== ''));
+    const values = settings.filter(([name]) => !name.includes('.')).map(([name, text]) => [name, valueOf(text)]);
+    const plain = consumerConfig({ ...(Object.fromEntries(values) as Partial<ConsumerConfig>), metadata });
+    const result = withJobSettings(plain, { stream: { subjects: [] }, held: NOTHING_HELD, rulesAreKnown: () => true });
+    return result.ok ? result.config : assert.fail(result.error.description);
+  }
+
+  #failOver(former: ConsumerCore): ConsumerCore {
+    former.close();
+    this.#effects.recordWithinMs = Infinity;
+    return this.#lead(decodeConsumer(encodeConsumer(former.ledger.replicated)).state);
+  }
+
+  #lead(replicated: ReplicatedConsumer): ConsumerCore {
+    const { config } = replicated;
     const surroundings = {
       stream: this.#stream,
       nowMs: () => this.#nowMs,
@@ -94,10 +131,16 @@ export class ConsumerScript implements ScriptRun {
     this.#stream.extension = {
       consumerCount: () => 1,
       messagesStored: (first: Seq, last: Seq) => {
-        core.stored(first, last, last - first + 1);
+        if (core.config.filterSubjects.length > 0) core.recountPending();
+        else core.stored(first, last, last - first + 1);
       },
       messageRemoved: (seq: Seq, subject: Buffer, start: number, end: number) => {
+        replicated.remove(seq);
         core.removed(seq, subject, start, end);
+      },
+      messagesRemovedBelow: (seq: Seq) => {
+        replicated.removeBelow(seq);
+        core.removedBelow(seq, false);
       },
     } as unknown as StreamExtension;
     core.start();
@@ -108,13 +151,28 @@ export class ConsumerScript implements ScriptRun {
   #act(core: ConsumerCore, name: string, args: readonly string[], options: ReadonlyMap<string, string>): void {
     const [first = ''] = args;
     switch (name) {
-      case 'store': {
-        const before = this.#stream.state().lastSeq;
-        const messages = Array.from({ length: Number(first) }, (_, at) => encodeMessage('s', `m${before + at + 1}`));
-        const timestampUs = (EPOCH_US + this.#nowMs * 1000) as TimestampUs;
-        this.#stream.apply({ kind: 'store', messages }, { timestampUs, level: APPLY_LEVEL, ownProposal: true });
+      case 'configure':
+        core.ledger.replicated.config = this.#configWith(options);
+        core.configure(core.ledger.replicated.config);
         return;
-      }
+      case 'store':
+        this.#store(Array<string>(Number(first)).fill('s'), options);
+        return;
+      case 'publish':
+        this.#store(args, options);
+        return;
+      case 'limit':
+        this.#apply({ kind: 'removeBelow', seq: Number(first) });
+        return;
+      case 'dead':
+        this.#events.push(`dead: ${JSON.stringify(core.takeDead())}`);
+        return;
+      case 'copied':
+        for (const seq of args) core.deadLetterStored(Number(seq));
+        return;
+      case 'info':
+        this.#events.push(infoText(core.info()));
+        return;
       case 'remove':
         this.#stream.removeMessage(Number(first) as Seq);
         return;
@@ -162,6 +220,19 @@ export class ConsumerScript implements ScriptRun {
     }
   }
 
+  #store(subjects: readonly string[], headers: ReadonlyMap<string, string>): void {
+    const before = this.#stream.state().lastSeq;
+    const lines = [...headers].map(([name, value]) => `${name}: ${value}\r\n`).join('');
+    const block = lines === '' ? '' : `NATS/1.0\r\n${lines}\r\n`;
+    const messages = subjects.map((subject, at) => encodeMessage(subject, `m${before + at + 1}`, block));
+    this.#apply({ kind: 'store', messages });
+  }
+
+  #apply(entry: FakeEntry): void {
+    const timestampUs = (EPOCH_US + this.#nowMs * 1000) as TimestampUs;
+    this.#stream.apply(entry, { timestampUs, level: APPLY_LEVEL, ownProposal: true });
+  }
+
   #target(subject: string): Target {
     const known = this.#targets.get(subject);
     if (known !== undefined) return known;
@@ -207,7 +278,10 @@ export class ConsumerScript implements ScriptRun {
     core.beforeRecord();
     core.ledger.log.takeInto(entry);
     const steps: string[] = [];
-    replaySteps(new ByteReader(new ByteReader(entry.copy()).bytes()), stepTexts(steps));
+    const bytes = new ByteReader(entry.copy()).bytes();
+    const replica = { stream: this.#stream, digest: new RunningDigest(), release: () => undefined };
+    replaySteps(new ByteReader(bytes), stepTexts(steps));
+    replaySteps(new ByteReader(bytes), stepsOf(core.ledger.replicated, 0 as TimestampUs, replica));
     this.#events.push(`recorded: ${steps.join(', ')}`);
     core.recorded();
   }
@@ -231,6 +305,8 @@ export class ConsumerScript implements ScriptRun {
     effects.recordWithinMs = Infinity;
     if (effects.turn) this.#events.push('asks for a turn');
     effects.turn = false;
+    if (effects.deadLetters) this.#events.push('offers dead messages');
+    effects.deadLetters = false;
     if (effects.unused) this.#events.push('unused');
     if (core.wakeAtMs !== this.#wakeAtMs && core.wakeAtMs !== Infinity)
       this.#events.push(`wake at ${core.wakeAtMs} ms`);
@@ -279,6 +355,13 @@ function textOf(outgoing: Outgoing): string | undefined {
   }
 }
 
+function infoText({ delivered, ackFloor, numAckPending, numPending, jobs }: ConsumerInfo): string {
+  const place = ({ consumerSeq, streamSeq }: ConsumerInfo['delivered']): string => `${consumerSeq}/${streamSeq}`;
+  const line = `delivered=${place(delivered)} ackFloor=${place(ackFloor)} ackPending=${numAckPending} pending=${numPending}`;
+  const facts = Object.entries(jobs ?? {}).filter(([, value]) => Boolean(value));
+  return [line, ...facts.map(([name, value]) => `${name}=${JSON.stringify(value)}`)].join(' ');
+}
+
 /** The status and its headers in one line. */
 function statusText(headers: Buffer): string {
   const [first = '', ...others] = headers.toString().trim().split('\r\n');
@@ -304,5 +387,10 @@ function stepTexts(steps: string[]): ProgressSteps {
     wait: (inbox) => steps.push(`wait ${inbox}`),
     unwait: (inbox) => steps.push(`unwait ${inbox}`),
     pin: (id) => steps.push(id === '' ? 'unpin' : `pin ${id}`),
+    markDead: (seq, reason) => steps.push(`mark ${seq} dead (${reason})`),
+    endDead: (seq) => steps.push(`end dead ${seq}`),
+    delay: (seq) => steps.push(`delay ${seq}`),
+    defer: range('defer'),
+    skip: (seq) => steps.push(`skip ${seq}`),
   };
 }

@@ -134,6 +134,11 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     wait: note('wait'),
     unwait: note('unwait'),
     pin: note('pin'),
+    markDead: note('markDead'),
+    endDead: note('endDead'),
+    delay: note('delay'),
+    defer: note('defer'),
+    skip: note('skip'),
   });
   assert.deepEqual(seen, [
     ['deliver', 10, 500, 1000],

@@ -140,6 +140,11 @@ export class ReferenceConsumers {
       wait: ignored,
       unwait: ignored,
       pin: ignored,
+      markDead: ignored,
+      endDead: ignored,
+      delay: ignored,
+      defer: ignored,
+      skip: ignored,
     });
     if (consumer.floor.streamSeq < floor.streamSeq || consumer.floor.consumerSeq < floor.consumerSeq) {
       this.#complain(`the ack floor of ${name} falls behind ${floor.streamSeq}`);

@@ -1,7 +1,7 @@
 /**
- * Owns the set of messages that were delivered and not yet acknowledged. First deliveries happen in stream order, so
- * the set consists of parallel arrays sorted by stream sequence: entries are appended at the end, marked dead in the
- * middle, and trimmed at the head.
+ * Owns the set of messages that were delivered and not yet acknowledged. First deliveries mostly happen in stream
+ * order, so the set consists of parallel arrays sorted by stream sequence: entries are appended at the end, marked dead
+ * in the middle, and trimmed at the head.
  */
 import { InvariantError } from '../../base/errors.ts';
 
@@ -86,11 +86,11 @@ export class AckPending {
     return this.#messageUs[position]!;
   }
 
-  /** Adds a message. `seq` must be higher than every sequence added before. */
+  /** Adds a message that is not pending. */
   add(seq: number, firstDelivery: number, deliveredMs: number, attempts = 1, messageUs = 0): void {
     if (this.#tail === this.#seqs.length) this.#makeRoom();
-    const at = this.#tail++;
-    if (at !== this.#head && seq <= this.#seqs[at - 1]!) throw new InvariantError(`pending ${seq} is out of order`);
+    const isLast = this.#tail === this.#head || seq > this.#seqs[this.#tail - 1]!;
+    const at = isLast ? this.#tail++ : this.#openGap(seq);
     this.#seqs[at] = seq;
     this.#firstDeliveries[at] = firstDelivery;
     this.#deliveredMs[at] = deliveredMs;
@@ -100,6 +100,50 @@ export class AckPending {
     if (attempts > 1) this.#redelivered++;
   }
 
+  /**
+   * Frees the position at which `seq` belongs, by moving the entries between it and the nearest unused position. The
+   * arrays must have room at the tail.
+   */
+  #openGap(seq: number): number {
+    const seqs = this.#seqs;
+    const attempts = this.#attempts;
+    const at = this.#lowerBound(seq);
+    if (seqs[at] === seq && attempts[at] !== 0) throw new InvariantError(`${seq} is pending already`);
+    for (let right = at, left = at - 1; ; right++, left--) {
+      if (right === this.#tail || attempts[right] === 0) {
+        if (right === this.#tail) this.#tail++;
+        this.#move(at + 1, at, right);
+        return at;
+      }
+      if (left >= 0 && (left < this.#head || attempts[left] === 0)) {
+        if (left < this.#head) this.#head--;
+        this.#move(left, left + 1, at);
+        return at - 1;
+      }
+    }
+  }
+
+  #move(to: number, start: number, end: number): void {
+    if (start === end) return;
+    this.#seqs.copyWithin(to, start, end);
+    this.#firstDeliveries.copyWithin(to, start, end);
+    this.#deliveredMs.copyWithin(to, start, end);
+    this.#messageUs.copyWithin(to, start, end);
+    this.#attempts.copyWithin(to, start, end);
+  }
+
+  /** First position whose sequence is not below `seq`; `tail` if there is none. */
+  #lowerBound(seq: number): number {
+    let low = this.#head;
+    let high = this.#tail;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#seqs[middle]! < seq) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
   /** Position of a pending sequence, or -1. Valid until the next `add` or `remove`. */
   find(seq: number): number {
     const hint = this.#hint;
@@ -107,20 +151,11 @@ export class AckPending {
       return this.#attempts[hint] === 0 ? -1 : hint;
     }
     if (this.#size === 0) return -1;
-    let low = this.#head;
-    let high = this.#tail - 1;
-    while (low <= high) {
-      const middle = (low + high) >>> 1;
-      const found = this.#seqs[middle]!;
-      if (found === seq) {
-        // The caller often changes this entry next, which starts with another `find`.
-        this.#hint = middle;
-        return this.#attempts[middle] === 0 ? -1 : middle;
-      }
-      if (found < seq) low = middle + 1;
-      else high = middle - 1;
-    }
-    return -1;
+    const at = this.#lowerBound(seq);
+    if (at === this.#tail || this.#seqs[at] !== seq) return -1;
+    // The caller often changes this entry next, which starts with another `find`.
+    this.#hint = at;
+    return this.#attempts[at] === 0 ? -1 : at;
   }
 
   has(seq: number): boolean {

@@ -4,6 +4,7 @@ import type { AttemptFacts } from '../advisories.ts';
 import type { Effects } from '../core/effects.ts';
 import type { Surroundings } from '../core/surroundings.ts';
 import type { Ledger } from '../state/ledger.ts';
+import type { JobSettings } from '../types.ts';
 import { ackKind, nakDelayMs, nextRequest, termReason } from './ack-payload.ts';
 import type { AckSampling } from './ack-sampling.ts';
 import type { AckTokens } from './ack-subject.ts';
@@ -36,7 +37,7 @@ export class Acks {
         this.#effects.answerWhenRecorded = reply;
         return;
       case 'term':
-        this.#finish(tokens);
+        this.#terminate(tokens);
         this.#effects.advise({
           kind: 'terminated',
           attempt: attemptOf(tokens),
@@ -80,23 +81,50 @@ export class Acks {
     if (wasFull) this.#effects.turn = true;
   }
 
-  #nak(tokens: AckTokens, delayMs: number): void {
+  #terminate(tokens: AckTokens): void {
+    const ledger = this.#ledger;
+    if (ledger.state.config.jobs?.deadLetter?.onTerm !== true) {
+      this.#finish(tokens);
+      return;
+    }
+    if (ledger.full) this.#effects.turn = true;
+    ledger.markDead(tokens.seq, 'term');
+    this.lastUs = this.#surroundings.runtime.wallUs();
+  }
+
+  /** `askedMs`: the delay that the nak names; 0 if none. */
+  #nak(tokens: AckTokens, askedMs: number): void {
     const { seq, consumerSeq } = tokens;
-    const { state, redelivery, held } = this.#ledger;
+    const ledger = this.#ledger;
+    const { state, redelivery, held } = ledger;
+    const { jobs } = state.config;
     const attempts = state.pending.attempts(seq);
     if (attempts === 0 || consumerSeq <= state.floorConsumerSeq || consumerSeq > state.deliveredConsumerSeq) return;
     this.#effects.advise({ kind: 'naked', attempt: attemptOf(tokens) });
     // The next attempt is already waiting to be sent.
     if (held.has(seq)) return;
-    if (delayMs === 0) {
+    // A late nak of an earlier attempt must not take the message from the worker that has it now.
+    if (jobs !== undefined && tokens.attempts < attempts) return;
+    // A delayed message, or one without further attempts, may make room for a new one.
+    if (jobs !== undefined && ledger.full) this.#effects.turn = true;
+    const delayMs = askedMs || configuredDelayMs(jobs, attempts);
+    if (jobs !== undefined && ledger.isLast(attempts)) {
+      // No attempt follows, so neither the key nor the dead letter waits for a delay or a pull request.
+      redelivery.delete(seq);
+      ledger.giveUp(seq, attempts);
+    } else if (delayMs > 0) {
+      ledger.delay(seq, Math.ceil(this.#surroundings.nowMs() + delayMs));
+    } else {
       redelivery.push(seq);
       this.#effects.turn = true;
-      return;
     }
-    redelivery.delete(seq);
-    // Shifts the delivery time so that the ack wait ends when the delay does.
-    this.#ledger.touch(seq, Math.ceil(this.#surroundings.nowMs() + delayMs) - this.#ledger.ackWaitMs(attempts));
   }
+}
+
+/** The consumer's delay for a nak after so many attempts; 0 if it has none. */
+function configuredDelayMs(jobs: JobSettings | undefined, attempts: number): number {
+  if (jobs === undefined || jobs.nakDelaysMs.length === 0) return 0;
+  return jobs.nakDelaysMs[Math.min(attempts, jobs.nakDelaysMs.length) - 1]!;
 }
 
 function attemptOf(tokens: AckTokens): AttemptFacts {

@@ -7,7 +7,7 @@
  *
  * The state is in parts, none of which knows this core: what was delivered and acked (`Ledger`), what was not delivered
  * yet (`MessageSource`), which clients wait (`PullQueue`, `PushTarget`). `Dispatcher` brings messages and clients
- * together: it answers when a pull request gets its next message.
+ * together: it answers when a pull request gets its next message. `KeyOrder` holds messages back for their key.
  *
  * The ledger is ahead of the replicated state. If a leader fails, the next one repeats the unrecorded work.
  */
@@ -21,6 +21,7 @@ import type { AttemptFacts } from '../advisories.ts';
 import { consumerInfo } from '../consumer-info.ts';
 import { MessageSource } from '../delivery/message-source.ts';
 import { PushTarget } from '../delivery/push-target.ts';
+import { KeyOrder } from '../order/key-order.ts';
 import { PriorityRule } from '../pull/priority-rule.ts';
 import { admitPull } from '../pull/pull-admission.ts';
 import { PullQueue } from '../pull/pull-queue.ts';
@@ -28,7 +29,8 @@ import { LEADERSHIP_CHANGE } from '../pull/status-messages.ts';
 import { recordInboxes } from '../pull/waiting-inboxes.ts';
 import { Ledger } from '../state/ledger.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
-import type { ConsumerConfig, ConsumerInfo, DeliveryTarget } from '../types.ts';
+import type { ConsumerConfig, ConsumerInfo, DeadMessage, DeliveryTarget } from '../types.ts';
+import { adviseLost, DeadMarks, unmarkDead } from './dead-marks.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { RECORD_ENDED_PULLS_MS, RECORD_MS, type Effects } from './effects.ts';
 import { Inactivity } from './inactivity.ts';
@@ -36,6 +38,8 @@ import { Pause } from './pause.ts';
 import type { Surroundings } from './surroundings.ts';
 
 const MESSAGE_DELETED = 'Unacknowledged message was deleted';
+/** If more deferred messages than this leave the stream at once, the keys of the others are looked up again. */
+const MAX_LEAVING_LANES = 8192;
 
 export class ConsumerCore {
   readonly dispatcher: Dispatcher;
@@ -48,6 +52,9 @@ export class ConsumerCore {
   readonly #acks: Acks;
   readonly #inactivity: Inactivity;
   readonly #pause: Pause;
+  readonly #onReady: () => void;
+  /** Undefined without dead letters. */
+  #deadMarks: DeadMarks | undefined;
   /** While true, nothing is delivered: the acks of earlier deliveries must arrive first. */
   #draining = false;
 
@@ -71,6 +78,7 @@ export class ConsumerCore {
     this.#surroundings = surroundings;
     this.#effects = effects;
     this.#source = source;
+    this.#onReady = onReady;
     this.#priority = new PriorityRule(surroundings, effects, { ledger, source });
     this.#pulls = new PullQueue(surroundings, effects, { rule: this.#priority, recorded: waiting });
     this.#acks = new Acks(surroundings, effects, { ledger, sampling });
@@ -114,6 +122,8 @@ export class ConsumerCore {
   start(): void {
     for (const inbox of this.ledger.state.waiting) this.#effects.tell(inbox, LEADERSHIP_CHANGE);
     if (this.ledger.state.waiting.size > 0) this.#effects.record(RECORD_ENDED_PULLS_MS);
+    this.#startOrder();
+    this.#followDead();
     this.#recheckAcks();
     this.#used();
   }
@@ -126,6 +136,8 @@ export class ConsumerCore {
     former.ledger.held.close(this.#effects);
     this.#pulls.takeOver(former.#pulls);
     former.close();
+    this.#startOrder();
+    this.#followDead();
     this.#recheckAcks();
     this.#used();
     this.#effects.turn = true;
@@ -165,7 +177,7 @@ export class ConsumerCore {
     const pulls = this.#pulls;
     const admission = admitPull(this.config, headers, body, {
       pinId: this.#priority.pinId,
-      available: () => this.#source.numPending() + this.ledger.redelivery.size,
+      available: () => this.dispatcher.numNew() + this.ledger.redelivery.size,
       paused: this.paused,
       wanted: () => pulls.wanted,
       waiting: () => {
@@ -230,9 +242,12 @@ export class ConsumerCore {
     const { state, redelivery } = this.ledger;
     const { pending, config: before } = state;
     state.config = config;
-    if (before.filterSubjects.join(' ') !== config.filterSubjects.join(' ')) {
-      this.#source.setFilter(subjectFilter(config.filterSubjects));
+    const changesFilter = before.filterSubjects.join(' ') !== config.filterSubjects.join(' ');
+    if (changesFilter) this.#source.setFilter(subjectFilter(config.filterSubjects));
+    if (changesFilter || JSON.stringify(before.jobs?.order?.by) !== JSON.stringify(config.jobs?.order?.by)) {
+      this.#startOrder();
     }
+    this.#followDead();
     if (before.deliverSubject !== config.deliverSubject || before.deliverGroup !== config.deliverGroup) {
       for (let at = pending.head; at < pending.tail; at++) {
         if (pending.attemptsAt(at) > 0) redelivery.push(pending.seqAt(at));
@@ -270,7 +285,25 @@ export class ConsumerCore {
       priorityGroup: this.#priority.state,
       deliveredUs: this.dispatcher.lastUs,
       ackedUs: this.#acks.lastUs,
+      lanes: this.dispatcher.order?.summary(),
     });
+  }
+
+  // ---- dead letters ---------------------------------------------------------------------------------------------
+
+  /** Returns the dead messages that this core has not returned before. `Effects.deadLetters` says when to ask. */
+  takeDead(): DeadMessage[] {
+    return this.#deadMarks?.take() ?? [];
+  }
+
+  /** True while message `seq` waits for its dead letter. */
+  isDead(seq: number): boolean {
+    return this.ledger.state.isDead(seq);
+  }
+
+  /** The target stream has stored the dead letter of message `seq`. */
+  deadLetterStored(seq: number): void {
+    this.ledger.endDead(seq);
   }
 
   // ---- the stream -----------------------------------------------------------------------------------------------
@@ -292,6 +325,8 @@ export class ConsumerCore {
     const { ledger } = this;
     const at = ledger.state.pending.find(seq);
     if (at < 0) {
+      const dead = ledger.state.jobs?.dead.get(seq);
+      if (dead !== undefined) adviseLost([dead], this.#effects);
       ledger.removed(seq);
       this.#source.removed(seq, subject, start, end);
       return;
@@ -306,9 +341,15 @@ export class ConsumerCore {
   /** All messages below `seq` left the stream. `purge`: by a purge, not by the stream's limits. */
   removedBelow(seq: number, purge: boolean): void {
     if (!purge) this.#adviseRemoved(seq);
-    const wasFull = this.ledger.full;
-    this.ledger.removedBelow(seq, purge);
-    if (wasFull) this.#effects.turn = true;
+    const { ledger } = this;
+    const { jobs } = ledger.state;
+    if (jobs !== undefined && jobs.dead.lowest < seq) adviseLost(jobs.dead.through(seq - 1), this.#effects);
+    const wasFull = ledger.full;
+    const emptiesLanes = jobs !== undefined && jobs.deferred.mostBelow(seq) > MAX_LEAVING_LANES;
+    if (emptiesLanes) this.#endOrder();
+    ledger.removedBelow(seq, purge);
+    if (emptiesLanes) this.#startOrder();
+    if (wasFull || emptiesLanes) this.#effects.turn = true;
     this.#source.removedBelow(seq);
   }
 
@@ -325,6 +366,8 @@ export class ConsumerCore {
     this.ledger.followFloor();
     this.#priority.afterRecord();
     this.ledger.held.afterRecord();
+    this.#followDead();
+    if (!this.#needsOrder()) this.#endOrder();
     if (this.#isAwaited()) this.#effects.turn = true;
   }
 
@@ -347,6 +390,37 @@ export class ConsumerCore {
   }
 
   // ---- internals ------------------------------------------------------------------------------------------------
+
+  /** Offers the dead messages for their dead letters, or takes their marks back if the consumer has none any more. */
+  #followDead(): void {
+    if (this.config.jobs?.deadLetter !== undefined) {
+      (this.#deadMarks ??= new DeadMarks(this.ledger, this.#effects)).offer();
+      return;
+    }
+    this.#deadMarks?.close();
+    this.#deadMarks = undefined;
+    if (this.ledger.state.numDead > 0) unmarkDead(this.ledger);
+  }
+
+  #needsOrder(): boolean {
+    return this.config.jobs?.order !== undefined || this.ledger.state.numDeferred > 0;
+  }
+
+  /** Starts with no key known, so that the keys of all messages are looked up. */
+  #startOrder(): void {
+    this.#endOrder();
+    if (!this.#needsOrder()) return;
+    const order = new KeyOrder(this.#surroundings, this.#effects, { ledger: this.ledger, onReady: this.#onReady });
+    this.dispatcher.order = order;
+    this.ledger.onEnded = (seq) => {
+      order.ended(seq);
+    };
+  }
+
+  #endOrder(): void {
+    this.dispatcher.order = undefined;
+    this.ledger.onEnded = undefined;
+  }
 
   /** True if a client waits for a message. */
   #isAwaited(): boolean {
@@ -378,7 +452,8 @@ export class ConsumerCore {
 
   #checkInactive(nowMs: number): void {
     this.#pulls.dropDead(nowMs);
-    if (this.#pulls.size > 0) this.#used();
+    // Dead letters that are not stored yet would be lost with the consumer.
+    if (this.#pulls.size > 0 || this.ledger.state.numDead > 0) this.#used();
     else if (this.#inactivity.expired(this.config, nowMs, lastAckMs(this.ledger))) this.#effects.unused = true;
   }
 

@@ -3,15 +3,16 @@
  * message after another, as long as all of this is true:
  *
  * 1. There is a message: first one that must be delivered again, in the order in which their ack waits ended; otherwise
- *    the next new one that matches the filter, unless `max_ack_pending` messages wait for their acks.
+ *    the next new one that matches the filter, unless `max_ack_pending` messages wait for their acks. With order by
+ *    key, a new message whose key is busy is deferred, and deferred ones whose key is free come before new ones.
  * 2. There is a client for it. Pull requests take turns, one message each, as far as the priority policy allows. A
  *    request whose client reads too slowly is skipped. A push consumer needs a subscriber that answers flow control.
  * 3. The rate limit and the replay policy allow the message now.
  * 4. Not too much earlier progress waits to be recorded.
  *
- * If attempts are limited (`max_deliver`), or the consumer is durable and has no acks, the attempt is recorded first,
- * and the message is sent after that. A turn comes as soon as something changes that may allow a delivery: see
- * `Effects.turn`, and `retryAtMs` for the passing of time.
+ * If attempts are limited (`max_deliver`), the consumer has order by key, or it is durable and has no acks, the attempt
+ * is recorded first, and the message is sent after that. A turn comes as soon as something changes that may allow a
+ * delivery: see `Effects.turn`, and `retryAtMs` for the passing of time.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { withReadableSource } from '../../base/header-block.ts';
@@ -23,6 +24,7 @@ import { headersOnly, wholeMessage, withHeader, type MessageParts } from '../del
 import type { MessageSource } from '../delivery/message-source.ts';
 import { Pacing } from '../delivery/pacing.ts';
 import type { PushTarget } from '../delivery/push-target.ts';
+import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
 import type { Ledger } from '../state/ledger.ts';
@@ -41,6 +43,8 @@ const DEFAULT_BURST_BYTES = 1024 * 1024;
 const NO_MESSAGE = 0;
 /** The message must be loaded from disk first. */
 const LOADING = -1;
+/** The message waits for its key. The search may continue. */
+const DEFERRED = -2;
 
 /** A message to send now. One object is reused. */
 export interface Delivery {
@@ -62,16 +66,19 @@ export class Dispatcher {
   readonly #sampling: AckSampling;
   /** Target of a push consumer; undefined for a pull consumer. */
   push: PushTarget | undefined;
+  /** Undefined unless the consumer has order by key, or deferred messages from a time when it had. */
+  order: KeyOrder | undefined;
   #pacing: Pacing | undefined;
   /** Time at which a postponed delivery may be tried again. */
   retryAtMs = Infinity;
   readonly #reply: AckReplyWriter;
-  /** The message that is delivered again. */
+  /** The message that is delivered again, or was deferred. */
   readonly #view = emptyStoredMessage();
+  /** True if the message that the search found is in `#source`, not in `#view`. */
+  #isFromSource = false;
   readonly #onReady: () => void;
   /** True if a pull request could get a message now. */
-  readonly #messageWaits = (): boolean =>
-    this.#ledger.redelivery.size > 0 || (!this.#ledger.full && this.#source.numPending() > 0);
+  readonly #messageWaits = (): boolean => this.#ledger.redelivery.size > 0 || (!this.#ledger.full && this.numNew() > 0);
 
   /** Time of the current turn. */
   #nowMs = 0;
@@ -114,24 +121,30 @@ export class Dispatcher {
     return this.#lastUs === 0 ? undefined : this.#lastUs;
   }
 
+  /** Number of undelivered messages, without those that are known to wait for their key. */
+  numNew(): number {
+    return this.#source.numPending() + (this.order?.numFree ?? 0);
+  }
+
   /** Reads the clocks once for all deliveries of a turn. */
   beginTurn(): void {
     this.#nowMs = this.#surroundings.nowMs();
     this.#nowUs = this.#surroundings.runtime.wallUs();
+    this.order?.lookUpKeys();
   }
 
   /**
    * Chooses the next delivery and notes it. `send`: send `delivery`, then call `sent`. `held`: the message is sent when
-   * its attempt is recorded. `none`: nothing can be delivered now.
+   * its attempt is recorded. `deferred`: the next message waits for its key. `none`: nothing can be delivered now.
    */
-  next(): 'send' | 'held' | 'none' {
+  next(): 'send' | 'held' | 'deferred' | 'none' {
     if (!this.#hasClient()) return 'none';
     const attempt = this.#nextMessage();
-    if (attempt <= 0) return 'none';
-    const message = attempt === 1 ? this.#source.view : this.#view;
+    if (attempt <= 0) return attempt === DEFERRED ? 'deferred' : 'none';
+    const message = this.#isFromSource ? this.#source.view : this.#view;
     const step = this.#assign(message, attempt);
     if (step !== 'none') this.#lastUs = this.#nowUs;
-    else if (attempt === 1) this.#source.putBack();
+    else if (this.#isFromSource) this.#source.putBack();
     return step;
   }
 
@@ -161,8 +174,9 @@ export class Dispatcher {
 
   // ---- the message ----------------------------------------------------------------------------------------------
 
-  /** Finds the next message and returns the number of its delivery attempt: 1 for a new message, in `#source`. */
+  /** Finds the next message and returns the number of its delivery attempt. */
   #nextMessage(): number {
+    this.#isFromSource = false;
     const attempt = this.#ledger.redelivery.size > 0 ? this.#nextRedelivery() : NO_MESSAGE;
     return attempt === NO_MESSAGE ? this.#nextNew() : attempt;
   }
@@ -189,10 +203,14 @@ export class Dispatcher {
 
   #nextNew(): number {
     if (this.#ledger.full) return NO_MESSAGE;
+    const { order } = this;
+    const free = order === undefined ? 'none' : order.nextFree(this.#view);
+    if (free !== 'none') return free === 'message' ? 1 : LOADING;
+    this.#isFromSource = true;
     for (;;) {
       switch (this.#source.next()) {
         case 'message':
-          return 1;
+          return order === undefined ? 1 : this.#admit(order);
         case 'wait':
           return LOADING;
         case 'end':
@@ -204,6 +222,23 @@ export class Dispatcher {
     }
   }
 
+  /** Checks the key of the new message in `#source`. */
+  #admit(order: KeyOrder): number {
+    const source = this.#source;
+    switch (order.admit(source.view)) {
+      case 'deliver':
+        return 1;
+      case 'deferred':
+        source.taken(source.numAfterNext());
+        this.bytes = source.view.end - source.view.subjectStart;
+        return DEFERRED;
+      case 'blocked':
+        source.putBack();
+        this.#pulls.endUnwilling();
+        return NO_MESSAGE;
+    }
+  }
+
   // ---- the delivery ---------------------------------------------------------------------------------------------
 
   /** Assigns `message` to the client whose turn it is. Returns `none` if that client can't receive it now. */
@@ -211,7 +246,10 @@ export class Dispatcher {
     const nowMs = this.#nowMs;
     const ledger = this.#ledger;
     const { seq, timestampUs } = message;
-    const left = attempt === 1 ? this.#source.numAfterNext() : this.#source.numPending();
+    const isFromSource = this.#isFromSource;
+    const ahead = isFromSource ? this.#source.numAfterNext() : this.#source.numPending();
+    const wasDeferred = attempt === 1 && !isFromSource;
+    const left = ahead + ledger.state.numDeferred - (wasDeferred ? 1 : 0);
     const consumerSeq = ledger.state.deliveredConsumerSeq + 1;
     const replyBytes = this.#reply.write(attempt, seq, consumerSeq, timestampUs, left);
     const bytes = replyBytes + this.#contentBytes(message);
@@ -220,11 +258,13 @@ export class Dispatcher {
     if (request === undefined && this.push === undefined) return 'none';
     this.#request = request;
     this.bytes = bytes;
-    if (attempt === 1) {
-      ledger.deliver(seq, nowMs, timestampUs);
-      this.#source.delivered(left);
-    } else {
-      ledger.redeliver(seq, attempt, nowMs);
+    if (attempt === 1) ledger.deliver(seq, nowMs, timestampUs);
+    else ledger.redeliver(seq, attempt, nowMs);
+    if (isFromSource) {
+      this.#source.taken(ahead);
+      this.order?.deliveredNew(seq);
+    } else if (wasDeferred) {
+      this.order?.deliveredFree(seq);
     }
     if (!this.#needsRecord()) {
       this.#prepare(message, request, replyBytes);
@@ -298,8 +338,8 @@ export class Dispatcher {
   // ---- attempts that must be recorded first ---------------------------------------------------------------------
 
   #needsRecord(): boolean {
-    const { ackPolicy, direct, durableName, maxDeliver } = this.#ledger.state.config;
-    return !direct && (ackPolicy === 'none' ? durableName !== '' : maxDeliver > 0);
+    const { ackPolicy, direct, durableName, maxDeliver, jobs } = this.#ledger.state.config;
+    return !direct && (ackPolicy === 'none' ? durableName !== '' : maxDeliver > 0 || jobs?.order !== undefined);
   }
 
   /**

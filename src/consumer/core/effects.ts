@@ -51,6 +51,8 @@ export class Effects {
   unused = false;
   /** A subscriber returned that may have missed deliveries: continue after the last recorded one. */
   resend = false;
+  /** Further dead messages wait for their dead letters: call `ConsumerCore.takeDead`. */
+  deadLetters = false;
 
   status(target: DeliveryTarget, headers: Buffer, reply?: string): void {
     this.out.push({ kind: 'status', target, headers, reply });

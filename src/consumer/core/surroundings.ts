@@ -10,7 +10,16 @@ import type { DeliveryTarget } from '../types.ts';
 export interface Surroundings {
   readonly stream: Pick<
     ExtensionHost,
-    'config' | 'isLive' | 'namesSourcesForServers' | 'openCursor' | 'read' | 'runtime' | 'state' | 'status' | 'timeOf'
+    | 'config'
+    | 'isLive'
+    | 'namesSourcesForServers'
+    | 'openCursor'
+    | 'read'
+    | 'runtime'
+    | 'state'
+    | 'status'
+    | 'subjectOf'
+    | 'timeOf'
   >;
   /** The replicated clock, in whole milliseconds. */
   readonly nowMs: () => number;

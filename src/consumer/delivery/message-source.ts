@@ -66,7 +66,7 @@ export class MessageSource {
     return this.#fromInitial ? this.#initialView! : this.#cursor!.view;
   }
 
-  /** Every message below this sequence was delivered or skipped. */
+  /** Every message below this sequence was delivered, deferred or skipped. */
   get position(): number {
     return this.#listed?.position ?? this.#cursorPosition();
   }
@@ -75,7 +75,7 @@ export class MessageSource {
     return this.#atEnd;
   }
 
-  /** Finds the next message. Then call `delivered` or `putBack`. */
+  /** Finds the next message. Then call `taken` or `putBack`. */
   next(): SourceStep {
     if (this.#atEnd) return 'end';
     const step = this.#advance();
@@ -105,8 +105,8 @@ export class MessageSource {
     return step;
   }
 
-  /** The message that `next` found was delivered. `left`: the result of `numAfterNext`. */
-  delivered(left: number): void {
+  /** The message that `next` found was delivered or deferred. `left`: the result of `numAfterNext`. */
+  taken(left: number): void {
     this.#numPending = left;
   }
 

@@ -92,7 +92,7 @@ export class Consumer implements Delivering, Due, Recorded {
     return this.#core.prepared;
   }
 
-  /** True if any message is pending or out of attempts. */
+  /** True if any message is pending, out of attempts, dead or deferred. */
   get tracksAny(): boolean {
     return this.#core.ledger.state.tracksAny;
   }

@@ -68,7 +68,8 @@ export class PassedOver {
 
   async #deliverSkippedBy(name: string, deadlineMs: number): Promise<void> {
     const { runtime, reset } = this.#options;
-    const first = await this.#firstPassedOver(name);
+    const skipped = await this.#firstPassedOver(name);
+    const first = Math.min(skipped, this.#firstOrdered(name)) as Seq;
     const isHeld = first !== NONE && (await this.#isHeldForOthers(name, first));
     const consumer = this.#options.consumer(name);
     if (consumer === undefined) return;
@@ -91,6 +92,13 @@ export class PassedOver {
         if (!(error instanceof UnavailableError)) throw error;
       });
     });
+  }
+
+  /** First message that a consumer with order by key has yet to finish, which a restart must not leave behind. */
+  #firstOrdered(name: string): number {
+    const state = this.#options.member(name)?.replicated;
+    if (state?.jobs === undefined) return Infinity;
+    return Math.min(state.jobs.deferred.lowest, state.pending.lowest || Infinity);
   }
 
   /** First message before the consumer's position that matches the new filter but not the former one; 0 if none. */

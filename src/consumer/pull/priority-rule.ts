@@ -164,7 +164,8 @@ export class PriorityRule {
 
   /** Number of undelivered messages, including the one about to be delivered. */
   #numPending(): number {
-    return this.#source.numPending() + (this.#ledger.redelivery.size > 0 ? 1 : 0);
+    const { state, redelivery } = this.#ledger;
+    return this.#source.numPending() + state.numDeferred + (redelivery.size > 0 ? 1 : 0);
   }
 
   #judgePinned(request: WaitingPull): Verdict {

@@ -2,7 +2,8 @@
  * Owns the part of a consumer's progress that a backup keeps, and how a restored consumer continues from it. Plain
  * data, stored as JSON.
  */
-import type { ArchivedConsumerState, ArchivedDelivery } from '../types.ts';
+import type { ArchivedConsumerState, ArchivedDelivery, ArchivedJobs } from '../types.ts';
+import type { JobState } from './job-state.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 
 export function archiveState(state: ReplicatedConsumer): ArchivedConsumerState {
@@ -19,7 +20,12 @@ export function archiveState(state: ReplicatedConsumer): ArchivedConsumerState {
     floorConsumerSeq: state.floorConsumerSeq,
     floorStreamSeq: state.floorStreamSeq,
     pending: deliveries,
+    ...(state.jobs && { jobs: archiveJobs(state.jobs) }),
   };
+}
+
+function archiveJobs({ highestDelivered, deferred, delayed, dead }: JobState): ArchivedJobs {
+  return { highestDelivered, deferred: Array.from(deferred.toArray()), delayed: [...delayed], dead: [...dead] };
 }
 
 /** Continues from the archived progress. The ack waits of pending messages start at `nowMs`. */
@@ -32,4 +38,12 @@ export function takeUpState(state: ReplicatedConsumer, archived: ArchivedConsume
   for (const { streamSeq, consumerSeq, attempts } of archived.pending) {
     state.pending.add(streamSeq, consumerSeq, nowMs, attempts);
   }
+  if (archived.jobs !== undefined) takeUpJobs(state.withJobs(), archived.jobs);
+}
+
+function takeUpJobs(jobs: JobState, { highestDelivered, deferred, delayed, dead }: ArchivedJobs): void {
+  jobs.highestDelivered = highestDelivered;
+  for (const seq of deferred) jobs.deferred.add(seq);
+  for (const seq of delayed) jobs.delayed.add(seq);
+  for (const message of dead) jobs.dead.add(message);
 }

@@ -2,10 +2,13 @@
 import type { TimestampUs } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
 import { ByteReader, ByteWriter } from './compact-bytes.ts';
+import { JobState } from './job-state.ts';
 import { ReplicatedConsumer } from './replicated-state.ts';
 import type { ConsumerConfig } from '../types.ts';
 
 const VERSION = 2;
+/** Only the page of a consumer with job state has this version, so that earlier versions can read all others. */
+const VERSION_WITH_JOBS = 3;
 /**
  * A page ends with texts: the times as clients wrote them, and one with this prefix for the last delivery and ack.
  * Earlier versions keep it among the others, where it has no effect.
@@ -16,7 +19,7 @@ export const LIST_PAGE_SEQS = 16_384;
 
 export function encodeConsumer(state: ReplicatedConsumer): Buffer {
   const writer = new ByteWriter();
-  writer.byte(VERSION);
+  writer.byte(state.jobs === undefined ? VERSION : VERSION_WITH_JOBS);
   writer.number(state.id);
   writer.number(state.createdUs);
   writer.text(JSON.stringify(state.config));
@@ -36,6 +39,7 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
     writer.number(attempts);
   }
   encodePending(writer, state);
+  state.jobs?.encode(writer);
   for (const text of state.sentTimes) writer.text(text);
   if (state.lastDeliveryUs + state.lastAckUs > 0) writer.text(`${ACTIVITY}${state.lastDeliveryUs} ${state.lastAckUs}`);
   return writer.copy();
@@ -63,7 +67,7 @@ function encodePending(writer: ByteWriter, { pending }: ReplicatedConsumer): voi
 export function decodeConsumer(page: Buffer): { readonly state: ReplicatedConsumer; readonly initialLength: number } {
   const reader = new ByteReader(page);
   const version = reader.byte();
-  invariant(version === VERSION, `unknown version ${version} of a consumer page`);
+  invariant(version === VERSION || version === VERSION_WITH_JOBS, `unknown version ${version} of a consumer page`);
   const id = reader.number();
   const createdUs = reader.number() as TimestampUs;
   const config = JSON.parse(reader.text()) as ConsumerConfig;
@@ -78,6 +82,7 @@ export function decodeConsumer(page: Buffer): { readonly state: ReplicatedConsum
   state.pin = { id: reader.text(), sinceUs: reader.number() as TimestampUs };
   for (let left = reader.number(); left > 0; left--) state.exhausted.set(reader.number(), reader.number());
   decodePending(reader, state);
+  if (version === VERSION_WITH_JOBS) state.jobs = JobState.decode(reader);
   decodeTexts(reader, state);
   return { state, initialLength };
 }

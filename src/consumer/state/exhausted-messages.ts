@@ -36,6 +36,10 @@ export class ExhaustedMessages {
     return this.#attempts.has(seq);
   }
 
+  get(seq: number): number | undefined {
+    return this.#attempts.get(seq);
+  }
+
   set(seq: number, attempts: number): void {
     if (this.#attempts.size === 0) this.#highest = this.#disorder = 0;
     this.#attempts.set(seq, attempts);
@@ -49,12 +53,19 @@ export class ExhaustedMessages {
     return this.#attempts.delete(seq);
   }
 
-  /** Removes all sequences up to and including `through`, and calls `each` after each of them. */
-  deleteThrough(through: number, each?: (seq: number) => void): void {
+  /** Sequences up to and including `through`. */
+  *through(through: number): Generator<number> {
     if (this.lowest > through) return;
     for (const seq of this.#attempts.keys()) {
       if (seq - this.#disorder > through) return;
-      if (seq > through) continue;
+      if (seq <= through) yield seq;
+    }
+  }
+
+  /** Removes all sequences up to and including `through`, and calls `each` after each of them. */
+  deleteThrough(through: number, each?: (seq: number) => void): void {
+    if (this.lowest > through) return;
+    for (const seq of this.through(through)) {
       this.delete(seq);
       each?.(seq);
     }

@@ -8,6 +8,7 @@ import { RECORD_MS, RECORD_UNACKED_MS, type Effects } from '../core/effects.ts';
 import type { Surroundings } from '../core/surroundings.ts';
 import { HeldDeliveries } from '../delivery/held-deliveries.ts';
 import { RedeliveryQueue } from '../delivery/redelivery.ts';
+import type { DeadReason } from '../types.ts';
 import { ProgressLog } from './progress-log.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 import { isConfirmedByFlow, UnconfirmedDeliveries } from './unconfirmed-deliveries.ts';
@@ -19,6 +20,8 @@ export const SLACK_MS = 1;
 
 export class Ledger {
   readonly state: ReplicatedConsumer;
+  /** The committed state. Only the log changes it. */
+  readonly replicated: ReplicatedConsumer;
   readonly log = new ProgressLog();
   readonly redelivery = new RedeliveryQueue();
   readonly held = new HeldDeliveries();
@@ -26,13 +29,16 @@ export class Ledger {
   ackDueMs = Infinity;
   /** An unfinished search for expired messages. `nextMs`: the earliest deadline among those below `fromSeq`. */
   ackSearch: { readonly fromSeq: number; nextMs: number } | undefined;
+  /** Called for each message that stops being pending, dead or deferred, and becomes none of the others. */
+  onEnded: ((seq: number) => void) | undefined;
+  /** Called for each message that is marked dead. */
+  onDead: ((seq: number) => void) | undefined;
   readonly #unconfirmed: UnconfirmedDeliveries | undefined;
-  readonly #replicated: ReplicatedConsumer;
   readonly #stream: Surroundings['stream'];
   readonly #effects: Effects;
 
   constructor(replicated: ReplicatedConsumer, stream: Surroundings['stream'], effects: Effects) {
-    this.#replicated = replicated;
+    this.replicated = replicated;
     this.state = replicated.clone();
     this.#stream = stream;
     this.#effects = effects;
@@ -42,8 +48,10 @@ export class Ledger {
 
   /** True if the limit of pending acks allows no new message. */
   get full(): boolean {
-    const { maxAckPending, ackPolicy } = this.state.config;
-    return maxAckPending > 0 && ackPolicy !== 'none' && this.state.pending.size >= maxAckPending;
+    const { config, pending, jobs } = this.state;
+    if (config.maxAckPending <= 0 || config.ackPolicy === 'none') return false;
+    const uncounted = jobs === undefined ? 0 : Math.min(jobs.delayed.size, config.jobs?.maxDelayed ?? 0);
+    return pending.size - uncounted >= config.maxAckPending;
   }
 
   /** True if `maxDeliver` allows no further attempt after `attempts`. */
@@ -105,6 +113,7 @@ export class Ledger {
     this.log.finish(seq);
     this.redelivery.delete(seq);
     if (!known) this.#noted();
+    this.onEnded?.(seq);
     return true;
   }
 
@@ -118,10 +127,59 @@ export class Ledger {
 
   /** Notes that message `seq` used up its delivery attempts, and reports it. */
   giveUp(seq: number, attempts: number): void {
+    if (this.state.config.jobs?.deadLetter?.onMaxDeliver === true) this.markDead(seq, 'max_deliver');
+    else this.exhaust(seq);
+    this.#effects.advise({ kind: 'maxDeliveries', streamSeq: seq, deliveries: attempts });
+  }
+
+  /** Notes that message `seq` gets no further attempt and no dead letter. */
+  exhaust(seq: number): void {
     this.state.exhaust(seq);
     this.log.exhaust(seq);
     this.#noted();
-    this.#effects.advise({ kind: 'maxDeliveries', streamSeq: seq, deliveries: attempts });
+    this.onEnded?.(seq);
+  }
+
+  /** Notes that message `seq` needs a dead letter, unless it is done or dead already. */
+  markDead(seq: number, reason: DeadReason): void {
+    if (!this.state.markDead(seq, reason)) return;
+    this.log.markDead(seq, reason);
+    this.redelivery.delete(seq);
+    this.#noted();
+    this.onDead?.(seq);
+  }
+
+  /** Notes that the dead message `seq` is done, unless it was before. */
+  endDead(seq: number): void {
+    if (!this.state.endDead(seq)) return;
+    this.log.endDead(seq);
+    this.#noted();
+    this.onEnded?.(seq);
+  }
+
+  /** Notes that the pending message `seq` is delivered again at `dueMs`, and not before. */
+  delay(seq: number, dueMs: number): void {
+    this.redelivery.delete(seq);
+    // Shifts the delivery time so that the ack wait ends when the delay does.
+    this.touch(seq, dueMs - this.ackWaitMs(this.state.pending.attempts(seq)));
+    if (this.state.config.jobs === undefined) return;
+    this.state.delay(seq);
+    this.log.delay(seq);
+  }
+
+  /** Notes that the next message of the stream, `seq`, waits for its key. */
+  defer(seq: number): void {
+    this.state.defer(seq);
+    this.log.defer(seq);
+    this.#noted();
+  }
+
+  /** Notes that the deferred message `seq` will not be delivered. */
+  skip(seq: number): void {
+    this.state.skip(seq);
+    this.log.skip(seq);
+    this.#noted();
+    this.onEnded?.(seq);
   }
 
   /** Restarts the message's ack wait at `deliveredMs`. */
@@ -152,14 +210,15 @@ export class Ledger {
 
   /** The message left the stream. Every replica applies that itself, so nothing is noted for the log. */
   removed(seq: number): void {
-    this.state.finish(seq);
+    this.state.remove(seq);
     this.redelivery.delete(seq);
+    this.onEnded?.(seq);
     this.followFloor();
   }
 
   removedBelow(seq: number, purge: boolean): void {
     this.redelivery.deleteThrough(seq - 1, this.state.pending);
-    this.state.removeBelow(seq);
+    this.state.removeBelow(seq, this.onEnded);
     if (purge) this.state.passOver(seq);
     this.followFloor();
   }
@@ -169,7 +228,7 @@ export class Ledger {
    * recorded.
    */
   followFloor(): void {
-    const { floorConsumerSeq, floorStreamSeq } = this.#replicated;
+    const { floorConsumerSeq, floorStreamSeq } = this.replicated;
     this.state.floorConsumerSeq = Math.max(this.state.floorConsumerSeq, floorConsumerSeq);
     this.state.floorStreamSeq = Math.max(this.state.floorStreamSeq, floorStreamSeq);
   }

@@ -10,6 +10,8 @@
  */
 import { ByteWriter, type ByteReader } from './compact-bytes.ts';
 import { invariant } from '../../base/errors.ts';
+import type { DeadReason } from '../types.ts';
+import { DEAD_REASONS } from './dead-messages.ts';
 
 export const PROGRESS_VERSION = 1;
 /** Stands in place of a consumer's id for one step of the interest sweep. */
@@ -25,6 +27,12 @@ const STEP = {
   wait: 7,
   unwait: 8,
   pin: 9,
+  // Only consumers with job settings take these steps, and they get such settings only when all nodes know the steps.
+  markDead: 10,
+  endDead: 11,
+  delay: 12,
+  defer: 13,
+  skip: 14,
 } as const;
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
@@ -38,9 +46,14 @@ export interface ProgressSteps {
   wait(inbox: string): void;
   unwait(inbox: string): void;
   pin(id: string, sinceUs: number): void;
+  markDead(seq: number, reason: DeadReason): void;
+  endDead(seq: number): void;
+  delay(seq: number): void;
+  defer(seq: number, count: number): void;
+  skip(seq: number): void;
 }
 
-type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finish;
+type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finish | typeof STEP.defer;
 
 /** The steps of one consumer since its last progress entry. */
 export class ProgressLog {
@@ -124,6 +137,31 @@ export class ProgressLog {
     this.#writer.number(sinceUs);
   }
 
+  markDead(seq: number, reason: DeadReason): void {
+    this.#step(STEP.markDead);
+    this.#seq(seq);
+    this.#writer.byte(DEAD_REASONS.indexOf(reason));
+  }
+
+  endDead(seq: number): void {
+    this.#step(STEP.endDead);
+    this.#seq(seq);
+  }
+
+  delay(seq: number): void {
+    this.#step(STEP.delay);
+    this.#seq(seq);
+  }
+
+  defer(seq: number): void {
+    this.#range(STEP.defer, seq, 0);
+  }
+
+  skip(seq: number): void {
+    this.#step(STEP.skip);
+    this.#seq(seq);
+  }
+
   /** Moves all steps into `entry`, with their length first, and empties the log. */
   takeInto(entry: ByteWriter): void {
     this.#closeRange();
@@ -161,7 +199,7 @@ export class ProgressLog {
     this.#seq(this.#openSeq);
     this.#writer.number(this.#openCount);
     this.#lastSeq = this.#openSeq + this.#openCount;
-    if (kind !== STEP.finish) this.#ms(this.#openMs);
+    if (kind === STEP.deliver || kind === STEP.redeliver) this.#ms(this.#openMs);
   }
 
   #step(kind: number): void {
@@ -189,17 +227,15 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
     switch (kind) {
       case STEP.deliver:
       case STEP.redeliver:
-      case STEP.finish: {
+      case STEP.finish:
+      case STEP.defer: {
         const seq = lastSeq + reader.signed();
         const count = reader.number();
         lastSeq = seq + count;
-        if (kind === STEP.finish) {
-          steps.finish(seq, count);
-          break;
-        }
-        lastMs += reader.signed();
-        if (kind === STEP.deliver) steps.deliver(seq, count, lastMs);
-        else steps.redeliver(seq, count, lastMs);
+        if (kind === STEP.finish) steps.finish(seq, count);
+        else if (kind === STEP.defer) steps.defer(seq, count);
+        else if (kind === STEP.deliver) steps.deliver(seq, count, (lastMs += reader.signed()));
+        else steps.redeliver(seq, count, (lastMs += reader.signed()));
         break;
       }
       case STEP.finishThrough: {
@@ -225,6 +261,18 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         break;
       case STEP.pin:
         steps.pin(reader.text(), reader.number());
+        break;
+      case STEP.markDead:
+        steps.markDead((lastSeq += reader.signed()), DEAD_REASONS[reader.byte()]!);
+        break;
+      case STEP.endDead:
+        steps.endDead((lastSeq += reader.signed()));
+        break;
+      case STEP.delay:
+        steps.delay((lastSeq += reader.signed()));
+        break;
+      case STEP.skip:
+        steps.skip((lastSeq += reader.signed()));
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

@@ -3,13 +3,14 @@
  * copy that is ahead, and notes each change in a log (progress-log.ts). The replicated copy makes the same changes when
  * they are committed.
  */
-import type { ConsumerConfig } from '../types.ts';
+import type { ConsumerConfig, DeadReason } from '../types.ts';
 import type { TimestampUs } from '../../base/brand.ts';
 import { parseGoTime } from '../../base/go-time.ts';
 import { AckPending } from '../acks/ack-pending.ts';
 import type { SeqList } from '../../stream/index.ts';
 import { NO_LIST } from '../delivery/start-position.ts';
 import { ExhaustedMessages } from './exhausted-messages.ts';
+import { JobState } from './job-state.ts';
 
 export interface ConsumerIdentity {
   /**
@@ -34,7 +35,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
    */
   sentTimes: readonly string[] = [];
   deliveredConsumerSeq = 0;
-  /** Highest stream sequence that was delivered, or skipped by the start position. */
+  /** Highest stream sequence that was delivered or deferred, or skipped by the start position. */
   deliveredStreamSeq: number;
   floorConsumerSeq = 0;
   floorStreamSeq: number;
@@ -59,6 +60,8 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   readonly waiting = new Set<string>();
   /** With `last_per_subject`: the sequences to deliver first, until they are done; otherwise empty. */
   initial: SeqList = NO_LIST;
+  /** Undefined until a job setting has had an effect on this state. */
+  jobs: JobState | undefined;
 
   constructor(identity: ConsumerIdentity, config: ConsumerConfig, startSeq: number) {
     this.id = identity.id;
@@ -74,6 +77,14 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     return this.config.maxDeliver === 1 ? 0 : this.pending.redelivered + this.exhausted.size;
   }
 
+  get numDead(): number {
+    return this.jobs?.dead.size ?? 0;
+  }
+
+  get numDeferred(): number {
+    return this.jobs?.deferred.size ?? 0;
+  }
+
   /** Notes a first delivery and returns its consumer sequence. `messageUs`: when the message was stored, if known. */
   deliver(seq: number, nowMs: number, messageUs = 0): number {
     const consumerSeq = ++this.deliveredConsumerSeq;
@@ -83,6 +94,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
       this.floorStreamSeq = this.deliveredStreamSeq;
     } else {
       this.pending.add(seq, consumerSeq, nowMs, 1, messageUs);
+      this.jobs?.delivered(seq, consumerSeq);
     }
     return consumerSeq;
   }
@@ -93,17 +105,23 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   redeliver(seq: number, nowMs: number): number {
     const at = this.pending.find(seq);
     if (at >= 0) this.pending.redeliverAt(at, nowMs);
+    this.jobs?.delayed.delete(seq);
     return ++this.deliveredConsumerSeq;
   }
 
-  /** Message `seq` was acked, terminated or removed. Returns false if it was neither pending nor out of attempts. */
+  /** Message `seq` was acked or terminated. Returns false if it was neither pending nor out of attempts. */
   finish(seq: number): boolean {
     const at = this.pending.find(seq);
     if (at < 0) return this.exhausted.delete(seq);
     const wasLowest = this.pending.lowest === seq;
-    this.pending.removeAt(at);
-    if (wasLowest) this.#raiseFloor();
+    this.#settle(at);
+    if (wasLowest || this.jobs !== undefined) this.#raiseFloor();
     return true;
+  }
+
+  /** Message `seq` left the stream. */
+  remove(seq: number): void {
+    if (!this.finish(seq) && !this.endDead(seq)) this.skip(seq);
   }
 
   /**
@@ -132,9 +150,61 @@ export class ReplicatedConsumer implements ConsumerIdentity {
    */
   exhaust(seq: number): void {
     const at = this.pending.find(seq);
-    if (at < 0) return;
-    this.exhausted.set(seq, this.pending.attemptsAt(at));
-    this.pending.removeAt(at);
+    if (at >= 0) {
+      this.exhausted.set(seq, this.pending.attemptsAt(at));
+      this.#settle(at);
+      return;
+    }
+    // The consumer's dead letters were switched off.
+    const dead = this.jobs?.dead.get(seq);
+    if (dead === undefined) return;
+    this.jobs?.dead.delete(seq);
+    this.exhausted.set(seq, dead.deliveries);
+  }
+
+  /** Message `seq` waits for its dead letter now. Returns false if it was neither pending nor out of attempts. */
+  markDead(seq: number, reason: DeadReason): boolean {
+    const at = this.pending.find(seq);
+    const deliveries = at < 0 ? this.exhausted.get(seq) : this.pending.attemptsAt(at);
+    if (deliveries === undefined) return false;
+    if (at < 0) this.exhausted.delete(seq);
+    else this.#settle(at);
+    this.withJobs().dead.add({ seq, deliveries, reason });
+    return true;
+  }
+
+  isDead(seq: number): boolean {
+    return this.jobs?.dead.has(seq) === true;
+  }
+
+  /** The dead message `seq` is done. Returns false if it was not dead. */
+  endDead(seq: number): boolean {
+    if (this.jobs?.dead.delete(seq) !== true) return false;
+    this.#raiseFloor();
+    return true;
+  }
+
+  /** The pending message `seq` waits for the end of a nak's delay. */
+  delay(seq: number): void {
+    if (this.pending.has(seq)) this.withJobs().delayed.add(seq);
+  }
+
+  /** Moves the position beyond message `seq`, which is delivered later. */
+  defer(seq: number): void {
+    this.withJobs().deferred.add(seq);
+    if (seq > this.deliveredStreamSeq) this.deliveredStreamSeq = seq;
+  }
+
+  /** The deferred message `seq` will not be delivered. Returns false if it was not deferred. */
+  skip(seq: number): boolean {
+    if (this.jobs?.deferred.delete(seq) !== true) return false;
+    this.#raiseFloor();
+    return true;
+  }
+
+  /** Returns `jobs`, which it creates if necessary. */
+  withJobs(): JobState {
+    return (this.jobs ??= JobState.after(this.pending, this.deliveredStreamSeq));
   }
 
   /** Restarts the ack wait as if the last delivery had been at `deliveredMs`. */
@@ -143,12 +213,14 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     if (at >= 0) this.pending.touchAt(at, deliveredMs);
   }
 
-  /** Every message below `seq` left the stream. */
-  removeBelow(seq: number): void {
-    if (!this.tracksAny) return;
+  /** Every message below `seq` left the stream. Calls `each` for those that this state tracked. */
+  removeBelow(seq: number, each?: (seq: number) => void): void {
+    if (!this.tracksBelow(seq)) return;
     const before = this.pending.lowest;
-    this.#dropThrough(seq - 1);
-    if (this.pending.lowest !== before) this.#raiseFloor();
+    this.#dropThrough(seq - 1, each);
+    this.jobs?.dead.deleteThrough(seq - 1, each);
+    this.jobs?.deferred.deleteThrough(seq - 1, each);
+    if (this.pending.lowest !== before || this.jobs !== undefined) this.#raiseFloor();
   }
 
   /** Every message below `seq` was purged: it counts as delivered and acked. */
@@ -159,7 +231,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
 
   /** True if retention must keep message `seq` for this consumer, provided that its filter matches. */
   needs(seq: number): boolean {
-    if (this.exhausted.has(seq)) return true;
+    if (this.exhausted.has(seq) || this.jobs?.has(seq) === true) return true;
     if (this.config.ackPolicy !== 'explicit') return seq > this.floorStreamSeq;
     return seq > this.deliveredStreamSeq || this.pending.has(seq);
   }
@@ -171,15 +243,20 @@ export class ReplicatedConsumer implements ConsumerIdentity {
 
   /** True if the removal of message `seq` changes this state. */
   tracks(seq: number): boolean {
-    return (this.pending.size > 0 && this.pending.has(seq)) || this.exhausted.has(seq);
+    return (this.pending.size > 0 && this.pending.has(seq)) || this.exhausted.has(seq) || this.jobs?.has(seq) === true;
   }
 
   tracksBelow(seq: number): boolean {
-    return (this.pending.size > 0 && this.pending.lowest < seq) || this.exhausted.lowest < seq;
+    return (this.pending.size > 0 && this.pending.lowest < seq) || this.lowestSetAside < seq;
   }
 
   get tracksAny(): boolean {
-    return this.pending.size > 0 || this.exhausted.size > 0;
+    return this.pending.size > 0 || this.exhausted.size > 0 || this.numDead > 0 || this.numDeferred > 0;
+  }
+
+  /** Lowest message that is out of attempts, dead or deferred; Infinity if there is none. */
+  get lowestSetAside(): number {
+    return Math.min(this.exhausted.lowest, this.jobs?.lowest ?? Infinity);
   }
 
   /** Stores times as clients wrote them, and drops those that the configuration no longer contains. */
@@ -205,29 +282,36 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     for (const [seq, attempts] of this.exhausted) copy.exhausted.set(seq, attempts);
     for (const inbox of this.waiting) copy.waiting.add(inbox);
     copy.pin = this.pin;
+    copy.jobs = this.jobs?.clone();
     return copy;
+  }
+
+  /** The message at position `at` is no longer pending. */
+  #settle(at: number): void {
+    this.jobs?.settled(this.pending.seqAt(at), this.pending.firstDeliveryAt(at));
+    this.pending.removeAt(at);
   }
 
   #dropThrough(seq: number, each?: (seq: number) => void): void {
     const pending = this.pending;
     while (pending.size > 0 && pending.lowest <= seq) {
       const done = pending.lowest;
-      pending.removeAt(pending.head);
+      this.#settle(pending.head);
       each?.(done);
     }
     this.exhausted.deleteThrough(seq, each);
   }
 
-  /**
-   * The lowest pending message is done: moves the floor to just below the next pending one, or to the last delivery.
-   */
+  /** Moves the floor to just below the lowest pending or deferred message, or to the last delivery. */
   #raiseFloor(): void {
-    if (this.pending.size === 0) {
-      this.floorConsumerSeq = Math.max(this.floorConsumerSeq, this.deliveredConsumerSeq);
-      this.floorStreamSeq = Math.max(this.floorStreamSeq, this.deliveredStreamSeq);
-    } else {
-      this.floorConsumerSeq = Math.max(this.floorConsumerSeq, this.pending.lowestFirstDelivery - 1);
-      this.floorStreamSeq = Math.max(this.floorStreamSeq, this.pending.lowest - 1);
+    const { pending, jobs } = this;
+    let consumerSeq = pending.size === 0 ? this.deliveredConsumerSeq : pending.lowestFirstDelivery - 1;
+    let streamSeq = pending.size === 0 ? this.deliveredStreamSeq : pending.lowest - 1;
+    if (jobs !== undefined) {
+      consumerSeq = Math.min(consumerSeq, jobs.firstDeliveries.lowest - 1);
+      streamSeq = Math.min(streamSeq, jobs.deferred.lowest - 1);
     }
+    this.floorConsumerSeq = Math.max(this.floorConsumerSeq, consumerSeq);
+    this.floorStreamSeq = Math.max(this.floorStreamSeq, streamSeq);
   }
 }

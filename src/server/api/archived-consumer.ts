@@ -9,21 +9,30 @@ import {
   type ArchivedConsumer,
   type ArchivedConsumerState,
   type ArchivedDelivery,
+  type ArchivedJobs,
+  type DeadMessage,
 } from '../../consumer/index.ts';
 import type { ApiBackend, LocalStream } from './backend.ts';
 import { surroundingsOf } from './consumer-create.ts';
 import { CONSUMER_CREATE_REQUEST, consumerConfigJson, toConsumerConfigRequest } from './consumer-wire.ts';
-import { decodeRequest, int64, mapOf, struct, uint64 } from './decoder.ts';
+import { decodeRequest, int64, list, mapOf, struct, text, uint64 } from './decoder.ts';
 import type { Decoded } from './decoder.ts';
 import { shownMetadata } from './stream-wire.ts';
 
 const SEQUENCES = struct('SequencePair', { consumer_seq: uint64, stream_seq: uint64 });
 const DELIVERY = struct('Pending', { sequence: uint64, timestamp: int64 });
+const JOBS = struct('JobState', {
+  highest_delivered: uint64,
+  passed_over: list(uint64),
+  delayed: list(uint64),
+  dead: list(struct('DeadMessage', { stream_seq: uint64, deliveries: uint64, reason: text })),
+});
 const STATE = struct('ConsumerState', {
   delivered: SEQUENCES,
   ack_floor: SEQUENCES,
   pending: mapOf(DELIVERY),
   redelivered: mapOf(uint64),
+  _millrace: JOBS,
 });
 const ARCHIVED_CONSUMER = {
   rootType: 'ArchivedConsumer',
@@ -32,6 +41,7 @@ const ARCHIVED_CONSUMER = {
 type StateJson = NonNullable<Decoded<(typeof ARCHIVED_CONSUMER)['fields']>['state']>;
 
 const MAX_PENDING = 1_000_000;
+const MAX_DELIVERIES = 2 ** 32 - 1;
 
 export function archivedConsumerJson({ config, state }: ArchivedConsumer): object {
   const redelivered = state.pending.filter(({ attempts }) => attempts > 1);
@@ -48,7 +58,17 @@ export function archivedConsumerJson({ config, state }: ArchivedConsumer): objec
         redelivered.length > 0
           ? Object.fromEntries(redelivered.map(({ streamSeq, attempts }) => [String(streamSeq), attempts - 1]))
           : undefined,
+      _millrace: state.jobs && jobsJson(state.jobs),
     },
+  };
+}
+
+function jobsJson({ highestDelivered, deferred, delayed, dead }: ArchivedJobs): object {
+  return {
+    highest_delivered: highestDelivered,
+    passed_over: deferred,
+    delayed,
+    dead: dead.map(({ seq, deliveries, reason }) => ({ stream_seq: seq, deliveries, reason })),
   };
 }
 
@@ -101,7 +121,39 @@ function readState(state: StateJson): ArchivedConsumerState | undefined {
     floorStreamSeq: floor.stream_seq ?? 0,
     pending: deliveries,
   };
-  return isConsistent(archived) ? archived : undefined;
+  if (!isConsistent(archived)) return undefined;
+  if (state._millrace === undefined) return archived;
+  const jobs = readJobs(state._millrace);
+  return jobs !== undefined && fitsState(jobs, archived) ? { ...archived, jobs } : undefined;
+}
+
+/** Undefined: a dead message has an unknown reason. */
+function readJobs(json: NonNullable<StateJson['_millrace']>): ArchivedJobs | undefined {
+  const dead: DeadMessage[] = [];
+  for (const { stream_seq: seq = 0, deliveries = 1, reason } of (json.dead ?? []).map((each) => each ?? {})) {
+    if (reason !== 'max_deliver' && reason !== 'term') return undefined;
+    dead.push({ seq, deliveries, reason });
+  }
+  return {
+    highestDelivered: json.highest_delivered ?? 0,
+    deferred: (json.passed_over ?? []).map((seq) => seq ?? 0).sort((a, b) => a - b),
+    delayed: (json.delayed ?? []).map((seq) => seq ?? 0),
+    dead,
+  };
+}
+
+/** True if each message is in one state only, and the consumer has come as far as each of them. */
+function fitsState({ highestDelivered, deferred, delayed, dead }: ArchivedJobs, state: ArchivedConsumerState): boolean {
+  const pending = new Set(state.pending.map(({ streamSeq }) => streamSeq));
+  const setAside = [...deferred, ...dead.map(({ seq }) => seq)];
+  return (
+    highestDelivered <= state.deliveredStreamSeq &&
+    new Set(setAside).size === setAside.length &&
+    setAside.every((seq) => seq > 0 && seq <= state.deliveredStreamSeq && !pending.has(seq)) &&
+    deferred.every((seq) => seq > state.floorStreamSeq) &&
+    delayed.every((seq) => pending.has(seq)) &&
+    dead.every(({ deliveries }) => deliveries <= MAX_DELIVERIES)
+  );
 }
 
 function isConsistent(state: ArchivedConsumerState): boolean {

@@ -1,0 +1,118 @@
+/**
+ * Owns which messages hold each key, and which wait for it. A key has a lane only while a message holds it or waits for
+ * it. Every operation but `summary` takes constant time, however many messages wait.
+ */
+import { RedeliveryQueue } from '../delivery/redelivery.ts';
+
+interface Lane {
+  readonly key: string;
+  /** Messages that are pending or dead. More than one only if they were delivered before the order was set. */
+  holders: number;
+  /** The waiting messages: their number, and the ends of their list, in stream order. */
+  waiting: number;
+  first: Place | undefined;
+  last: Place | undefined;
+}
+
+/** A message in a lane. Only waiting messages are linked. */
+interface Place {
+  readonly seq: number;
+  readonly lane: Lane;
+  holds: boolean;
+  previous: Place | undefined;
+  next: Place | undefined;
+}
+
+export interface LanesSummary {
+  /** Number of keys for which messages wait. */
+  readonly blocked: number;
+  /** The key for which most messages wait, and their number. */
+  readonly fullest: { readonly key: string; readonly count: number } | undefined;
+}
+
+export class KeyLanes {
+  /** The first waiting message of each lane without a holder, in the order in which the keys became free. */
+  readonly free = new RedeliveryQueue();
+  readonly #lanes = new Map<string, Lane>();
+  readonly #places = new Map<number, Place>();
+
+  /** True if a message holds `key` or waits for it. */
+  isBusy(key: string): boolean {
+    return this.#lanes.has(key);
+  }
+
+  /** Message `seq` holds `key`, for which no message waits yet. */
+  hold(seq: number, key: string): void {
+    const lane = this.#laneOf(key);
+    lane.holders++;
+    this.#places.set(seq, { seq, lane, holds: true, previous: undefined, next: undefined });
+  }
+
+  /** Message `seq` waits for `key`, after all messages that wait for it already. */
+  wait(seq: number, key: string): void {
+    const lane = this.#laneOf(key);
+    const place: Place = { seq, lane, holds: false, previous: lane.last, next: undefined };
+    if (lane.last === undefined) lane.first = place;
+    else lane.last.next = place;
+    lane.last = place;
+    lane.waiting++;
+    this.#places.set(seq, place);
+    if (lane.holders === 0 && lane.first === place) this.free.push(seq);
+  }
+
+  /** Message `seq`, the next one of `free`, holds its key now. */
+  promote(seq: number): void {
+    const place = this.#places.get(seq)!;
+    this.free.take(seq);
+    unlink(place);
+    place.holds = true;
+    place.lane.holders++;
+  }
+
+  /** Message `seq` neither holds its key nor waits for it any more. Returns false if it did neither before. */
+  leave(seq: number): boolean {
+    const place = this.#places.get(seq);
+    if (place === undefined) return false;
+    const { lane } = place;
+    this.#places.delete(seq);
+    if (place.holds) {
+      lane.holders--;
+    } else {
+      unlink(place);
+      this.free.delete(seq);
+    }
+    if (lane.holders > 0) return true;
+    if (lane.first === undefined) this.#lanes.delete(lane.key);
+    else this.free.push(lane.first.seq);
+    return true;
+  }
+
+  summary(): LanesSummary {
+    let blocked = 0;
+    let fullest: Lane | undefined;
+    for (const lane of this.#lanes.values()) {
+      if (lane.waiting > 0) blocked++;
+      if (lane.waiting > (fullest?.waiting ?? 0)) fullest = lane;
+    }
+    return { blocked, fullest: fullest && { key: fullest.key, count: fullest.waiting } };
+  }
+
+  #laneOf(key: string): Lane {
+    let lane = this.#lanes.get(key);
+    if (lane === undefined) {
+      lane = { key, holders: 0, waiting: 0, first: undefined, last: undefined };
+      this.#lanes.set(key, lane);
+    }
+    return lane;
+  }
+}
+
+function unlink(place: Place): void {
+  const { lane, previous, next } = place;
+  if (previous === undefined) lane.first = next;
+  else previous.next = next;
+  if (next === undefined) lane.last = previous;
+  else next.previous = previous;
+  place.previous = place.next = undefined;
+  lane.waiting--;
+}

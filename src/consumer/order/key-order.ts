@@ -1,0 +1,189 @@
+/**
+ * Owns order by key: of each key at most one message is out, in stream order. A new message whose key is busy is
+ * deferred, and the consumer reads on. It is delivered when the messages before it in its lane have ended.
+ *
+ * The log has only the sequences of deferred messages. Their keys are looked up again by each new leader, and whenever
+ * the key or the filter is changed.
+ *
+ * A key is free as soon as the ledger has the ack. That is safe because a consumer with order records each delivery
+ * before it sends the message: the log has the ack before the next delivery, so the ack is committed first. It also
+ * tells the next leader of every message that a worker may have.
+ */
+import type { Seq } from '../../base/brand.ts';
+import { emptyStoredMessage, subjectFilter, type StoredMessage, type SubjectFilter } from '../../stream/index.ts';
+import type { Effects } from '../core/effects.ts';
+import type { Surroundings } from '../core/surroundings.ts';
+import type { Ledger } from '../state/ledger.ts';
+import type { OrderKey } from '../types.ts';
+import { KeyLanes, type LanesSummary } from './key-lanes.ts';
+import { messageKey, type KeyParts } from './message-key.ts';
+
+/** Keys looked up in one turn. */
+const LOOKUPS_PER_TURN = 2048;
+/** Messages that are loaded from disk together while their headers are looked up. */
+const LOADED_AHEAD = 32;
+const NO_SEQS = new Float64Array(0);
+
+export class KeyOrder {
+  readonly #stream: Surroundings['stream'];
+  readonly #effects: Effects;
+  readonly #ledger: Ledger;
+  readonly #onReady: () => void;
+  /** Undefined after the order was switched off: the deferred messages then wait for no other. */
+  readonly #by: OrderKey | undefined;
+  readonly #filter: SubjectFilter | undefined;
+  readonly #lanes = new KeyLanes();
+  readonly #view = emptyStoredMessage();
+  /** Messages whose keys are not looked up yet, from `#next` on: first the holders, then the deferred ones. */
+  #unknown: Float64Array;
+  #next = 0;
+  /** Key of the message that `admit` let pass. */
+  #admittedKey = '';
+
+  constructor(
+    { stream }: Surroundings,
+    effects: Effects,
+    { ledger, onReady }: { readonly ledger: Ledger; readonly onReady: () => void },
+  ) {
+    const { config } = ledger.state;
+    this.#stream = stream;
+    this.#effects = effects;
+    this.#ledger = ledger;
+    this.#onReady = onReady;
+    this.#by = config.jobs?.order?.by;
+    this.#filter = subjectFilter(config.filterSubjects);
+    this.#unknown = holdersAndDeferred(ledger);
+    if (this.#unknown.length > 0) effects.turn = true;
+  }
+
+  /** Number of deferred messages whose key is free. */
+  get numFree(): number {
+    return this.#lanes.free.size;
+  }
+
+  /** True if no further message may be deferred. */
+  get isWindowFull(): boolean {
+    const { numDeferred, config } = this.#ledger.state;
+    return numDeferred >= (config.jobs?.order?.window ?? Infinity);
+  }
+
+  summary(): LanesSummary {
+    return this.#lanes.summary();
+  }
+
+  // ---- deliveries -----------------------------------------------------------------------------------------------
+
+  /**
+   * Reads the next deferred message whose key is free; call `deliveredFree` if it is delivered. `wait`: no new message
+   * may be delivered either, and a turn will follow.
+   */
+  nextFree(into: StoredMessage): 'message' | 'wait' | 'none' {
+    const { free } = this.#lanes;
+    for (let seq = free.peek(); seq !== undefined; seq = free.peek()) {
+      const step = this.#stream.read(seq as Seq, into, this.#onReady);
+      if (step === 'message' || step === 'wait') return step;
+      this.#skipUnreadable(seq);
+    }
+    return this.#next < this.#unknown.length ? 'wait' : 'none';
+  }
+
+  deliveredFree(seq: number): void {
+    this.#lanes.promote(seq);
+  }
+
+  /**
+   * Decides on the next message of the stream. `deliver`: its key is free; call `deliveredNew` if it is delivered.
+   * `blocked`: it can't be deferred, because the window is full.
+   */
+  admit(message: StoredMessage): 'deliver' | 'deferred' | 'blocked' {
+    const key = this.#keyOf(message.seq, message);
+    if (!this.#lanes.isBusy(key)) {
+      this.#admittedKey = key;
+      return 'deliver';
+    }
+    if (this.isWindowFull) return 'blocked';
+    this.#lanes.wait(message.seq, key);
+    this.#ledger.defer(message.seq);
+    return 'deferred';
+  }
+
+  deliveredNew(seq: number): void {
+    this.#lanes.hold(seq, this.#admittedKey);
+  }
+
+  /** Message `seq` is no longer pending, dead or deferred. That may free a key, or a place in the window. */
+  ended(seq: number): void {
+    if (this.#lanes.leave(seq) || this.#next < this.#unknown.length) this.#effects.turn = true;
+  }
+
+  // ---- looking up keys ------------------------------------------------------------------------------------------
+
+  /** Looks up the keys of some more messages, and asks for another turn if any are left. */
+  lookUpKeys(): void {
+    if (this.#unknown.length === 0) return;
+    const end = Math.min(this.#unknown.length, this.#next + LOOKUPS_PER_TURN);
+    for (; this.#next < end; this.#next++) {
+      if (this.#lookUp(this.#unknown[this.#next]!) === 'done') continue;
+      for (const seq of this.#unknown.subarray(this.#next + 1, this.#next + LOADED_AHEAD)) {
+        this.#stream.read(seq as Seq, this.#view, this.#onReady);
+      }
+      return;
+    }
+    if (end < this.#unknown.length) {
+      this.#effects.turn = true;
+    } else {
+      this.#unknown = NO_SEQS;
+      this.#next = 0;
+    }
+  }
+
+  /** Puts message `seq` into its lane, unless it has ended meanwhile. */
+  #lookUp(seq: number): 'done' | 'wait' {
+    const { state } = this.#ledger;
+    const holds = state.pending.has(seq) || state.isDead(seq);
+    if (!holds && state.jobs?.deferred.has(seq) !== true) return 'done';
+    const message = this.#keyPartsOf(seq);
+    if (message === 'wait') return 'wait';
+    if (holds) this.#lanes.hold(seq, message === undefined ? '' : this.#keyOf(seq, message));
+    else if (message === undefined) this.#skipUnreadable(seq);
+    else if (this.#matches(message)) this.#lanes.wait(seq, this.#keyOf(seq, message));
+    else this.#ledger.skip(seq);
+    return 'done';
+  }
+
+  /** Reads the message only if the key is in a header. Undefined: it can't be read. */
+  #keyPartsOf(seq: number): KeyParts | 'wait' | undefined {
+    if (this.#by?.kind === 'header') {
+      const step = this.#stream.read(seq as Seq, this.#view, this.#onReady);
+      if (step === 'wait') return 'wait';
+      return step === 'message' ? this.#view : undefined;
+    }
+    const buffer = this.#stream.subjectOf(seq as Seq);
+    return buffer && { buffer, subjectStart: 0, headersStart: buffer.length, payloadStart: buffer.length };
+  }
+
+  /** False if the message was deferred under a former filter, and the present one leaves it out. */
+  #matches({ buffer, subjectStart, headersStart }: KeyParts): boolean {
+    return this.#filter?.matches(buffer, subjectStart, headersStart) !== false;
+  }
+
+  #keyOf(seq: number, message: KeyParts): string {
+    return this.#by === undefined ? String(seq) : messageKey(this.#by, message);
+  }
+
+  /** Gives up a deferred message that can't be read, as a consumer without order does. */
+  #skipUnreadable(seq: number): void {
+    this.#effects.lost(seq);
+    this.#ledger.skip(seq);
+  }
+}
+
+function holdersAndDeferred({ state: { pending, jobs } }: Ledger): Float64Array {
+  const deferred = jobs?.deferred.toArray() ?? NO_SEQS;
+  const seqs = new Float64Array(pending.size + (jobs?.dead.size ?? 0) + deferred.length);
+  let to = 0;
+  for (let at = pending.head; at < pending.tail; at++) if (pending.attemptsAt(at) > 0) seqs[to++] = pending.seqAt(at);
+  for (const { seq } of jobs?.dead ?? []) seqs[to++] = seq;
+  seqs.set(deferred, to);
+  return seqs;
+}

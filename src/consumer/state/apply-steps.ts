@@ -1,0 +1,78 @@
+/** Owns what each step of a committed progress entry does to the replicated state of its consumer. */
+import type { Seq, TimestampUs } from '../../base/brand.ts';
+import type { StreamReader } from '../../stream/index.ts';
+import type { ProgressSteps } from './progress-log.ts';
+import type { ReplicatedConsumer } from './replicated-state.ts';
+import type { RunningDigest } from './running-digest.ts';
+
+/** The replica on which steps are applied. */
+export interface Replica {
+  readonly stream: Pick<StreamReader, 'config' | 'isLive'>;
+  readonly digest: RunningDigest;
+  /** A consumer no longer needs message `seq`: retention may remove it. */
+  readonly release: (seq: number) => void;
+}
+
+/** `entryUs`: the time of the entry. */
+export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica: Replica): ProgressSteps {
+  const { stream, digest, release } = replica;
+  const acks = state.config.ackPolicy !== 'none';
+  return {
+    deliver: (seq, count, atMs) => {
+      state.lastDeliveryUs = entryUs;
+      for (let next = seq; next < seq + count; next++) {
+        state.deliver(next, atMs);
+        // The message left the stream after the leader had delivered it, so its ack is no longer needed.
+        if (acks && !stream.isLive(next as Seq)) state.finish(next);
+        else if (!acks) release(next);
+      }
+    },
+    redeliver: (seq, count, atMs) => {
+      state.lastDeliveryUs = entryUs;
+      for (let next = seq; next < seq + count; next++) state.redeliver(next, atMs);
+    },
+    finish: (seq, count) => {
+      state.lastAckUs = entryUs;
+      for (let next = seq; next < seq + count; next++) if (state.finish(next)) release(next);
+    },
+    finishThrough: (consumerSeq, seq) => {
+      state.lastAckUs = entryUs;
+      state.finishThrough(consumerSeq, seq, release);
+    },
+    exhaust: (seq) => {
+      state.exhaust(seq);
+    },
+    touch: (seq, deliveredMs) => {
+      state.touch(seq, deliveredMs);
+    },
+    wait: (inbox) => {
+      state.waiting.add(inbox);
+    },
+    unwait: (inbox) => {
+      state.waiting.delete(inbox);
+    },
+    pin: (id, sinceUs) => {
+      state.pin = { id, sinceUs: sinceUs as TimestampUs };
+      digest.mix(sinceUs);
+    },
+    markDead: (seq, reason) => {
+      state.markDead(seq, reason);
+    },
+    endDead: (seq) => {
+      if (state.endDead(seq)) release(seq);
+    },
+    delay: (seq) => {
+      state.delay(seq);
+    },
+    defer: (seq, count) => {
+      for (let next = seq; next < seq + count; next++) {
+        state.defer(next);
+        if (!stream.isLive(next as Seq)) state.skip(next);
+      }
+    },
+    skip: (seq) => {
+      // A work queue keeps the message for another consumer.
+      if (state.skip(seq) && stream.config.retention === 'interest') release(seq);
+    },
+  };
+}

@@ -1,0 +1,111 @@
+/**
+ * Owns the replicated state that only a consumer with job settings has, and its form in a checkpoint. A consumer gets
+ * this state with the first step that needs it, and keeps it when its settings are removed.
+ */
+import type { AckPending } from '../acks/ack-pending.ts';
+import { AscendingSet } from './ascending-set.ts';
+import type { ByteReader, ByteWriter } from './compact-bytes.ts';
+import { DEAD_REASONS, DeadMessages } from './dead-messages.ts';
+
+export class JobState {
+  /** Messages that wait until their dead letter is stored. They are neither pending nor done. */
+  readonly dead = new DeadMessages();
+  /** Pending messages that wait for the end of a nak's delay. */
+  readonly delayed = new Set<number>();
+  /** Messages below the consumer's position that were never delivered, because their key was busy. */
+  deferred = new AscendingSet();
+  /**
+   * Consumer sequences of the first deliveries of pending messages. The ack floor needs the lowest one, which belongs to
+   * any message once deferred ones were delivered.
+   */
+  firstDeliveries = new AscendingSet();
+  /** Highest stream sequence that was delivered. The consumer's position also covers deferred messages. */
+  highestDelivered = 0;
+
+  /** The state of a consumer that has delivered in stream order so far. */
+  static after(pending: AckPending, highestDelivered: number): JobState {
+    const jobs = new JobState();
+    const firstDeliveries = new Set<number>();
+    for (let at = pending.head; at < pending.tail; at++) {
+      // A backup may lack the consumer sequences of its pending messages, or repeat them.
+      if (pending.attemptsAt(at) > 0 && pending.firstDeliveryAt(at) > 0)
+        firstDeliveries.add(pending.firstDeliveryAt(at));
+    }
+    for (const consumerSeq of Float64Array.from(firstDeliveries).sort()) jobs.firstDeliveries.add(consumerSeq);
+    jobs.highestDelivered = highestDelivered;
+    return jobs;
+  }
+
+  /** Lowest dead or deferred message; Infinity if there is none. */
+  get lowest(): number {
+    return Math.min(this.dead.lowest, this.deferred.lowest);
+  }
+
+  /** True if message `seq` is dead or deferred. */
+  has(seq: number): boolean {
+    return this.dead.has(seq) || this.deferred.has(seq);
+  }
+
+  /** Message `seq` was delivered for the first time, as `consumerSeq`. */
+  delivered(seq: number, consumerSeq: number): void {
+    this.deferred.delete(seq);
+    this.firstDeliveries.add(consumerSeq);
+    if (seq > this.highestDelivered) this.highestDelivered = seq;
+  }
+
+  /** Message `seq`, first delivered as `firstDelivery`, is no longer pending. */
+  settled(seq: number, firstDelivery: number): void {
+    this.firstDeliveries.delete(firstDelivery);
+    this.delayed.delete(seq);
+  }
+
+  clone(): JobState {
+    const copy = new JobState();
+    for (const message of this.dead) copy.dead.add(message);
+    for (const seq of this.delayed) copy.delayed.add(seq);
+    copy.deferred = this.deferred.clone();
+    copy.firstDeliveries = this.firstDeliveries.clone();
+    copy.highestDelivered = this.highestDelivered;
+    return copy;
+  }
+
+  encode(writer: ByteWriter): void {
+    writer.number(this.highestDelivered);
+    encodeAscending(writer, this.deferred);
+    encodeAscending(writer, this.firstDeliveries);
+    writer.number(this.delayed.size);
+    for (const seq of this.delayed) writer.number(seq);
+    writer.number(this.dead.size);
+    for (const { seq, deliveries, reason } of this.dead) {
+      writer.number(seq);
+      writer.number(deliveries);
+      writer.byte(DEAD_REASONS.indexOf(reason));
+    }
+  }
+
+  static decode(reader: ByteReader): JobState {
+    const jobs = new JobState();
+    jobs.highestDelivered = reader.number();
+    decodeAscending(reader, jobs.deferred);
+    decodeAscending(reader, jobs.firstDeliveries);
+    for (let left = reader.number(); left > 0; left--) jobs.delayed.add(reader.number());
+    for (let left = reader.number(); left > 0; left--) {
+      jobs.dead.add({ seq: reader.number(), deliveries: reader.number(), reason: DEAD_REASONS[reader.byte()]! });
+    }
+    return jobs;
+  }
+}
+
+function encodeAscending(writer: ByteWriter, set: AscendingSet): void {
+  writer.number(set.size);
+  let last = 0;
+  for (const value of set.toArray()) {
+    writer.number(value - last);
+    last = value;
+  }
+}
+
+function decodeAscending(reader: ByteReader, set: AscendingSet): void {
+  let value = 0;
+  for (let left = reader.number(); left > 0; left--) set.add((value += reader.number()));
+}
