@@ -45,7 +45,13 @@ export class StreamAccess extends StreamReads implements StreamInstance {
   }
 
   whenApplied(index: LogIndex, timeoutMs: number): Promise<boolean> {
+    // The stream never sees Raft's own entries. Another replica names one of them if its checkpoint ends there.
+    if (index > this.appliedIndex && index <= this.status.lastApplied) return Promise.resolve(true);
     return this.#waiters.wait(index, timeoutMs);
+  }
+
+  hasReadLease(): boolean {
+    return this.group.hasReadLease();
   }
 
   submit(submission: Submission): void {

@@ -277,6 +277,8 @@ export interface StreamInstance extends StreamReader {
   place(batch: Buffer): Promise<Seq>;
   /** Resolves when reads on this node are linearizable. @throws {UnavailableError} */
   readBarrier(): Promise<void>;
+  /** True if this node leads, and its lease makes `readBarrier` unnecessary right now. */
+  hasReadLease(): boolean;
   transferLeadership(to?: NodeId): Promise<boolean>;
   /**
    * Identity of the stream: different for each stream of the same name, and after each loss of all its memory. Mirrors

@@ -260,6 +260,10 @@ export class FakeNode implements ApiBackend {
     return Promise.resolve(false);
   }
 
+  confirmRead(): undefined {
+    return undefined;
+  }
+
   toldProgress(): LogIndex {
     return TOLD_INDEX;
   }

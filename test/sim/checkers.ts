@@ -226,6 +226,7 @@ function text(outcome: PublishOutcome): string {
 export class ReadChecker {
   readonly #complain: Complain;
   #known = 0;
+  #resets = 0;
 
   constructor(complain: Complain) {
     this.#complain = complain;
@@ -239,12 +240,15 @@ export class ReadChecker {
   /** The number was reset. */
   forget(): void {
     this.#known = 0;
+    this.#resets++;
   }
 
   /** Starts a read. Call the returned function with its result. */
   begin(): (value: number) => void {
     const floor = this.#known;
+    const resets = this.#resets;
     return (value) => {
+      if (resets !== this.#resets) return;
       if (value < floor) this.#complain(`a read returned ${value}, and ${floor} was known before it began`);
       this.knows(value);
     };

@@ -307,7 +307,8 @@ export class ConsumerClient {
         this.#ack(leader, delivery, random.pick(['', '+ACK', '+TERM']));
         return;
       case 3:
-        this.model.inProgress(delivery.seq, nowMs());
+        // A deposed leader may not know that it is, and its successor never learns of the extension.
+        if (leader.handle.hasLease()) this.model.inProgress(delivery.seq, nowMs());
         this.#ack(leader, delivery, '+WPI');
         outstanding.push(delivery);
         return;

@@ -13,6 +13,8 @@ import type { OpenStream, SimulatedNode } from './simulated-node.ts';
 import type { PowerCut } from './simulated-disk.ts';
 import type { ScarceTime } from './scarce-time.ts';
 
+/** Longer than an election and the first writes under the new leader. */
+const FROZEN_MS = 1000;
 const HOUR_US = 3_600_000_000;
 /** Time that a damaged node needs after its start to detect its losses. */
 const SETTLING_MS = 1000;
@@ -128,6 +130,9 @@ export class FaultInjector {
       case 'oneWayCut':
         network.cut(node.id, random.pick(nodes).id);
         return;
+      case 'frozenLeader':
+        this.#freezeLeader();
+        return;
       case 'transfer':
         this.#transfer();
     }
@@ -210,6 +215,18 @@ export class FaultInjector {
     network.partition(
       some,
       ids.filter((id) => !some.includes(id)),
+    );
+  }
+
+  #freezeLeader(): void {
+    const { nodes, network, log } = this.#options;
+    const leader = nodes.find(({ streams }) => [...streams.values()].some(({ handle }) => handle.status.ready));
+    if (leader === undefined) return;
+    log.note(`${leader.id} is frozen`);
+    leader.runtime?.stall(FROZEN_MS);
+    network.partition(
+      [leader.id],
+      nodes.filter((node) => node !== leader).map(({ id }) => id),
     );
   }
 

@@ -20,9 +20,19 @@ export const FAULTS = [
   'oneWayCut',
   'transfer',
 ] as const;
-/** `blackout`: all nodes restart at once, and lose their memory. `majorityLoss`: most of them do. */
+/**
+ * `blackout`: all nodes restart at once, and lose their memory. `majorityLoss`: most of them do.
+ * `frozenLeader`: a leader is paused and cut off, so that it wakes up deposed and doesn't know it.
+ */
 export type Fault =
-  (typeof FAULTS)[number] | 'stall' | 'stallOfAll' | 'scarceTime' | 'slowReading' | 'blackout' | 'majorityLoss';
+  | (typeof FAULTS)[number]
+  | 'stall'
+  | 'stallOfAll'
+  | 'scarceTime'
+  | 'slowReading'
+  | 'blackout'
+  | 'majorityLoss'
+  | 'frozenLeader';
 
 export interface Plan {
   readonly nodes: readonly NodeId[];
@@ -41,6 +51,8 @@ export interface Plan {
   readonly clocksBehindMs: number;
   /** Whether clients store scheduled messages that are due once a day, and soon. */
   readonly hasDailyJobs: boolean;
+  /** Whether clients read linearizably at all replicas. */
+  readonly hasReplicaReads?: boolean;
   /** Virtual time with faults, before all are repaired. */
   readonly durationMs: number;
 }
@@ -49,10 +61,19 @@ export interface Plan {
  * Kinds of runs. `starved`: nodes lack processor time. `moving`: streams are scaled and moved, and nodes removed.
  * `taking`: streams mirror and source others. `drifting`: clocks run at different rates. `timing`: wrong clocks are
  * corrected at the end, and scheduled messages become due. `blackouts`: streams are in memory, and all nodes restart at
- * once. `survivors`: the same with most nodes.
+ * once. `survivors`: the same with most nodes. `reading`: linearizable reads at all replicas.
  */
 export type PlanKind =
-  'plain' | 'moving' | 'taking' | 'takingMoving' | 'drifting' | 'starved' | 'timing' | 'blackouts' | 'survivors';
+  | 'plain'
+  | 'moving'
+  | 'taking'
+  | 'takingMoving'
+  | 'drifting'
+  | 'starved'
+  | 'timing'
+  | 'blackouts'
+  | 'survivors'
+  | 'reading';
 
 const FIRST_GROUP = 10;
 /**
@@ -74,6 +95,8 @@ const WITH_SURVIVORS: readonly Fault[] = ['majorityLoss', 'crash', 'partition', 
 /** Long enough for groups to recover between two losses in some runs. */
 const SURVIVORS_DURATION_MS = 20_000;
 
+const READING_KINDS: readonly PlanKind[] = ['plain', 'plain', 'moving', 'drifting', 'starved', 'survivors'];
+
 export function drawPlanOf(kind: PlanKind, random: Random, durationMs: number): Plan {
   switch (kind) {
     case 'plain':
@@ -92,6 +115,8 @@ export function drawPlanOf(kind: PlanKind, random: Random, durationMs: number): 
       return inMemory(drawPlan(random, durationMs), random);
     case 'survivors':
       return withSurvivors(inMemory(drawPlan(random, durationMs), random), random);
+    case 'reading':
+      return withReplicaReads(drawPlanOf(random.pick(READING_KINDS), random, durationMs));
     case 'takingMoving':
       return onTheMove(withTakers(drawPlan(random, durationMs), random), random);
   }
@@ -166,6 +191,10 @@ function withSurvivors(plan: Plan, random: Random): Plan {
   const faults = random.chance(0.2) ? [...WITH_SURVIVORS, 'blackout' as const] : WITH_SURVIVORS;
   if (random.chance(0.7)) return { ...plan, faults };
   return { ...plan, faults, durationMs: SURVIVORS_DURATION_MS, faultPauseMs: { min: 500, max: 8000 } };
+}
+
+function withReplicaReads(plan: Plan): Plan {
+  return { ...plan, faults: [...plan.faults, 'frozenLeader'], hasReplicaReads: true };
 }
 
 /** Adds streams that mirror and source others. The first streams, which are their origins, have limits retention. */

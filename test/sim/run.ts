@@ -2,6 +2,7 @@
  * Runs many seeds of the simulation, and prints a command that replays each failure:
  *
  *     npm run sim -- --seeds N [--from M] [--moving] [--taking] [--drifting] [--starved] [--timing] [--blackouts] [--survivors]
+ *                    [--reading]
  */
 import { parseArgs } from 'node:util';
 import type { PlanKind } from './plan.ts';
@@ -21,13 +22,15 @@ const { values } = parseArgs({
     timing: { type: 'boolean', default: false },
     blackouts: { type: 'boolean', default: false },
     survivors: { type: 'boolean', default: false },
+    reading: { type: 'boolean', default: false },
     verbose: { type: 'boolean', default: false },
   },
 });
 const from = Number(values.from);
 const to = from + Number(values.seeds);
 const movingOr = (kind: PlanKind): PlanKind => (values.moving ? 'moving' : kind);
-const survivorsOr = values.survivors ? 'survivors' : 'plain';
+const readingOr = values.reading ? 'reading' : 'plain';
+const survivorsOr = values.survivors ? 'survivors' : readingOr;
 const inMemoryOr = values.blackouts ? 'blackouts' : survivorsOr;
 const starvedOr = values.starved ? 'starved' : inMemoryOr;
 const rightOr = values.timing ? 'timing' : starvedOr;
@@ -36,7 +39,7 @@ const kind = values.taking ? (values.moving ? 'takingMoving' : 'taking') : movin
 const options = { kind, ...(values.duration !== undefined && { durationMs: Number(values.duration) }) } as const;
 const shownOptions = process.argv
   .slice(2)
-  .filter((each) => /^--(moving|taking|drifting|starved|timing|blackouts|survivors|duration)/.test(each))
+  .filter((each) => /^--(moving|taking|drifting|starved|timing|blackouts|survivors|reading|duration)/.test(each))
   .join(' ');
 const failed: number[] = [];
 let acknowledgements = 0;

@@ -4,6 +4,7 @@
  */
 import type { NodeId, TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
+import type { Requests } from '../../src/cluster/requests.ts';
 import { createConsumers, type ConsumerSet } from '../../src/consumer/index.ts';
 import { decodeFrame } from '../../src/raft/wire/frame.ts';
 import {
@@ -72,6 +73,9 @@ export interface Interference {
   /** Replaces a mirror's or source's connection to its origins, and its view of its own stream. */
   readonly port?: (port: UpstreamPort) => UpstreamPort;
   readonly taker?: (instance: StreamInstance) => StreamInstance;
+  /** Replaces the replicas that answer linearizable reads, and the requests with which they ask their leader. */
+  readonly readReplica?: (instance: StreamInstance) => StreamInstance;
+  readonly readRequests?: (requests: Requests) => Requests;
   /** The monotonic clock stops while the process is paused. */
   readonly clockStopsWithProcess?: boolean;
 }

@@ -10,6 +10,7 @@ import { SimulatedNetwork } from './network.ts';
 import { Operator } from './operator.ts';
 import { drawPlanOf, type Plan, type PlanKind } from './plan.ts';
 import { Random } from './random.ts';
+import { ReplicaReaders } from './replica-readers.ts';
 import { ScarceTime } from './scarce-time.ts';
 import { SimulatedNode, type Interference, type NodeSurroundings } from './simulated-node.ts';
 import type { Origin } from './taken-messages.ts';
@@ -27,6 +28,7 @@ const DURATIONS_MS: Readonly<Record<PlanKind, number>> = {
   starved: 6000,
   blackouts: 4000,
   survivors: 4000,
+  reading: 3000,
 };
 const START_LIMIT_MS = 10_000;
 /** Time limit for the recovery after all faults are repaired, in virtual time. */
@@ -61,6 +63,8 @@ export interface SimulationResult {
   readonly acknowledgements: number;
   /** Highest term of any stream before the repair of all faults. 1: no leader was replaced. */
   readonly latestTerm: number;
+  /** Linearizable reads that followers have answered. */
+  readonly followerReads: number;
 }
 
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
@@ -78,6 +82,7 @@ class Simulation {
   readonly #workloads: Workload[];
   readonly #faults: FaultInjector;
   readonly #operator: Operator | undefined;
+  readonly #readers: ReplicaReaders | undefined;
   #latestTerm = 0;
   #isFaulty = true;
   #isDraining = true;
@@ -144,6 +149,10 @@ class Simulation {
         }),
       );
     }
+    this.#readers =
+      this.#plan.hasReplicaReads === true
+        ? new ReplicaReaders({ ...parts, streams: this.#workloads, network, random: random.fork(), interference })
+        : undefined;
     this.#faults = new FaultInjector({
       nodes: this.#nodes,
       network,
@@ -181,6 +190,7 @@ class Simulation {
       digest: this.#log.digest,
       recent: this.#log.recent,
       latestTerm: this.#latestTerm,
+      followerReads: this.#readers?.followerReads ?? 0,
       acknowledgements: this.#workloads.reduce((sum, { publishes }) => sum + publishes.acknowledgements, 0),
     };
   }
@@ -191,6 +201,7 @@ class Simulation {
     });
     if (!(await this.#until('all streams have leaders', () => this.#isReady, START_LIMIT_MS))) return;
     for (const workload of this.#workloads) this.#keepActing(workload);
+    if (this.#readers !== undefined) this.#keepActing(this.#readers);
     this.#keepCheckingLeases();
     if (this.#operator !== undefined) this.#keepMoving(this.#operator);
     this.#time.schedule(FIRST_STRIKE_MS, () => {
@@ -219,11 +230,11 @@ class Simulation {
     return this.#workloads.every((workload) => workload.open().some(({ handle }) => handle.status.ready));
   }
 
-  #keepActing(workload: Workload): void {
+  #keepActing(clients: Pick<Workload, 'act'>): void {
     if (!this.#isFaulty) return;
-    workload.act();
+    clients.act();
     this.#time.schedule(this.#random.integer(1, 20), () => {
-      this.#keepActing(workload);
+      this.#keepActing(clients);
     });
   }
 
@@ -269,6 +280,7 @@ class Simulation {
     if (!(await this.#until('clients are served', () => this.#allServed, SERVED_LIMIT_MS))) return;
     this.#isDraining = false;
     if (!(await this.#until('replicas are equal', () => this.#allEqual, SETTLE_LIMIT_MS))) return;
+    if (!(await this.#readEverywhere())) return;
     let isChecked = false;
     this.#checkContents().then(
       () => {
@@ -283,6 +295,13 @@ class Simulation {
     for (const workload of this.#workloads) workload.checkConsumers();
     for (const workload of this.#workloads) workload.checkClock();
     if (!this.#failed && this.#random.chance(EMPTIED_PART)) await this.#emptyOneWhileIdle();
+  }
+
+  async #readEverywhere(): Promise<boolean> {
+    const readers = this.#readers;
+    if (readers === undefined) return true;
+    readers.readEverywhere();
+    return this.#until('every replica answers a linearizable read', () => readers.isServed, SETTLE_LIMIT_MS);
   }
 
   /** Deletes the disk of a node while the cluster is idle. The node must get its replicas back without any publish. */

@@ -609,6 +609,11 @@ export class Workload {
     finish(instance.state().lastSeq);
   }
 
+  /** Starts a linearizable read. Call the returned function with the last sequence that it saw. */
+  beginRead(): (lastSeq: number) => void {
+    return this.#reads.begin();
+  }
+
   /** Reads from each replica that may answer direct gets. */
   #readReplicas(): void {
     for (const { id, streams } of this.#surroundings.nodes) {

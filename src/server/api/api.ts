@@ -16,7 +16,6 @@ import { silentLogger, type Logger } from '../../base/logger.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import { statusReply } from '../../kv/index.ts';
 import { META_GROUP, type GroupId, type LogIndex } from '../../raft/index.ts';
-import type { StreamConfig } from '../../stream/index.ts';
 import { envelope } from './answer-envelope.ts';
 import { AccountTurns } from './account-turns.ts';
 import type { ApiBackend, ApiRequest, ApiResponse } from './backend.ts';
@@ -24,6 +23,7 @@ import { failure } from './call.ts';
 import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
 import { headerValue } from './headers.ts';
 import { findEndpoint } from './routes.ts';
+import { assignedConfig } from './stream-info-json.ts';
 
 /** Time limit for finding the leader and getting its answer. Clients wait 5 s by default. */
 const LEADER_TIMEOUT_MS = 4000;
@@ -94,8 +94,9 @@ export class Api {
   }
 
   /** Chooses a replica of the stream, or else one of its mirrors. A replica on this node is preferred. */
-  #directGetNode(account: string, name: string, assignment: StreamAssignment | undefined): NodeId {
+  #directGetNode(account: string, name: string, assignment: StreamAssignment | undefined): NodeId | undefined {
     const backend = this.#backend;
+    if (assignment !== undefined && hasLinearizableGets(assignment)) return this.#linearizableGetNode(assignment);
     if (backend.directGetReplica(account, name) !== undefined) return backend.node;
     if (assignment !== undefined && answersDirectGets(assignment)) {
       const replica = this.#replicaFor(account, assignment);
@@ -109,14 +110,23 @@ export class Api {
     return backend.node;
   }
 
+  /** Chooses this node's replica, or else the leader, which every other replica would have to ask as well. */
+  #linearizableGetNode(assignment: StreamAssignment): NodeId | undefined {
+    const backend = this.#backend;
+    const leader = backend.leaderOf(assignment);
+    if (leader === undefined || !backend.isUp(leader)) return undefined;
+    return backend.directGetReplica(assignment.account, assignment.name) === undefined ? leader : backend.node;
+  }
+
   /**
-   * Returns the log index that a replica must have applied before it answers the call. Undefined: any state will do.
+   * Returns the log index that a replica must have applied before it answers the call. Undefined: any state will do,
+   * or the replica asks the leader for the index.
    */
   notBefore(account: string, subject: string): LogIndex | undefined {
     const found = findEndpoint(subject);
     if (found?.endpoint.place !== 'anyReplica') return undefined;
     const assignment = this.#backend.catalogue.stream(account, found.args[0]!);
-    return assignment && this.#backend.toldProgress(assignment);
+    return assignment && !hasLinearizableGets(assignment) ? this.#backend.toldProgress(assignment) : undefined;
   }
 
   #replicaFor(account: string, assignment: StreamAssignment | undefined): NodeId | undefined {
@@ -176,7 +186,10 @@ export class Api {
     if (notBefore !== undefined && !(await this.#backend.caughtUp(call.account, call.args[0]!, notBefore))) {
       return NO_RESPONDERS;
     }
-    if (this.#isCatchingUp(call.account, call.args[0]!)) return LEADERLESS;
+    const confirming = this.#backend.confirmRead(call.request, call.args[0]!);
+    const outcome = confirming && (await confirming);
+    if (outcome === 'refused') return NO_RESPONDERS;
+    if (outcome === 'noReplica' || this.#isCatchingUp(call.account, call.args[0]!)) return LEADERLESS;
     return envelopeOf(endpoint, await endpoint.handle(call));
   }
 
@@ -272,8 +285,12 @@ export class Api {
   }
 }
 
-function answersDirectGets({ config }: StreamAssignment): boolean {
-  return (config as unknown as StreamConfig).allowDirect;
+function answersDirectGets(assignment: StreamAssignment): boolean {
+  return assignedConfig(assignment).allowDirect;
+}
+
+function hasLinearizableGets(assignment: StreamAssignment): boolean {
+  return answersDirectGets(assignment) && assignedConfig(assignment).linearizableReads === true;
 }
 
 function envelopeOf(endpoint: Endpoint, answer: Answer): ApiResponse {

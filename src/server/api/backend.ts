@@ -66,6 +66,12 @@ export type ApiResponse =
 
 export type JsonResponse = Extract<ApiResponse, { readonly kind: 'json' }>;
 
+/**
+ * `confirmed`: this node's replica has every write that was acknowledged before the read began. `refused`: no leader
+ * confirmed that in time, or too many reads wait. `noReplica`: this node has no replica that may answer any more.
+ */
+export type ReadOutcome = 'confirmed' | 'refused' | 'noReplica';
+
 /** A replica on this node, with its consumers. */
 export interface LocalStream {
   readonly stream: StreamInstance;
@@ -194,6 +200,11 @@ export interface ApiBackend {
    * Waits until this node's replica of the stream has applied log entry `index`. Resolves with false after a timeout.
    */
   caughtUp(account: string, name: string, index: LogIndex): Promise<boolean>;
+  /**
+   * Makes a direct get at this node's replica linearizable. Undefined: the stream doesn't ask for that, or this node
+   * holds the leader's lease.
+   */
+  confirmRead(request: ApiRequest, name: string): Promise<ReadOutcome> | undefined;
   /** Index of the latest log entry whose effects clients of this node have seen; 0 if none. */
   toldProgress(assignment: StreamAssignment): LogIndex;
   /** Mirrors that may answer direct gets for the stream, on any node. */

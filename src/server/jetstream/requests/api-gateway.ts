@@ -64,22 +64,26 @@ export class ApiGateway implements ServiceHandler {
     this.#consumers = options.consumers;
     this.#captures = options.captures;
     this.#told = options.told;
-    this.#directGets = new DirectGetGateway(options.backend, options.router);
+    this.#directGets = new DirectGetGateway({
+      backend: options.backend,
+      router: options.router,
+      callApi: (request, publisher) => this.#start(request, publisher),
+    });
   }
 
   handle(publication: Publication, publisher: Publisher): boolean {
     const { buffer, subjectStart, subjectEnd } = publication;
     if (hasPrefix(buffer, subjectStart, subjectEnd, NEXT_PREFIX)) return this.#consumers.handle(publication, publisher);
-    if (this.#directGets.answer(publication, publisher)) return true;
-    return this.#start(buffer.toString('utf8', subjectStart, subjectEnd), publication, publisher);
+    return this.#directGets.answer(publication, publisher) || this.#start(publication, publisher);
   }
 
-  #start(subject: string, publication: Publication, publisher: Publisher): boolean {
+  #start(publication: Publication, publisher: Publisher): boolean {
+    const { buffer, subjectStart, subjectEnd } = publication;
+    const subject = buffer.toString('utf8', subjectStart, subjectEnd);
     // A subject with an empty token is invalid, so the client gets "no responders".
     if (subject.includes('..') || subject.endsWith('.')) return false;
     // A subject that matches no call gets no answer, not even "no responders", as the API is subscribed to all of them.
     if (this.#api.effectOf(subject) === undefined || this.#underWay >= MAX_REQUESTS_UNDER_WAY) return true;
-    const { buffer } = publication;
     const notBefore = this.#api.notBefore(publisher.account, subject);
     const request: ApiRequest = {
       account: publisher.account,

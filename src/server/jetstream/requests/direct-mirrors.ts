@@ -3,7 +3,8 @@
  * catalogue, so that a request needs only one look-up.
  *
  * Only a mirror's leader knows how much it lags. So while the origin itself can answer, no other replica of a mirror
- * answers for it. If the origin is unavailable, any replica's data is better than none.
+ * answers for it. If the origin is unavailable, any replica's data is better than none. No mirror answers for an
+ * origin with linearizable reads.
  */
 import type { Catalogue, ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
 import type { StreamConfig, StreamInstance, StreamSource } from '../../../stream/index.ts';
@@ -40,7 +41,14 @@ export class DirectMirrors {
     });
   }
 
+  /** Returns the mirrors, on any node, that may answer for the origin. */
   of(account: string, origin: string): readonly StreamAssignment[] {
+    const mirrors = this.#all(account, origin);
+    const assignment = mirrors.length === 0 ? undefined : this.#catalogue.stream(account, origin);
+    return assignment !== undefined && configOf(assignment).linearizableReads === true ? NO_MIRRORS : mirrors;
+  }
+
+  #all(account: string, origin: string): readonly StreamAssignment[] {
     return this.#byOrigin.get(account)?.get(origin) ?? NO_MIRRORS;
   }
 
@@ -73,14 +81,14 @@ export class DirectMirrors {
     if (origin === undefined) return;
     const { account } = assignment;
     const origins = this.#byOrigin.get(account) ?? new Map<string, readonly StreamAssignment[]>();
-    this.#byOrigin.set(account, origins.set(origin, [...this.of(account, origin), assignment]));
+    this.#byOrigin.set(account, origins.set(origin, [...this.#all(account, origin), assignment]));
   }
 
   #remove(assignment: StreamAssignment): void {
     const origin = originOf(configOf(assignment));
     const origins = this.#byOrigin.get(assignment.account);
     if (origin === undefined || origins === undefined) return;
-    const others = this.of(assignment.account, origin).filter(({ group }) => group !== assignment.group);
+    const others = this.#all(assignment.account, origin).filter(({ group }) => group !== assignment.group);
     if (others.length > 0) origins.set(origin, others);
     else origins.delete(origin);
     if (origins.size === 0) this.#byOrigin.delete(assignment.account);

@@ -24,12 +24,13 @@ import type {
   ApiResponse,
   JsonResponse,
   LocalStream,
+  ReadOutcome,
   RestoreRequest,
   ServerLimits,
   SnapshotRequest,
   StreamAction,
 } from '../../api/index.ts';
-import { sumOfUsage, tierName } from '../../api/index.ts';
+import { assignedConfig, sumOfUsage, tierName } from '../../api/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import {
@@ -44,7 +45,8 @@ import { DirectMirrors } from './direct-mirrors.ts';
 import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import { newestRulesAreKnown } from '../apply-rules.ts';
-import type { LocalStreams } from '../local-streams.ts';
+import type { LocalStream as OpenStream, LocalStreams } from '../local-streams.ts';
+import { ReadConfirmations } from './read-confirmations.ts';
 import type { ToldProgress } from './told-progress.ts';
 import { VisibleCatalogue } from './visible-catalogue.ts';
 
@@ -95,6 +97,7 @@ export class NodeBackend implements ApiBackend {
   readonly serverLimits: ServerLimits;
   readonly memory: ApiMemory;
   readonly catalogue: Catalogue;
+  readonly confirmations: ReadConfirmations;
   readonly #archives: ArchiveService;
   readonly #mirrors: DirectMirrors;
   readonly #accounts: ReadonlyMap<string, AccountLimits | undefined>;
@@ -121,6 +124,10 @@ export class NodeBackend implements ApiBackend {
     this.#told = options.told;
     this.catalogue = new VisibleCatalogue(options.cluster.catalogue);
     this.#mirrors = new DirectMirrors({ ...options, catalogue: this.catalogue });
+    this.confirmations = new ReadConfirmations({
+      ...options,
+      replica: (group) => (this.#streams.isReadable(group) ? this.#streams.get(group)?.instance : undefined),
+    });
     this.#archives = new ArchiveService({ ...options, backend: this });
   }
 
@@ -237,16 +244,32 @@ export class NodeBackend implements ApiBackend {
 
   /**
    * A replica on this node that is as recent as anything that clients of this node have seen of the stream; undefined
-   * if there is none.
+   * if there is none, or if the stream has linearizable reads.
    */
   currentReplica(account: string, name: string): StreamInstance | undefined {
     const local = this.#streams.find(account, name);
     if (local === undefined) return this.#mirrors.local(account, name);
     const { assignment, instance } = local;
     const isCurrent = instance.appliedIndex >= this.#told.of(assignment.group);
-    return isCurrent && instance.config.allowDirect && this.#streams.isReadable(assignment.group)
-      ? instance
-      : undefined;
+    return isCurrent && this.#answersDirectGets(local) && !readsLinearizably(local) ? instance : undefined;
+  }
+
+  /** This node's replica, if it answers direct gets and these must be confirmed first. */
+  linearizableReplica(account: string, name: string): OpenStream | undefined {
+    const local = this.#streams.find(account, name);
+    return local !== undefined && readsLinearizably(local) && this.#answersDirectGets(local) ? local : undefined;
+  }
+
+  #answersDirectGets({ assignment, instance }: OpenStream): boolean {
+    return instance.config.allowDirect && this.#streams.isReadable(assignment.group);
+  }
+
+  confirmRead({ account, headers, body }: ApiRequest, name: string): Promise<ReadOutcome> | undefined {
+    const local = this.linearizableReplica(account, name);
+    if (local === undefined || local.instance.hasReadLease()) return undefined;
+    return new Promise((settle) => {
+      this.confirmations.add(local.assignment.group, { bytes: headers.length + body.length, settle });
+    });
   }
 
   caughtUp(account: string, name: string, index: LogIndex): Promise<boolean> {
@@ -326,4 +349,9 @@ export class NodeBackend implements ApiBackend {
     }
     return sumOfUsage(parts);
   }
+}
+
+/** An edit reaches the catalogue and the replica at different times. The earlier of the two switches the rule on. */
+function readsLinearizably({ assignment, instance }: OpenStream): boolean {
+  return instance.config.linearizableReads === true || assignedConfig(assignment).linearizableReads === true;
 }
