@@ -86,6 +86,10 @@ class Client implements Outlet {
     return { subject, interested: true, close: () => undefined };
   }
 
+  watchWorker(worker: string): DeliveryTarget {
+    return this.openTarget(worker);
+  }
+
   deliver(_target: DeliveryTarget, _message: StoredMessage, reply: Buffer, replyBytes: number): boolean {
     reply.copy(this.#acks[this.#gathered]!, 0, 0, replyBytes);
     this.#ackBytes[this.#gathered++] = replyBytes;

@@ -166,14 +166,24 @@ export interface Outlet {
   ): DeliveryTarget;
   /**
    * Sends `message` to the target's subscribers, under its own subject and with `reply` (ASCII, copied) as reply
-   * subject. Returns false if it reached no subscriber.
+   * subject. Returns false if it reached no subscriber. With `wantsReceipt`, an ack that names the worker follows
+   * (base/worker-receipt.ts).
    */
-  deliver(target: DeliveryTarget, message: StoredMessage, reply: Buffer, replyBytes: number): boolean;
+  deliver(
+    target: DeliveryTarget,
+    message: StoredMessage,
+    reply: Buffer,
+    replyBytes: number,
+    wantsReceipt: boolean,
+  ): boolean;
   /** Like `deliver`, with other headers or without the payload. */
   deliverParts(
     target: DeliveryTarget,
     parts: { readonly subject: Buffer; readonly headers: Buffer; readonly payload: Buffer; readonly reply: string },
+    wantsReceipt: boolean,
   ): boolean;
+  /** Returns a target that is `interested` while the worker that a receipt has named is connected. */
+  watchWorker(worker: string, onChange: () => void): DeliveryTarget;
   /** Sends a status message to the target itself. `headers`: a header block including its blank line. */
   status(target: DeliveryTarget, headers: Buffer, reply?: string): boolean;
   /** Publishes a message to any subject: advisories, and empty answers to acks. */

@@ -16,6 +16,7 @@
  *     record                 writes the noted progress to the log, and reports it as recorded
  *     advance 1000           advances the clock by 1000 ms; the core is called when it asked for that
  *     leave inbox | return inbox   the client unsubscribes or subscribes again
+ *     got 1 .. [by=w1]       a receipt names the worker of messages; `leave w1` ends its connection
  *     refuse inbox           from now on, messages to `inbox` reach no client
  *     flow                   answers the last flow-control request
  *
@@ -24,6 +25,8 @@
  */
 import assert from 'node:assert/strict';
 import type { NodeId, Seq, TimestampUs } from '../../src/base/brand.ts';
+import { NOTHING_HELD } from '../../src/base/setting-keys.ts';
+import { RECEIPT_PREFIX } from '../../src/base/worker-receipt.ts';
 import type { Advisory } from '../../src/consumer/advisories.ts';
 import { ConsumerCore } from '../../src/consumer/core/core.ts';
 import type { Delivery } from '../../src/consumer/core/dispatcher.ts';
@@ -37,7 +40,6 @@ import {
 import { stepsOf } from '../../src/consumer/state/apply-steps.ts';
 import { decodeConsumer, encodeConsumer } from '../../src/consumer/state/consumer-page.ts';
 import { RunningDigest } from '../../src/consumer/state/running-digest.ts';
-import { NOTHING_HELD } from '../../src/base/setting-keys.ts';
 import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { replaySteps, type ProgressSteps } from '../../src/consumer/state/progress-log.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
@@ -55,6 +57,8 @@ const TURN_MESSAGES = 100;
 
 interface Target extends DeliveryTarget {
   interested: boolean;
+  /** Set for a worker that the core watches. */
+  onChange?: () => void;
 }
 
 export class ConsumerScript implements ScriptRun {
@@ -122,12 +126,15 @@ export class ConsumerScript implements ScriptRun {
       },
       replies: { ack: '$JS.ACK.S.', flowControl: '$JS.FC.S.' },
       congested: () => false,
+      watchWorker: (worker: string, onChange: () => void) => Object.assign(this.#target(worker), { onChange }),
       terminationsHeard: () => true,
     };
     const onReady = (): void => {
       this.#effects.turn = true;
     };
-    const core = new ConsumerCore(replicated, surroundings, { effects: this.#effects, onReady });
+    // `leave` and `return` call `interestChanged` themselves.
+    const host = { effects: this.#effects, onReady, onInterestChange: () => undefined };
+    const core = new ConsumerCore(replicated, surroundings, host);
     this.#stream.extension = {
       consumerCount: () => 1,
       messagesStored: (first: Seq, last: Seq) => {
@@ -187,6 +194,9 @@ export class ConsumerScript implements ScriptRun {
       case 'progress':
         for (const seq of args) this.#ack(core, Number(seq), { ack: '', term: '+TERM', progress: '+WPI' }[name]);
         return;
+      case 'got':
+        for (const seq of args) this.#ack(core, Number(seq), RECEIPT_PREFIX + (options.get('by') ?? ''));
+        return;
       case 'nak': {
         const delayMs = Number(options.get('delay') ?? 0);
         this.#ack(core, Number(first), `-NAK ${JSON.stringify({ delay: delayMs * NS_PER_MS })}`);
@@ -207,6 +217,7 @@ export class ConsumerScript implements ScriptRun {
       case 'leave':
       case 'return':
         this.#target(first).interested = name === 'return';
+        this.#target(first).onChange?.();
         core.interestChanged();
         return;
       case 'refuse':
@@ -391,6 +402,7 @@ function stepTexts(steps: string[]): ProgressSteps {
     endDead: (seq) => steps.push(`end dead ${seq}`),
     delay: (seq) => steps.push(`delay ${seq}`),
     defer: range('defer'),
+    assign: (seq, worker) => steps.push(`assign ${seq} to ${worker || 'an unknown worker'}`),
     skip: (seq) => steps.push(`skip ${seq}`),
   };
 }

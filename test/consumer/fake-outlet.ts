@@ -65,6 +65,11 @@ export class FakeOutlet implements Outlet {
     return target;
   }
 
+  /** A worker is connected until the test calls `leave` with its name. */
+  watchWorker(worker: string, onChange: () => void): DeliveryTarget {
+    return this.openTarget(worker, { queue: undefined, wildcards: true, onChange });
+  }
+
   deliver(target: DeliveryTarget, message: StoredMessage, reply: Buffer, replyBytes: number): boolean {
     const { buffer, subjectStart, headersStart, payloadStart, end } = message;
     return this.#take(target, {

@@ -139,6 +139,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     delay: note('delay'),
     defer: note('defer'),
     skip: note('skip'),
+    assign: note('assign'),
   });
   assert.deepEqual(seen, [
     ['deliver', 10, 500, 1000],

@@ -14,7 +14,7 @@ function frameOf(onlyTraces: boolean): Buffer {
   message.setBody(bytes, 7, 7, bytes.length);
   const builder = new FrameBuilder();
   builder.begin('A', { onlyTraces });
-  builder.add(message, { subject: undefined, plain: true, groups: [], traced: true });
+  builder.add(message, { subject: undefined, plain: true, groups: [], traced: true, wantsReceipt: false });
   return builder.take();
 }
 

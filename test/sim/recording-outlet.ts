@@ -35,6 +35,10 @@ export class RecordingOutlet implements Outlet {
     return { subject, interested: true, close: () => undefined };
   }
 
+  watchWorker(worker: string, onChange: () => void): DeliveryTarget {
+    return this.openTarget(worker, { onChange });
+  }
+
   deliver(target: DeliveryTarget, message: StoredMessage, reply: Buffer, replyBytes: number): boolean {
     if (isTaker(target.subject)) {
       return this.#takers.deliver(target.subject, deliveryOf(message, reply.subarray(0, replyBytes)));

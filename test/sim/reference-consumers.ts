@@ -145,6 +145,7 @@ export class ReferenceConsumers {
       delay: ignored,
       defer: ignored,
       skip: ignored,
+      assign: ignored,
     });
     if (consumer.floor.streamSeq < floor.streamSeq || consumer.floor.consumerSeq < floor.consumerSeq) {
       this.#complain(`the ack floor of ${name} falls behind ${floor.streamSeq}`);

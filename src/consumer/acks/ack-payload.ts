@@ -1,9 +1,10 @@
-/** Owns what the payload of an ack means: `+ACK`, `-NAK`, `+WPI`, `+NXT`, `+TERM`. */
+/** Owns what the payload of an ack means: `+ACK`, `-NAK`, `+WPI`, `+NXT`, `+TERM`, and a node's receipt. */
 import { parseDurationNs } from '../../base/go-duration.ts';
 import { isInt64, parsePlainJson } from '../../base/json.ts';
+import { RECEIPT_PREFIX } from '../../base/worker-receipt.ts';
 
 /** `ignored`: the client gets its answer, but the message stays pending. */
-export type AckKind = 'ack' | 'nak' | 'progress' | 'next' | 'term' | 'ignored';
+export type AckKind = 'ack' | 'nak' | 'progress' | 'next' | 'term' | 'receipt' | 'ignored';
 
 const MINUS_NAK = Buffer.from('-NAK');
 const PLUS_ACK = Buffer.from('+ACK');
@@ -11,6 +12,7 @@ const PLUS_OK = Buffer.from('+OK');
 const PLUS_WPI = Buffer.from('+WPI');
 const PLUS_NXT = Buffer.from('+NXT');
 const PLUS_TERM = Buffer.from('+TERM');
+const RECEIPT = Buffer.from(RECEIPT_PREFIX);
 /** Longest argument of a `-NAK` that is read. A delay is one number, so longer text can't be one. */
 const MAX_DELAY_BYTES = 4096;
 
@@ -23,7 +25,7 @@ export function ackKind(payload: Buffer, start: number, end: number): AckKind {
   if (startsWith(payload, start, end, PLUS_TERM)) return 'term';
   if (startsWith(payload, start, end, PLUS_WPI)) return length === PLUS_WPI.length ? 'progress' : 'ignored';
   if (startsWith(payload, start, end, PLUS_OK)) return length === PLUS_OK.length ? 'ack' : 'ignored';
-  return 'ignored';
+  return startsWith(payload, start, end, RECEIPT) ? 'receipt' : 'ignored';
 }
 
 /** Delay in milliseconds that a `-NAK` asks for; 0 (redeliver at once) if it names none or an unreadable one. */

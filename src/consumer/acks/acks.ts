@@ -1,5 +1,6 @@
 /** Owns the effect of each kind of ack on the consumer, and when the client gets its answer. */
 import type { TimestampUs } from '../../base/brand.ts';
+import { receiptWorker } from '../../base/worker-receipt.ts';
 import type { AttemptFacts } from '../advisories.ts';
 import type { Effects } from '../core/effects.ts';
 import type { Surroundings } from '../core/surroundings.ts';
@@ -8,6 +9,7 @@ import type { JobSettings } from '../types.ts';
 import { ackKind, nakDelayMs, nextRequest, termReason } from './ack-payload.ts';
 import type { AckSampling } from './ack-sampling.ts';
 import type { AckTokens } from './ack-subject.ts';
+import type { WorkerWatch } from './worker-watch.ts';
 
 export class Acks {
   readonly #surroundings: Surroundings;
@@ -16,6 +18,8 @@ export class Acks {
   readonly #sampling: AckSampling;
   /** Wall time of the last message that was acked. */
   lastUs: TimestampUs | undefined;
+  /** Undefined without `release_after_disconnect`. */
+  workers: WorkerWatch | undefined;
 
   constructor(
     surroundings: Surroundings,
@@ -55,6 +59,10 @@ export class Acks {
         break;
       case 'progress':
         this.#ledger.touch(tokens.seq, this.#surroundings.nowMs());
+        this.workers?.progressed(tokens.seq);
+        break;
+      case 'receipt':
+        this.workers?.received(tokens, receiptWorker(payload, start, end));
         break;
       case 'ignored':
         break;

@@ -17,6 +17,7 @@ import { AckSampling } from '../acks/ack-sampling.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
 import { Acks } from '../acks/acks.ts';
 import { isOfFormerLife } from '../acks/former-life.ts';
+import { WorkerWatch } from '../acks/worker-watch.ts';
 import type { AttemptFacts } from '../advisories.ts';
 import { consumerInfo } from '../consumer-info.ts';
 import { MessageSource } from '../delivery/message-source.ts';
@@ -41,6 +42,14 @@ const MESSAGE_DELETED = 'Unacknowledged message was deleted';
 /** If more deferred messages than this leave the stream at once, the keys of the others are looked up again. */
 const MAX_LEAVING_LANES = 8192;
 
+interface CoreHost {
+  readonly effects: Effects;
+  /** Called when a message that had to be loaded from disk can be read. */
+  readonly onReady: () => void;
+  /** Called when a worker has left or returned. The host must then call `interestChanged`. */
+  readonly onInterestChange: () => void;
+}
+
 export class ConsumerCore {
   readonly dispatcher: Dispatcher;
   readonly ledger: Ledger;
@@ -53,16 +62,16 @@ export class ConsumerCore {
   readonly #inactivity: Inactivity;
   readonly #pause: Pause;
   readonly #onReady: () => void;
+  readonly #onInterestChange: () => void;
   /** Undefined without dead letters. */
   #deadMarks: DeadMarks | undefined;
   /** While true, nothing is delivered: the acks of earlier deliveries must arrive first. */
   #draining = false;
 
-  /** `onReady` is called when a message that had to be loaded from disk can be read. */
   constructor(
     replicated: ReplicatedConsumer,
     surroundings: Surroundings,
-    { effects, onReady }: { readonly effects: Effects; readonly onReady: () => void },
+    { effects, onReady, onInterestChange }: CoreHost,
   ) {
     const ledger = new Ledger(replicated, surroundings.stream, effects);
     const { config, deliveredStreamSeq, waiting } = ledger.state;
@@ -79,6 +88,7 @@ export class ConsumerCore {
     this.#effects = effects;
     this.#source = source;
     this.#onReady = onReady;
+    this.#onInterestChange = onInterestChange;
     this.#priority = new PriorityRule(surroundings, effects, { ledger, source });
     this.#pulls = new PullQueue(surroundings, effects, { rule: this.#priority, recorded: waiting });
     this.#acks = new Acks(surroundings, effects, { ledger, sampling });
@@ -109,10 +119,16 @@ export class ConsumerCore {
     return this.#draining;
   }
 
+  /** True if the consumer must learn which worker gets each message. */
+  get wantsReceipts(): boolean {
+    return this.#acks.workers !== undefined;
+  }
+
   /** The consumer's earliest deadline, at which the caller must call `time()`. */
   get wakeAtMs(): number {
     const { retryAtMs, push } = this.dispatcher;
-    const deliveryMs = Math.min(this.ledger.ackDueMs, retryAtMs, (push ?? this.#pulls).dueMs);
+    const releaseMs = this.#acks.workers?.dueMs ?? Infinity;
+    const deliveryMs = Math.min(this.ledger.ackDueMs, releaseMs, retryAtMs, (push ?? this.#pulls).dueMs);
     return Math.min(deliveryMs, this.#inactivity.dueMs, this.#pause.dueMs, this.#priority.dueMs);
   }
 
@@ -123,6 +139,7 @@ export class ConsumerCore {
     for (const inbox of this.ledger.state.waiting) this.#effects.tell(inbox, LEADERSHIP_CHANGE);
     if (this.ledger.state.waiting.size > 0) this.#effects.record(RECORD_ENDED_PULLS_MS);
     this.#startOrder();
+    this.#followWorkers();
     this.#followDead();
     this.#recheckAcks();
     this.#used();
@@ -137,6 +154,7 @@ export class ConsumerCore {
     this.#pulls.takeOver(former.#pulls);
     former.close();
     this.#startOrder();
+    this.#followWorkers();
     this.#followDead();
     this.#recheckAcks();
     this.#used();
@@ -165,6 +183,7 @@ export class ConsumerCore {
   close(): void {
     this.#pulls.close();
     this.ledger.held.close(this.#effects);
+    this.#acks.workers?.close();
     this.#source.close();
   }
 
@@ -225,10 +244,11 @@ export class ConsumerCore {
     this.interestChanged();
   }
 
-  /** Clients subscribed to the target of this consumer or of a pull request, or left it. */
+  /** Clients subscribed to the target of this consumer or of a pull request, or left it, or a worker did. */
   interestChanged(): void {
     const { push } = this.dispatcher;
     this.#effects.turn = true;
+    this.#acks.workers?.check();
     if (push === undefined) return;
     const returned = push.interestChanged(this.#surroundings.nowMs());
     if (returned && this.ledger.unconfirmed) this.#effects.resend = true;
@@ -247,6 +267,7 @@ export class ConsumerCore {
     if (changesFilter || JSON.stringify(before.jobs?.order?.by) !== JSON.stringify(config.jobs?.order?.by)) {
       this.#startOrder();
     }
+    this.#followWorkers();
     this.#followDead();
     if (before.deliverSubject !== config.deliverSubject || before.deliverGroup !== config.deliverGroup) {
       for (let at = pending.head; at < pending.tail; at++) {
@@ -375,6 +396,8 @@ export class ConsumerCore {
   time(nowMs: number): void {
     const { dispatcher, ledger } = this;
     if (ledger.ackDueMs <= nowMs && expireAcks(ledger, nowMs)) this.#effects.turn = true;
+    const { workers } = this.#acks;
+    if (workers !== undefined && workers.dueMs <= nowMs) workers.release(nowMs);
     if (dispatcher.retryAtMs <= nowMs) {
       dispatcher.retryAtMs = Infinity;
       this.#effects.turn = true;
@@ -400,6 +423,18 @@ export class ConsumerCore {
     this.#deadMarks?.close();
     this.#deadMarks = undefined;
     if (this.ledger.state.numDead > 0) unmarkDead(this.ledger);
+  }
+
+  /** Starts or ends watching the connections of workers, as the configuration says. */
+  #followWorkers(): void {
+    const acks = this.#acks;
+    if ((this.config.jobs?.releaseAfterDisconnectMs ?? 0) > 0) {
+      const parts = { ledger: this.ledger, onChange: this.#onInterestChange };
+      acks.workers ??= new WorkerWatch(this.#surroundings, this.#effects, parts);
+    } else {
+      acks.workers?.close();
+      acks.workers = undefined;
+    }
   }
 
   #needsOrder(): boolean {

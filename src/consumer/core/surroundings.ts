@@ -27,6 +27,8 @@ export interface Surroundings {
   readonly replies: ReplySubjects;
   /** True if the target's client reads too slowly. */
   congested(target: DeliveryTarget): boolean;
+  /** See `Outlet.watchWorker`. The core asks for the target to be closed as an effect. */
+  watchWorker(worker: string, onChange: () => void): DeliveryTarget;
   /** True if a client subscribes to this consumer's advisories about terminated messages. */
   terminationsHeard(consumer: string): boolean;
 }

@@ -300,8 +300,9 @@ export class Consumer implements Delivering, Due, Recorded {
   #send({ target, message, parts, reply, replyBytes }: Delivery): boolean {
     const { outlet } = this.#services;
     if (this.#effects.out.length > 0) this.#sendOut();
-    if (parts === undefined) return outlet.deliver(target!, message, reply, replyBytes);
-    return outlet.deliverParts(target!, { ...parts, reply: reply.toString('latin1', 0, replyBytes) });
+    const { wantsReceipts } = this.#core;
+    if (parts === undefined) return outlet.deliver(target!, message, reply, replyBytes, wantsReceipts);
+    return outlet.deliverParts(target!, { ...parts, reply: reply.toString('latin1', 0, replyBytes) }, wantsReceipts);
   }
 
   #sendOut(): void {
@@ -347,6 +348,7 @@ export class Consumer implements Delivering, Due, Recorded {
     return new ConsumerCore(replicated, this.#services.surroundings, {
       effects: this.#effects,
       onReady: this.#onReady,
+      onInterestChange: this.#onInterestChange,
     });
   }
 

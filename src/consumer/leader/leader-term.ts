@@ -84,6 +84,7 @@ export class LeaderTerm {
         runtime,
         replies: services.replies,
         congested: (target) => outlet.congested(target),
+        watchWorker: (worker, onChange) => outlet.watchWorker(worker, onChange),
         terminationsHeard: (consumer) => advisories.terminationsHeard(consumer),
       },
       outlet,

@@ -64,6 +64,9 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
     delay: (seq) => {
       state.delay(seq);
     },
+    assign: (seq, worker) => {
+      state.assign(seq, worker);
+    },
     defer: (seq, count) => {
       for (let next = seq; next < seq + count; next++) {
         state.defer(next);

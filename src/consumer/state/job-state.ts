@@ -12,6 +12,8 @@ export class JobState {
   readonly dead = new DeadMessages();
   /** Pending messages that wait for the end of a nak's delay. */
   readonly delayed = new Set<number>();
+  /** The worker that has the latest attempt of a pending message, if a receipt has named one. */
+  readonly workers = new Map<number, string>();
   /** Messages below the consumer's position that were never delivered, because their key was busy. */
   deferred = new AscendingSet();
   /**
@@ -56,13 +58,20 @@ export class JobState {
   /** Message `seq`, first delivered as `firstDelivery`, is no longer pending. */
   settled(seq: number, firstDelivery: number): void {
     this.firstDeliveries.delete(firstDelivery);
+    this.attemptEnded(seq);
+  }
+
+  /** The latest attempt of message `seq` is over, and so is its delay. */
+  attemptEnded(seq: number): void {
     this.delayed.delete(seq);
+    this.workers.delete(seq);
   }
 
   clone(): JobState {
     const copy = new JobState();
     for (const message of this.dead) copy.dead.add(message);
     for (const seq of this.delayed) copy.delayed.add(seq);
+    for (const [seq, worker] of this.workers) copy.workers.set(seq, worker);
     copy.deferred = this.deferred.clone();
     copy.firstDeliveries = this.firstDeliveries.clone();
     copy.highestDelivered = this.highestDelivered;
@@ -75,6 +84,11 @@ export class JobState {
     encodeAscending(writer, this.firstDeliveries);
     writer.number(this.delayed.size);
     for (const seq of this.delayed) writer.number(seq);
+    writer.number(this.workers.size);
+    for (const [seq, worker] of this.workers) {
+      writer.number(seq);
+      writer.text(worker);
+    }
     writer.number(this.dead.size);
     for (const { seq, deliveries, reason } of this.dead) {
       writer.number(seq);
@@ -89,6 +103,7 @@ export class JobState {
     decodeAscending(reader, jobs.deferred);
     decodeAscending(reader, jobs.firstDeliveries);
     for (let left = reader.number(); left > 0; left--) jobs.delayed.add(reader.number());
+    for (let left = reader.number(); left > 0; left--) jobs.workers.set(reader.number(), reader.text());
     for (let left = reader.number(); left > 0; left--) {
       jobs.dead.add({ seq: reader.number(), deliveries: reader.number(), reason: DEAD_REASONS[reader.byte()]! });
     }

@@ -167,6 +167,13 @@ export class Ledger {
     this.log.delay(seq);
   }
 
+  /** Notes that `worker` has the latest attempt of the pending message `seq`. */
+  assign(seq: number, worker: string): void {
+    this.state.assign(seq, worker);
+    this.log.assign(seq, worker);
+    this.#noted();
+  }
+
   /** Notes that the next message of the stream, `seq`, waits for its key. */
   defer(seq: number): void {
     this.state.defer(seq);

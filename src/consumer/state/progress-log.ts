@@ -33,6 +33,7 @@ const STEP = {
   delay: 12,
   defer: 13,
   skip: 14,
+  assign: 15,
 } as const;
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
@@ -51,6 +52,7 @@ export interface ProgressSteps {
   delay(seq: number): void;
   defer(seq: number, count: number): void;
   skip(seq: number): void;
+  assign(seq: number, worker: string): void;
 }
 
 type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finish | typeof STEP.defer;
@@ -160,6 +162,12 @@ export class ProgressLog {
   skip(seq: number): void {
     this.#step(STEP.skip);
     this.#seq(seq);
+  }
+
+  assign(seq: number, worker: string): void {
+    this.#step(STEP.assign);
+    this.#seq(seq);
+    this.#writer.text(worker);
   }
 
   /** Moves all steps into `entry`, with their length first, and empties the log. */
@@ -273,6 +281,9 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         break;
       case STEP.skip:
         steps.skip((lastSeq += reader.signed()));
+        break;
+      case STEP.assign:
+        steps.assign((lastSeq += reader.signed()), reader.text());
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

@@ -105,7 +105,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   redeliver(seq: number, nowMs: number): number {
     const at = this.pending.find(seq);
     if (at >= 0) this.pending.redeliverAt(at, nowMs);
-    this.jobs?.delayed.delete(seq);
+    this.jobs?.attemptEnded(seq);
     return ++this.deliveredConsumerSeq;
   }
 
@@ -186,7 +186,15 @@ export class ReplicatedConsumer implements ConsumerIdentity {
 
   /** The pending message `seq` waits for the end of a nak's delay. */
   delay(seq: number): void {
-    if (this.pending.has(seq)) this.withJobs().delayed.add(seq);
+    if (!this.pending.has(seq)) return;
+    const jobs = this.withJobs();
+    jobs.attemptEnded(seq);
+    jobs.delayed.add(seq);
+  }
+
+  /** `worker` has the latest attempt of the pending message `seq`. */
+  assign(seq: number, worker: string): void {
+    if (this.pending.has(seq)) this.withJobs().workers.set(seq, worker);
   }
 
   /** Moves the position beyond message `seq`, which is delivered later. */

@@ -80,7 +80,8 @@ export class MessagePath {
     return subscriber.take(renamed, source, imported.via);
   }
 
-  #toLocal(subscription: Subscription, given: Message, { publisher, trace }: Source, origin: Origin): boolean {
+  #toLocal(subscription: Subscription, given: Message, source: Source, origin: Origin): boolean {
+    const { publisher, trace, receipts } = source;
     const { subscriber, imported } = subscription;
     if (imported !== undefined && !origin.importers) return false;
     const message = imported === undefined ? given : this.#through(imported.via, given);
@@ -88,6 +89,7 @@ export class MessagePath {
     const taken =
       !isEcho && (trace?.only === true || subscriber.deliver(imported?.original ?? subscription, message, publisher));
     trace?.delivered(subscription, message, { isEcho, taken });
+    if (receipts !== undefined && taken) receipts.tookHere(subscriber);
     return taken;
   }
 
@@ -134,6 +136,7 @@ export class MessagePath {
         ? peer.send(message, source, groups, plain)
         : source.trace.forward(hop, message, source, plain);
     if (groups.length > 0) groups.length = 0;
+    if (source.receipts !== undefined && taken && peer.kind === 'link') source.receipts.leftCluster();
     return taken;
   }
 

@@ -34,6 +34,7 @@ import type {
   ServiceHandler,
   StoredParts,
 } from './types.ts';
+import { Workers } from './workers.ts';
 
 const NO_NAMES: ServerNames = { server: '', cluster: '' };
 
@@ -70,6 +71,7 @@ export class SubjectRouter implements Router {
   #spare: Message | undefined;
   readonly #frames = new FrameReader();
   readonly #serviceImports: ServiceImports;
+  readonly #workers: Workers;
   readonly path: MessagePath;
   /** Handles messages with a trace. */
   readonly traced: TracedMessages;
@@ -78,6 +80,7 @@ export class SubjectRouter implements Router {
     this.#options = options;
     this.path = new MessagePath(options.runtime);
     this.nobody = new AccountSubjects('', options);
+    this.#workers = new Workers(options, (subscriber) => this.#subscribers.get(subscriber.connectionId) === subscriber);
     this.#serviceImports = new ServiceImports({
       runtime: options.runtime,
       path: this.path,
@@ -142,6 +145,7 @@ export class SubjectRouter implements Router {
 
   detach(subscriber: Subscriber): void {
     this.#subscribers.delete(subscriber.connectionId);
+    this.#workers.closed(subscriber);
   }
 
   addService(account: string, subject: string, handler: ServiceHandler): () => void {
@@ -177,15 +181,30 @@ export class SubjectRouter implements Router {
     return new Route(this.#ownSource(account), subject, onChange, behind);
   }
 
-  deliver(route: RouteHandle, stored: StoredParts, reply: Buffer, replyBytes: number): boolean {
+  watchWorker(worker: string, onChange: () => void): RouteHandle {
+    return this.#workers.watch(worker, onChange);
+  }
+
+  deliver(route: RouteHandle, stored: StoredParts, reply: Buffer, replyBytes: number, wantsReceipt = false): boolean {
     if (!(route instanceof Route) || route.match.empty) return false;
     const message = this.#takeMessage();
     message.setSubject(stored.buffer, stored.subjectStart, stored.headersStart);
     message.setReply(reply, 0, replyBytes);
     message.setBody(stored.buffer, stored.headersStart, stored.payloadStart, stored.end);
     message.setRoute(route.subjectBytes, 0, route.subjectBytes.length);
-    const taken = this.path.deliver(route.source, route.match, message);
+    // The account's own source also serves the messages that receivers publish meanwhile, which need no receipt.
+    const taken = wantsReceipt
+      ? this.#deliverWithReceipt(new Source('server', route.account), route.match, message)
+      : this.path.deliver(route.source, route.match, message);
     this.#giveBack(message);
+    return taken;
+  }
+
+  #deliverWithReceipt(source: Source, match: MatchResult, message: Message): boolean {
+    source.receipts = this.#workers;
+    const taken = this.path.deliver(source, match, message);
+    source.receipts = undefined;
+    this.#workers.routed(this.#ownSource(source.account.name), message, taken);
     return taken;
   }
 
@@ -293,7 +312,9 @@ export class SubjectRouter implements Router {
   }
 
   remoteInterest(node: NodeId, interest: AnnouncedInterest): void {
-    this.account(interest.account).setPeerInterest(this.#peer(node), interest.subject, interest.queue, interest);
+    const { presence } = this.#workers;
+    const account = interest.account === presence.name ? presence : this.account(interest.account);
+    account.setPeerInterest(this.#peer(node), interest.subject, interest.queue, interest);
     this.#lateReplies?.interestChanged();
   }
 
@@ -301,6 +322,7 @@ export class SubjectRouter implements Router {
     const peer = this.#peers.get(node);
     if (peer === undefined) return;
     for (const account of this.accounts()) account.dropPeer(peer);
+    this.#workers.presence.dropPeer(peer);
     peer.lost();
   }
 
@@ -316,6 +338,8 @@ export class SubjectRouter implements Router {
       statistics.inBytes += message.bodyBytes;
       source.spokeCluster = frames.spokeCluster;
       if (frames.traced || frames.onlyTraces) this.traced.arrived(node, source, message, frames.onlyTraces);
+      else if (frames.wantsReceipt)
+        this.#deliverWithReceipt(source, source.match(this.path.map(source, message, false)), message);
       else this.path.publish(source, message);
     }
     this.#giveBack(message);

@@ -4,7 +4,7 @@ import type { AccountSubjects } from './account-subjects.ts';
 import type { MatchedGroup, MatchResult } from './match/match-result.ts';
 import { type Origin, type OriginName, ORIGINS } from './origins.ts';
 import type { CompiledMapping, SubjectMappings } from './subject-mappings.ts';
-import type { Sender, Trace } from './subscription.ts';
+import type { Receipts, Sender, Trace } from './subscription.ts';
 import type { Publisher } from './types.ts';
 
 /** The receivers for which another server has sent the current message to this one. */
@@ -28,6 +28,8 @@ export class Source implements Sender {
   choice = NO_GROUPS;
   /** Records the way of the current message. Undefined for nearly all messages. */
   trace: Trace | undefined;
+  /** Notes the receivers of the current message. Undefined for nearly all messages. */
+  receipts: Receipts | undefined;
   /** Mapping for the subject of the current message. Undefined: there is none. */
   mapping: CompiledMapping | undefined;
   #mappings: SubjectMappings | undefined;

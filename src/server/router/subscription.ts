@@ -109,6 +109,14 @@ export interface Sender {
   readonly origin: Origin;
   readonly spokeCluster: string;
   readonly trace: Trace | undefined;
+  readonly receipts: Receipts | undefined;
+}
+
+/** Notes the receivers of a message whose consumer wants a receipt: see `Workers`. */
+export interface Receipts {
+  tookHere(subscriber: Subscriber): void;
+  /** The message was sent over a leaf link. */
+  leftCluster(): void;
 }
 
 /** Records the way of a message: see `MessageTrace`. */

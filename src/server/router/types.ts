@@ -144,9 +144,12 @@ export interface Router {
   openRoute(account: string, subject: string, onChange: () => void): RouteHandle;
   /**
    * Delivers a stored message. It is routed by the route's subject, but receivers see the message's own subject.
-   * `reply` has `replyBytes` ASCII bytes. Everything is copied. Returns false if there was no receiver.
+   * `reply` has `replyBytes` ASCII bytes. Everything is copied. Returns false if there was no receiver. With
+   * `wantsReceipt`, the service of `reply` is told which worker got the message.
    */
-  deliver(route: RouteHandle, message: StoredParts, reply: Buffer, replyBytes: number): boolean;
+  deliver(route: RouteHandle, message: StoredParts, reply: Buffer, replyBytes: number, wantsReceipt?: boolean): boolean;
+  /** Returns a route that is `interested` while the worker that a receipt has named is connected to any node. */
+  watchWorker(worker: string, onChange: () => void): RouteHandle;
 
   /** Publishes a message from the server itself. Everything is copied. Returns false if there was no receiver. */
   publish(

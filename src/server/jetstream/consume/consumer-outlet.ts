@@ -52,13 +52,24 @@ export class RouterOutlet implements Outlet {
     return new RoutedTarget(this.#router.openRoute(this.#account, subject, options.onChange), options);
   }
 
-  deliver(target: DeliveryTarget, message: StoredMessage, reply: Buffer, replyBytes: number): boolean {
-    return this.#router.deliver(routeOf(target), message, reply, replyBytes);
+  watchWorker(worker: string, onChange: () => void): DeliveryTarget {
+    return this.#router.watchWorker(worker, onChange);
+  }
+
+  deliver(
+    target: DeliveryTarget,
+    message: StoredMessage,
+    reply: Buffer,
+    replyBytes: number,
+    wantsReceipt: boolean,
+  ): boolean {
+    return this.#router.deliver(routeOf(target), message, reply, replyBytes, wantsReceipt);
   }
 
   deliverParts(
     target: DeliveryTarget,
     parts: { readonly subject: Buffer; readonly headers: Buffer; readonly payload: Buffer; readonly reply: string },
+    wantsReceipt: boolean,
   ): boolean {
     const { subject, headers, payload } = parts;
     const reply = Buffer.from(parts.reply, 'latin1');
@@ -69,7 +80,7 @@ export class RouterOutlet implements Outlet {
       payloadStart: subject.length + headers.length,
       end: subject.length + headers.length + payload.length,
     };
-    return this.#router.deliver(routeOf(target), message, reply, reply.length);
+    return this.#router.deliver(routeOf(target), message, reply, reply.length, wantsReceipt);
   }
 
   status(target: DeliveryTarget, headers: Buffer, reply?: string): boolean {

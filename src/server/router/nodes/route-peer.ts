@@ -92,7 +92,7 @@ export class RoutePeer implements NodePeer, Flushable {
     this.#traffic.send(this.node, this.#builder.take());
   }
 
-  #add(message: Message, { spokeCluster: cluster, trace }: Sender, groups: Buffer[], plain: boolean): void {
+  #add(message: Message, { spokeCluster: cluster, trace, receipts }: Sender, groups: Buffer[], plain: boolean): void {
     if (cluster !== '') {
       if (cluster !== this.#spoke.cluster) this.#spoke = { cluster, key: spokeKey(cluster) };
       groups.push(this.#spoke.key);
@@ -102,7 +102,13 @@ export class RoutePeer implements NodePeer, Flushable {
     if (message.routedByOther) {
       subject = routeEnd - routeStart === routeBuffer.length ? routeBuffer : routeBuffer.subarray(routeStart, routeEnd);
     }
-    this.#builder.add(message, { subject, plain, groups, traced: trace !== undefined });
+    this.#builder.add(message, {
+      subject,
+      plain,
+      groups,
+      traced: trace !== undefined,
+      wantsReceipt: receipts !== undefined,
+    });
   }
 
   flush(): void {

@@ -15,7 +15,8 @@
  *
  * TRACED says that the message's sender has requested a trace of the message's path; nodes that don't know the flag
  * deliver the message like any other. Trace-only messages, which must not be delivered, travel in frames with a
- * separate version, which such nodes ignore.
+ * separate version, which such nodes ignore. RECEIPT asks the node to tell the message's consumer which connection got it
+ * (workers.ts).
  */
 import { copyBytes, enlarged, writeVarint } from '../../../base/byte-writing.ts';
 import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
@@ -29,6 +30,7 @@ const REPLY = 4;
 const HEADERS = 8;
 const GROUPS = 16;
 const TRACED = 32;
+const RECEIPT = 64;
 
 const INITIAL_FRAME_BYTES = 4 * 1024;
 const MAX_VARINT_BYTES = 5;
@@ -67,6 +69,7 @@ export class FrameBuilder {
       readonly plain: boolean;
       readonly groups: readonly Buffer[];
       readonly traced: boolean;
+      readonly wantsReceipt: boolean;
     },
   ): void {
     const wireBytes = message.subjectEnd - message.subjectStart;
@@ -86,7 +89,8 @@ export class FrameBuilder {
       (replyBytes > 0 ? REPLY : 0) |
       (headerBytes > 0 ? HEADERS : 0) |
       (route.groups.length > 0 ? GROUPS : 0) |
-      (route.traced ? TRACED : 0);
+      (route.traced ? TRACED : 0) |
+      (route.wantsReceipt ? RECEIPT : 0);
     if (route.subject !== undefined) at = writeVarint(frame, at, routeBytes);
     at = writeVarint(frame, at, wireBytes);
     if (replyBytes > 0) at = writeVarint(frame, at, replyBytes);
@@ -125,6 +129,7 @@ export class FrameReader {
   subjectEnd = 0;
   plain = false;
   traced = false;
+  wantsReceipt = false;
   /** Whether the messages of this frame must not be delivered. */
   onlyTraces = false;
   groupCount = 0;
@@ -163,6 +168,7 @@ export class FrameReader {
     this.#readGroupLengths((flags & GROUPS) === 0 ? 0 : this.#length());
     this.plain = (flags & PLAIN) !== 0;
     this.traced = (flags & TRACED) !== 0;
+    this.wantsReceipt = (flags & RECEIPT) !== 0;
 
     this.subjectStart = this.#at;
     this.subjectEnd = this.#take(subjectBytes);

@@ -1,0 +1,30 @@
+/**
+ * Owns the receipt with which a node tells a consumer which connection got a message. It is sent to the message's ack
+ * subject, and names the connection as a worker: by letters and digits that are unique in the cluster.
+ */
+
+/** No receiver took the message. This worker is never connected. */
+export const NO_WORKER = '0';
+/** Several connections took the message, or a receiver whose connection this cluster doesn't see. */
+export const UNKNOWN_WORKER = '';
+
+export const RECEIPT_PREFIX = '+GOT ';
+const MAX_WORKER_BYTES = 32;
+
+/** The worker that the receipt in payload[start, end) names. */
+export function receiptWorker(payload: Buffer, start: number, end: number): string {
+  const from = start + RECEIPT_PREFIX.length;
+  for (let at = from; at < end; at++) if (!isLetterOrDigit(payload[at]!)) return UNKNOWN_WORKER;
+  return end - from > MAX_WORKER_BYTES ? UNKNOWN_WORKER : payload.toString('latin1', from, end);
+}
+
+/** The worker of a message that `known` was said to have, after a further receipt has named `named`. */
+export function combinedWorker(known: string, named: string): string {
+  if (known === NO_WORKER) return named;
+  return named === NO_WORKER || named === known ? known : UNKNOWN_WORKER;
+}
+
+function isLetterOrDigit(byte: number): boolean {
+  const lower = byte | 0x20;
+  return (byte >= 0x30 && byte <= 0x39) || (lower >= 0x61 && lower <= 0x7a);
+}
