@@ -31,6 +31,8 @@ export interface ServerOptions {
   readonly jetstream?: string;
   /** More lines for the `cluster` block. */
   readonly cluster?: string;
+  /** Resolves with the port through which the other nodes reach a node's cluster port. Default: that port itself. */
+  readonly relay?: (node: string, clusterPort: number) => Promise<number>;
   /** More lines for the top level of the configuration. */
   readonly config?: string;
   /** Additional environment variables of the processes. */
@@ -259,16 +261,20 @@ class ServersInOneProcess extends Servers {
 export async function startServers(options: ServerOptions): Promise<Servers> {
   const directory = await mkdtemp(join(tmpdir(), 'millrace-'));
   const ports = await freePorts(options.nodes * 3);
-  const routes = ports.filter((_, i) => i % 3 === 2).map((port) => `nats://127.0.0.1:${port}`);
+  const nameOf = (i: number): string => `${options.name ?? 'n'}${i + 1}`;
+  const clusterPorts = ports.filter((_, i) => i % 3 === 2);
+  const peerPorts = await Promise.all(clusterPorts.map(async (port, i) => options.relay?.(nameOf(i), port) ?? port));
+  const routes = peerPorts.map((port) => `nats://127.0.0.1:${port}`);
   const binary = options.binary ?? MILLRACE;
   const nodes: NodeOptions[] = [];
   for (let i = 0; i < options.nodes; i++) {
-    const name = `${options.name ?? 'n'}${i + 1}`;
+    const name = nameOf(i);
+    const advertise = options.relay === undefined ? '' : `advertise: "127.0.0.1:${peerPorts[i]}", `;
     const [port, monitorPort, clusterPort] = ports.slice(i * 3) as [number, number, number];
     const cluster =
       options.nodes === 1
         ? ''
-        : `cluster { name: ${options.name ?? 'bench'}, listen: "127.0.0.1:${clusterPort}", routes: [${routes.map((r) => `"${r}"`).join(', ')}]\n${options.cluster ?? ''}\n}`;
+        : `cluster { name: ${options.name ?? 'bench'}, listen: "127.0.0.1:${clusterPort}", ${advertise}routes: [${routes.map((r) => `"${r}"`).join(', ')}]\n${options.cluster ?? ''}\n}`;
     const config = [
       `server_name: ${name}`,
       `listen: "127.0.0.1:${port}"`,
