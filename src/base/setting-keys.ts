@@ -13,6 +13,8 @@ export const SETTING_PREFIX = 'millrace.';
 const ACTIVE_KEY = '_millrace.active';
 /** Not a setting: the command line keeps the former configuration of a closed stream under this key. */
 export const CLOSED_KEY = 'millrace.closed';
+/** Value of `millrace.order_window` if it is not set. */
+export const DEFAULT_ORDER_WINDOW = 100_000;
 const MAX_QUOTED_CHARS = 80;
 
 /** For each feature, the names of its settings without the prefix. The first one turns the feature on. */

@@ -35,6 +35,8 @@ export type Advisory =
   | { readonly kind: 'acked'; readonly attempt: AttemptFacts; readonly ackMs: number }
   /** A dead message left the stream before its dead letter was stored, and `further` others without an advisory. */
   | { readonly kind: 'deadLetterLost'; readonly message: DeadMessage; readonly further: number }
+  /** The dead letter of a message was not stored, and will be sent again. */
+  | { readonly kind: 'deadLetterFailed'; readonly streamSeq: number; readonly problem: string }
   | { readonly kind: 'maxDeliveries'; readonly streamSeq: number; readonly deliveries: number };
 
 export class ConsumerAdvisories {
@@ -95,9 +97,7 @@ export class ConsumerAdvisories {
         return;
       case 'deadLetterLost': {
         const { message, further } = advisory;
-        this.#send(`${PREFIX}.DEAD_LETTER_LOST.${this.#stream}.${consumer}`, `${OWN_TYPE_PREFIX}dead_letter_lost`, {
-          stream: this.#stream,
-          consumer,
+        this.#publishOwn('dead_letter_lost', consumer, {
           stream_seq: message.seq,
           deliveries: message.deliveries,
           reason: message.reason,
@@ -105,6 +105,9 @@ export class ConsumerAdvisories {
         });
         return;
       }
+      case 'deadLetterFailed':
+        this.#publishOwn('dead_letter_failed', consumer, { stream_seq: advisory.streamSeq, error: advisory.problem });
+        return;
       case 'maxDeliveries': {
         const { streamSeq, deliveries } = advisory;
         this.#publish('MAX_DELIVERIES', 'max_deliver', consumer, { stream_seq: streamSeq, deliveries });
@@ -130,6 +133,11 @@ export class ConsumerAdvisories {
       ack_time: Math.round(ackMs * NS_PER_MS),
       deliveries,
     });
+  }
+
+  #publishOwn(type: string, consumer: string, members: Record<string, unknown>): void {
+    const subject = `${PREFIX}.${type.toUpperCase()}.${this.#stream}.${consumer}`;
+    this.#send(subject, OWN_TYPE_PREFIX + type, { stream: this.#stream, consumer, ...members });
   }
 
   #publishGroup(subject: string, type: string, consumer: string, members: Record<string, unknown>): void {

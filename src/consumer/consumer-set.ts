@@ -30,6 +30,7 @@ import type {
   ConsumerResult,
   ConsumerSet,
   ConsumerWork,
+  DeadLetterPort,
   Outlet,
 } from './types.ts';
 
@@ -38,6 +39,8 @@ const TOLD_PER_TURN = 128;
 export interface ConsumerSetOptions {
   readonly runtime: Runtime;
   readonly outlet: Outlet;
+  /** Without it, dead messages wait. */
+  readonly deadLetters?: DeadLetterPort | undefined;
   readonly logger: Logger;
   readonly domain?: string | undefined;
   /**
@@ -81,6 +84,7 @@ class StreamConsumers implements ConsumerSet {
       host,
       registry: this.#registry,
       outlet,
+      deadLetters: options.deadLetters,
       runtime,
       logger,
       replies: replySubjects(options.replyLayout ?? 'short', place),

@@ -116,6 +116,8 @@ export interface ConsumerInfo {
   readonly priorityGroup: PriorityGroupState | undefined;
   /** Only for a consumer with job settings. */
   readonly jobs?: JobsInfo | undefined;
+  /** Undefined unless the consumer has dead letters, and this node leads it. */
+  readonly deadLetters?: DeadLetterCounts;
 }
 
 export interface JobsInfo {
@@ -190,6 +192,42 @@ export interface Outlet {
   publish(subject: string, payload: Buffer): void;
   /** True if too many bytes wait for the target's slowest connection: pause deliveries instead of filling memory. */
   congested(target: DeliveryTarget): boolean;
+}
+
+/** The copy of a dead message. */
+export interface DeadLetter {
+  /** Sequence of the dead message in its own stream. */
+  readonly seq: number;
+  /** The copy in stored form. */
+  readonly message: Buffer;
+}
+
+/** Dead letters of one consumer. */
+export interface DeadLetterBatch {
+  /** Names the stream, its identity and the consumer. The message id of each copy is `<origin>.<seq>`. */
+  readonly origin: string;
+  /** No copy of these messages was stored before this time. 0 if an earlier attempt or leader may have stored one. */
+  readonly sinceUs: TimestampUs;
+  readonly letters: readonly DeadLetter[];
+}
+
+/** `refused`: this attempt has certainly stored nothing. `unknown`: it may have stored the copy. */
+export type DeadLetterResult =
+  { readonly kind: 'stored' } | { readonly kind: 'refused' | 'unknown'; readonly problem: string };
+
+/** Where a consumer sends its dead letters: to the streams of its account that accept them, on any node. */
+export interface DeadLetterPort {
+  /** Resolves with a result for each dead letter. */
+  store(batch: DeadLetterBatch): Promise<readonly DeadLetterResult[]>;
+}
+
+/** Dead letters since this node leads the consumer. */
+export interface DeadLetterCounts {
+  readonly sent: number;
+  /** Attempts that failed, for each message. */
+  readonly failed: number;
+  /** Why the latest attempt failed; undefined if no dead letter waits for a retry. */
+  readonly problem: string | undefined;
 }
 
 /** The part of a consumer's progress that a backup keeps. */

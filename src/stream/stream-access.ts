@@ -68,10 +68,6 @@ export class StreamAccess extends StreamReads implements StreamInstance {
     return this.roles.requireLeader().place(batch);
   }
 
-  async identity(): Promise<string> {
-    return this.roles.requireLeader().identity();
-  }
-
   transferLeadership(to?: NodeId): Promise<boolean> {
     return this.group.transferLeadership(to);
   }

@@ -72,6 +72,10 @@ export class StreamReads implements StreamReader, CursorSource {
     if (!this.group.hasReadLease()) await this.group.readBarrier();
   }
 
+  async identity(): Promise<string> {
+    return this.roles.requireLeader().identity();
+  }
+
   openCursor(options: {
     readonly position: Seq;
     readonly filter: SubjectFilter | undefined;

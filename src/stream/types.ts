@@ -320,6 +320,8 @@ export interface ExtensionHost extends StreamReader {
   readonly status: GroupStatus;
   /** True if no other node can lead the stream right now. `status` alone may be outdated. */
   hasLeaderLease(): boolean;
+  /** See `StreamInstance.identity`. */
+  identity(): Promise<string>;
   /** True if messages may name their source in a form that only servers can read. */
   readonly namesSourcesForServers: boolean;
   /** Resolves once it is confirmed that this node still led the stream after the call. @throws {UnavailableError} */

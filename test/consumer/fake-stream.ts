@@ -176,6 +176,10 @@ export class FakeStream implements ExtensionHost {
     return this.doubts === undefined;
   }
 
+  identity(): Promise<string> {
+    return Promise.resolve('fake');
+  }
+
   readBarrier(): Promise<void> {
     return this.doubts ?? Promise.resolve();
   }

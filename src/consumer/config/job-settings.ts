@@ -1,7 +1,7 @@
 /** Owns the settings in a consumer's metadata that make it a job queue: dead letters, retries and order by key. */
 import { consumerCreateFailed } from '../../base/api-errors.ts';
 import { parseDurationNs } from '../../base/go-duration.ts';
-import { SettingKeys, type Features, type HeldSettings } from '../../base/setting-keys.ts';
+import { DEFAULT_ORDER_WINDOW, SettingKeys, type Features, type HeldSettings } from '../../base/setting-keys.ts';
 import { isLiteralSubject, subjectsCollide } from '../../base/subjects.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import type { ConsumerConfig, DeadLetterSettings, JobSettings, OrderKey, OrderSettings } from '../types.ts';
@@ -22,7 +22,6 @@ const FEATURES: Features = [
   [RELEASE],
 ];
 
-const DEFAULT_ORDER_WINDOW = 100_000;
 /** Most delayed or passed-over messages of a consumer. Each takes memory on every replica. */
 const MAX_COUNT = 1_000_000;
 const MAX_DELAY_MS = 8760 * 3_600_000;

@@ -10,6 +10,7 @@ import { ConsumerCore } from '../core/core.ts';
 import type { Delivery } from '../core/dispatcher.ts';
 import { Effects, type Outgoing } from '../core/effects.ts';
 import type { Surroundings } from '../core/surroundings.ts';
+import type { DeadLetterOwner, DeadLetterSender } from '../dead/dead-letter-sender.ts';
 import type { ProgressLog } from '../state/progress-log.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import type { ConsumerConfig, ConsumerInfo, DeliveryTarget, Outlet } from '../types.ts';
@@ -27,6 +28,8 @@ export interface ConsumerServices {
   readonly turns: DeliveryTurns;
   readonly deadlines: DeadlineQueue;
   readonly recorder: ProgressSink;
+  /** Undefined: dead messages wait. */
+  readonly newSender: ((owner: DeadLetterOwner) => DeadLetterSender) | undefined;
   /** True if no other node can lead the stream right now. */
   hasLeaderLease(): boolean;
   /** No client used the consumer during its `inactive_threshold`: it should be deleted. */
@@ -44,6 +47,8 @@ export class Consumer implements Delivering, Due, Recorded {
   #core: ConsumerCore;
   /** Target of a push consumer's deliveries. */
   #pushTarget: DeliveryTarget | undefined;
+  /** Undefined without dead letters. */
+  #deadLetters: DeadLetterSender | undefined;
   #isSending = false;
   #closed = false;
 
@@ -105,6 +110,7 @@ export class Consumer implements Delivering, Due, Recorded {
 
   start(): void {
     this.#core.start();
+    this.#bindDeadLetters();
     this.#carryOut();
   }
 
@@ -115,6 +121,7 @@ export class Consumer implements Delivering, Due, Recorded {
     this.#core = this.#newCore(replicated);
     this.#core.replace(former);
     if (this.#pushTarget !== undefined) this.#core.bind(this.#pushTarget);
+    this.#deadLetters?.resume(this.#core.takeDead());
     this.#carryOut();
   }
 
@@ -166,6 +173,7 @@ export class Consumer implements Delivering, Due, Recorded {
     const { deliverSubject, deliverGroup } = this.config;
     this.#core.configure(config);
     if (config.deliverSubject !== deliverSubject || config.deliverGroup !== deliverGroup) this.#bindPush();
+    this.#bindDeadLetters();
     this.#carryOut();
   }
 
@@ -183,7 +191,7 @@ export class Consumer implements Delivering, Due, Recorded {
   info(): ConsumerInfo {
     const info = this.#core.info();
     this.#carryOut();
-    return info;
+    return this.#deadLetters === undefined ? info : { ...info, deadLetters: this.#deadLetters.counts };
   }
 
   // ---- the stream -----------------------------------------------------------------------------------------------
@@ -286,6 +294,10 @@ export class Consumer implements Delivering, Due, Recorded {
       effects.turn = false;
       turns.wake(this);
     }
+    if (effects.deadLetters) {
+      effects.deadLetters = false;
+      this.#deadLetters?.add(this.#core.takeDead());
+    }
     if (effects.resend) {
       effects.resend = false;
       this.#services.resend(this);
@@ -365,6 +377,35 @@ export class Consumer implements Delivering, Due, Recorded {
     this.#core.bind(this.#pushTarget);
   }
 
+  /** Starts, changes or ends the sending of dead letters, as the configuration says. */
+  #bindDeadLetters(): void {
+    const settings = this.config.jobs?.deadLetter;
+    if (settings === undefined) {
+      this.#deadLetters?.close();
+      this.#deadLetters = undefined;
+    } else if (this.#deadLetters === undefined) {
+      this.#deadLetters = this.#services.newSender?.(this.#deadLetterOwner());
+      this.#deadLetters?.resume(this.#core.takeDead());
+    }
+  }
+
+  #deadLetterOwner(): DeadLetterOwner {
+    const { name } = this;
+    return {
+      name,
+      createdUs: this.#core.ledger.state.createdUs,
+      prefix: () => this.config.jobs?.deadLetter?.prefix,
+      isDead: (seq) => this.#core.isDead(seq),
+      stored: (seq) => {
+        this.#core.deadLetterStored(seq);
+        this.#carryOut();
+      },
+      failed: (streamSeq, problem) => {
+        this.#services.advisories.publish(name, { kind: 'deadLetterFailed', streamSeq, problem });
+      },
+    };
+  }
+
   #close(): void {
     this.#closed = true;
     this.awake = false;
@@ -372,5 +413,6 @@ export class Consumer implements Delivering, Due, Recorded {
     this.#services.recorder.forget(this);
     this.#sendOut();
     this.#pushTarget?.close();
+    this.#deadLetters?.close();
   }
 }

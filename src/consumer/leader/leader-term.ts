@@ -12,9 +12,10 @@ import { emptyStoredMessage, type ExtensionHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
 import type { Change, ConsumerRegistry } from '../consumer-registry.ts';
+import { DeadLetterSender } from '../dead/dead-letter-sender.ts';
 import { FEW_MEMBERS, type Member } from '../member.ts';
 import { encodeOperation } from '../state/operations.ts';
-import type { ConsumerConfig, ConsumerInfo, ConsumerWork, Outlet } from '../types.ts';
+import type { ConsumerConfig, ConsumerInfo, ConsumerWork, DeadLetterPort, Outlet } from '../types.ts';
 import { Consumer, type ConsumerServices } from './consumer.ts';
 import { DeadlineQueue } from './deadline-queue.ts';
 import { DeliveryTurns } from './delivery-turns.ts';
@@ -34,6 +35,7 @@ export interface TermServices {
   readonly host: ExtensionHost;
   readonly registry: ConsumerRegistry;
   readonly outlet: Outlet;
+  readonly deadLetters: DeadLetterPort | undefined;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly replies: ReplySubjects;
@@ -60,7 +62,7 @@ export class LeaderTerm {
   #leaving = false;
 
   constructor(number: Term, services: TermServices) {
-    const { host, registry, outlet, runtime, advisories, nowMs } = services;
+    const { host, registry, outlet, deadLetters, runtime, advisories, nowMs } = services;
     const answer = (reply: string): void => {
       outlet.publish(reply, EMPTY);
     };
@@ -93,6 +95,7 @@ export class LeaderTerm {
       turns: this.#turns,
       deadlines: this.#deadlines,
       recorder: this.recorder,
+      newSender: deadLetters && ((owner) => new DeadLetterSender(owner, host, deadLetters)),
       hasLeaderLease: () => host.hasLeaderLease(),
       unused: (consumer) => {
         this.#deleteUnused(consumer);

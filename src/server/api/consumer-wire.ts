@@ -238,6 +238,27 @@ export function consumerInfoJson(info: ConsumerInfo, facts: ConsumerInfoFacts): 
     ...pauseJson(info.config.pauseUntilUs, facts.nowUs),
     ts: formatRfc3339(facts.nowUs),
     priority_groups: info.priorityGroup && [priorityGroupJson(info.priorityGroup)],
+    millrace: jobsJson(info),
+  };
+}
+
+/** The counts of the features that make a consumer a job queue. Undefined for other consumers. */
+function jobsJson({ config, jobs, deadLetters }: ConsumerInfo): object | undefined {
+  if (jobs === undefined) return undefined;
+  return {
+    num_delayed: jobs.numDelayed,
+    ...(config.jobs?.order && {
+      num_passed_over: jobs.numPassedOver,
+      num_blocked_keys: jobs.numBlockedKeys,
+      fullest_key: jobs.fullestKey,
+      window_full: jobs.windowFull,
+    }),
+    ...(config.jobs?.deadLetter && {
+      num_dead: jobs.numDead,
+      dead_letters_sent: deadLetters?.sent,
+      dead_letters_failed: deadLetters?.failed,
+      dead_letter_problem: deadLetters?.problem,
+    }),
   };
 }
 

@@ -5,8 +5,8 @@
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
-import { META_GROUP } from '../../raft/index.ts';
-import type { BatchLimits } from '../../stream/index.ts';
+import { META_GROUP, type GroupId } from '../../raft/index.ts';
+import type { BatchLimits, StreamInstance } from '../../stream/index.ts';
 import {
   Api,
   assignedConfig,
@@ -29,6 +29,7 @@ import { ClusterPressure } from './upkeep/cluster-pressure.ts';
 import { ClusterRescue } from './upkeep/cluster-rescue.ts';
 import { ApiGateway } from './requests/api-gateway.ts';
 import { ConsumerGateway } from './consume/consumer-gateway.ts';
+import { DeadLetterRoute } from './consume/dead-letter-route.ts';
 import { DomainGateway, domainPrefix } from './requests/domain-gateway.ts';
 import { LeaderRoute, PATIENCE_MS } from './leader-route.ts';
 import { LocalStreams } from './local-streams.ts';
@@ -128,6 +129,9 @@ export class JetStreamService {
     const pressure = new ClusterPressure(cluster, this.memory, runtime);
     const { node, clusterName } = cluster;
     const advisories = new Advisories({ ...options, node, clusterName: cluster.clustered ? clusterName : '' });
+    const hasJetStream = (account: string): boolean => options.accounts.get(account) !== undefined;
+    const localStream = (group: GroupId): StreamInstance | undefined => this.streams.get(group)?.instance;
+    const deadLetters = new DeadLetterRoute({ cluster, route, localStream, hasJetStream });
     this.streams = new LocalStreams({
       cluster,
       host: cluster.host,
@@ -137,6 +141,7 @@ export class JetStreamService {
       domain,
       replyLayout,
       upstream: new UpstreamNetwork({ router, runtime, cluster }),
+      deadLetters: (account) => deadLetters.portFor(account),
       gate: ({ account, group, storage }) => {
         const replicas = (): number => {
           const assignment = cluster.catalogue.streamOfGroup(group);
@@ -171,11 +176,7 @@ export class JetStreamService {
       },
     });
     const told = new ToldProgress();
-    const exchange = new SubmissionExchange({
-      cluster,
-      localStream: (group) => this.streams.get(group)?.instance,
-      told,
-    });
+    const exchange = new SubmissionExchange({ cluster, localStream, told });
     this.#captures = new StreamCaptures({
       cluster,
       router,
@@ -184,7 +185,7 @@ export class JetStreamService {
       exchange,
       domain,
       refusals: options.refusals,
-      hasJetStream: (account) => options.accounts.get(account) !== undefined,
+      hasJetStream,
     });
     this.#consumers = new ConsumerGateway({
       cluster,

@@ -6,7 +6,7 @@ import type { NodeId, TimestampUs } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { HeldGroups, type ClusterNode, type StreamAssignment } from '../../cluster/index.ts';
-import { createConsumers, type ConsumerSet } from '../../consumer/index.ts';
+import { createConsumers, type ConsumerSet, type DeadLetterPort } from '../../consumer/index.ts';
 import type { GroupId, GroupStatus, RaftHost, StateMachine, Term } from '../../raft/index.ts';
 import {
   BatchBudget,
@@ -50,6 +50,7 @@ interface Options {
   /** Limits what the stream's leader may store on this node. */
   readonly gate: (assignment: StreamAssignment) => StoreGate;
   readonly upstream: UpstreamNetwork;
+  readonly deadLetters: (account: string) => DeadLetterPort;
   readonly batchLimits: Partial<BatchLimits>;
   /** An unfinished atomic batch was discarded. This node leads its stream. */
   readonly batchAbandoned: (assignment: StreamAssignment, batch: string, reason: AbandonReason) => void;
@@ -176,6 +177,7 @@ export class LocalStreams {
     const { runtime, router, domain, replyLayout } = this.#options;
     const logger = this.#options.logger.child({ account: assignment.account, stream: assignment.name });
     const outlet = new RouterOutlet(router, assignment.account);
+    const deadLetters = this.#options.deadLetters(assignment.account);
     let consumers: ConsumerSet | undefined;
     let sourcing: StreamSourcing | undefined = undefined;
     let ledTerm: Term | undefined;
@@ -198,7 +200,16 @@ export class LocalStreams {
       runtime,
       logger,
       createExtension: (host) =>
-        (consumers = createConsumers(host, { runtime, outlet, logger, domain, replyLayout, elected, lost })),
+        (consumers = createConsumers(host, {
+          runtime,
+          outlet,
+          deadLetters,
+          logger,
+          domain,
+          replyLayout,
+          elected,
+          lost,
+        })),
       watcher: new Republisher({ router, runtime, account: assignment.account, config: () => instance.config }),
       batches: this.#batches,
       reads: this.#reads,

@@ -1,0 +1,110 @@
+/**
+ * Owns storing dead letters on the leader of their target stream, each once. A sender repeats a dead letter until it
+ * has an answer, and so does the next leader of its stream. The message id exposes a repetition only within the
+ * target's duplicate window, and an outage may be longer. So the intake first searches the stored messages for copies
+ * that may be older than that.
+ */
+import type { Seq, TimestampUs } from '../../base/brand.ts';
+import { waitAtMost, yieldToEventLoop } from '../../base/runtime.ts';
+import type { StreamInstance, SubmissionException, SubmissionOutcome } from '../../stream/index.ts';
+import type { DeadLetter, DeadLetterBatch, DeadLetterResult } from '../types.ts';
+import { DeadLetterMatcher } from './dead-letter.ts';
+
+/** The sender's clock may be so far ahead of the target's. */
+const CLOCK_SKEW_US = 30_000_000;
+/** A search reads at most so much of the end of the target. */
+const MAX_SEARCHED_MESSAGES = 100_000;
+const MAX_SEARCHED_BYTES = 64 * 1024 * 1024;
+const SEARCHED_PER_TURN = 2048;
+const LOAD_PATIENCE_MS = 1000;
+const STORED: DeadLetterResult = { kind: 'stored' };
+
+/** The reply to a publish that was not simply stored. */
+interface Reply {
+  readonly duplicate?: boolean;
+  readonly error?: { readonly description: string };
+}
+
+export class DeadLetterIntake {
+  /** Origins with a batch in progress. A search would miss the copies of that batch, so the next one has to wait. */
+  readonly #busy = new Set<string>();
+
+  /** Resolves with a result for each dead letter. Undefined: nothing was stored; ask the target's leader again. */
+  async store(target: StreamInstance, batch: DeadLetterBatch): Promise<DeadLetterResult[] | undefined> {
+    const { name, acceptsDeadLetters } = target.config;
+    const key = `${target.account} ${name} ${batch.origin}`;
+    // A leader that is ready has applied every copy that an earlier leader stored.
+    if (!target.status.ready || acceptsDeadLetters !== true || this.#busy.has(key)) return undefined;
+    this.#busy.add(key);
+    try {
+      return await storeMissing(target, batch);
+    } finally {
+      this.#busy.delete(key);
+    }
+  }
+}
+
+async function storeMissing(target: StreamInstance, batch: DeadLetterBatch): Promise<DeadLetterResult[] | undefined> {
+  const { term } = target.status;
+  const sinceUs = (batch.sinceUs - CLOCK_SKEW_US) as TimestampUs;
+  const areIdsKept = target.runtime.wallUs() - sinceUs < target.config.duplicateWindowMs * 1000;
+  const found = areIdsKept ? new Set<number>() : await findStored(target, batch.origin, sinceUs);
+  if (found === undefined || target.status.term !== term) return undefined;
+  const missing = batch.letters.filter(({ seq }) => !found.has(seq));
+  if (missing.length === 0) return batch.letters.map(() => STORED);
+  const outcome = await submit(target, missing);
+  const { name } = target.config;
+  switch (outcome.kind) {
+    case 'refused':
+      return undefined;
+    case 'unknown':
+      return batch.letters.map(() => ({ kind: 'unknown', problem: `stream ${name}: its leader has changed` }));
+    case 'applied': {
+      const results = new Map(outcome.exceptions.map((each) => [missing[each.ordinal], resultOf(each, name)]));
+      return batch.letters.map((letter) => results.get(letter) ?? STORED);
+    }
+  }
+}
+
+/** Returns the sequences of the dead messages with a copy since `sinceUs`. Undefined: this node no longer leads. */
+async function findStored(
+  target: StreamInstance,
+  origin: string,
+  sinceUs: TimestampUs,
+): Promise<Set<number> | undefined> {
+  const matcher = new DeadLetterMatcher(origin);
+  const found = new Set<number>();
+  let wake: (() => void) | undefined;
+  const position = Math.max(target.seqAtTime(sinceUs), firstSearched(target)) as Seq;
+  const cursor = target.openCursor({ position, filter: undefined, onReady: () => wake?.() });
+  let step = cursor.advance();
+  for (let steps = 1; step !== 'end'; steps++, step = cursor.advance()) {
+    if (step === 'message') found.add(matcher.deadSeqOf(cursor.view));
+    if (step !== 'wait' && steps % SEARCHED_PER_TURN !== 0) continue;
+    const loaded = new Promise<void>((resolve) => (wake = resolve));
+    // A replica that is closed meanwhile never reports the record as loaded.
+    await (step === 'wait' ? waitAtMost(target.runtime, LOAD_PATIENCE_MS, loaded) : yieldToEventLoop(target.runtime));
+    if (!target.status.ready) break;
+  }
+  cursor.close();
+  return step === 'end' ? found : undefined;
+}
+
+function firstSearched(target: StreamInstance): number {
+  const { messages, bytes, lastSeq } = target.state();
+  const fitting = bytes <= MAX_SEARCHED_BYTES ? Infinity : Math.ceil((messages * MAX_SEARCHED_BYTES) / bytes);
+  return lastSeq + 1 - Math.min(fitting, MAX_SEARCHED_MESSAGES);
+}
+
+function submit(target: StreamInstance, letters: readonly DeadLetter[]): Promise<SubmissionOutcome> {
+  const messages = Buffer.concat(letters.map(({ message }) => message));
+  return new Promise((settle) => {
+    target.submit({ messages, count: letters.length, settle });
+  });
+}
+
+function resultOf({ stored, reply }: SubmissionException, target: string): DeadLetterResult {
+  const answer = JSON.parse(reply || '{}') as Reply;
+  if (stored || answer.duplicate === true) return STORED;
+  return { kind: 'refused', problem: `stream ${target}: ${answer.error?.description ?? 'not stored'}` };
+}

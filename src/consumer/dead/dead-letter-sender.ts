@@ -1,0 +1,221 @@
+/**
+ * Owns sending the dead letters of one consumer, on the stream's leader: one batch at a time, until the target has
+ * stored each. A dead letter that fails waits for a retry, and doesn't hold up later ones.
+ *
+ * The sender keeps a small record for each dead message, and drops it when the copy is stored or the message is found
+ * to be gone. The replicated state has the same messages, so the next leader starts from there.
+ */
+import type { Seq, TimestampUs } from '../../base/brand.ts';
+import { UnavailableError } from '../../base/errors.ts';
+import { yieldToEventLoop, type Timer } from '../../base/runtime.ts';
+import { shortHash } from '../../base/short-hash.ts';
+import { emptyStoredMessage, type ExtensionHost } from '../../stream/index.ts';
+import type {
+  DeadLetter,
+  DeadLetterBatch,
+  DeadLetterCounts,
+  DeadLetterPort,
+  DeadLetterResult,
+  DeadMessage,
+} from '../types.ts';
+import { deadLetterOf, type DeadLetterSource } from './dead-letter.ts';
+
+const MAX_BATCH_LETTERS = 256;
+/** A batch ends with the dead letter that reaches this size. */
+const MAX_BATCH_BYTES = 1024 * 1024;
+/** The pause before a retry doubles from the first to the longest. */
+const FIRST_PAUSE_MS = 100;
+const LONGEST_PAUSE_MS = 5000;
+
+/** The consumer, as its sender sees it. */
+export interface DeadLetterOwner {
+  readonly name: string;
+  readonly createdUs: TimestampUs;
+  /** The current subject prefix of the copies; undefined if the consumer has dead letters no longer. */
+  prefix(): string | undefined;
+  isDead(seq: number): boolean;
+  /** The target has stored the copy of this message. */
+  stored(seq: number): void;
+  /** The copy of this message failed. Called at most once in each pause. */
+  failed(seq: number, problem: string): void;
+}
+
+type SenderStream = Pick<ExtensionHost, 'config' | 'runtime' | 'identity' | 'read' | 'readBarrier'>;
+
+interface Unsent {
+  readonly dead: DeadMessage;
+  /** True if an earlier attempt or leader may have stored the copy. */
+  mayBeStored: boolean;
+}
+
+export class DeadLetterSender {
+  readonly #owner: DeadLetterOwner;
+  readonly #stream: SenderStream;
+  readonly #port: DeadLetterPort;
+  /** Dead messages without an attempt, oldest first. */
+  readonly #fresh = new Set<Unsent>();
+  /** Dead messages whose last attempt failed, in the order of those attempts. */
+  readonly #failed = new Set<Unsent>();
+  /** So many of `#failed` are tried again before the next pause. */
+  #retries = 0;
+  #pauseMs = FIRST_PAUSE_MS;
+  #pause: Timer | undefined;
+  #isSending = false;
+  #closed = false;
+  #sent = 0;
+  #failures = 0;
+  #problem: string | undefined;
+
+  constructor(owner: DeadLetterOwner, stream: SenderStream, port: DeadLetterPort) {
+    this.#owner = owner;
+    this.#stream = stream;
+    this.#port = port;
+  }
+
+  get counts(): DeadLetterCounts {
+    return { sent: this.#sent, failed: this.#failures, problem: this.#problem };
+  }
+
+  /** Starts again from the dead messages of the replicated state, whose copies may have been sent before. */
+  resume(messages: readonly DeadMessage[]): void {
+    this.#fresh.clear();
+    this.#failed.clear();
+    for (const dead of messages) this.#fresh.add({ dead, mayBeStored: true });
+    if (messages.length > 0) this.#start();
+  }
+
+  /** Sends the copies of messages that have just died. */
+  add(messages: readonly DeadMessage[]): void {
+    for (const dead of messages) this.#fresh.add({ dead, mayBeStored: false });
+    this.#start();
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#pause?.cancel();
+  }
+
+  #start(): void {
+    if (this.#isSending) return;
+    this.#isSending = true;
+    this.#sendAll().catch((error: unknown) => {
+      // This node no longer leads the stream. The next leader sends the rest.
+      if (!(error instanceof UnavailableError)) throw error;
+    });
+  }
+
+  async #sendAll(): Promise<void> {
+    for (;;) {
+      await yieldToEventLoop(this.#stream.runtime);
+      if (this.#closed) return;
+      if (this.#fresh.size === 0 && this.#retries === 0) break;
+      if (this.#retries > 0) await this.#retry();
+      if (this.#fresh.size > 0) await this.#sendBatch(this.#fresh, MAX_BATCH_LETTERS);
+    }
+    this.#isSending = false;
+    if (this.#failed.size > 0) return;
+    this.#problem = undefined;
+    this.#pauseMs = FIRST_PAUSE_MS;
+  }
+
+  /** A batch that fails as a whole ends the round, so that a missing target costs one batch in each pause. */
+  async #retry(): Promise<void> {
+    const due = this.#retries;
+    const [sent, failures] = [this.#sent, this.#failures];
+    const taken = await this.#sendBatch(this.#failed, Math.min(due, MAX_BATCH_LETTERS));
+    const isStuck = this.#sent === sent && this.#failures > failures;
+    this.#retries = isStuck || taken === 0 ? 0 : due - taken;
+  }
+
+  /** Sends up to `most` dead letters from the head of `queue`. Resolves with the number that it took from there. */
+  async #sendBatch(queue: Set<Unsent>, most: number): Promise<number> {
+    const source = await this.#source();
+    const batch = new Map<Unsent, DeadLetter>();
+    let taken = 0;
+    let bytes = 0;
+    for (const unsent of queue) {
+      if (taken === most || bytes >= MAX_BATCH_BYTES) break;
+      taken++;
+      queue.delete(unsent);
+      const message = await this.#copy(unsent.dead, source);
+      if (typeof message === 'string') this.#fail(unsent, message);
+      if (!Buffer.isBuffer(message)) continue;
+      batch.set(unsent, { seq: unsent.dead.seq, message });
+      bytes += message.length;
+    }
+    if (batch.size > 0 && !this.#closed) await this.#store(source.origin, batch);
+    return taken;
+  }
+
+  async #store(origin: string, batch: ReadonlyMap<Unsent, DeadLetter>): Promise<void> {
+    const all = [...batch.keys()];
+    const sinceUs = all.some(({ mayBeStored }) => mayBeStored) ? (0 as TimestampUs) : this.#stream.runtime.wallUs();
+    const results = await this.#storeIfLeader({ origin, sinceUs, letters: [...batch.values()] });
+    for (const [at, result] of results.entries()) {
+      const unsent = all[at]!;
+      if (result.kind === 'unknown') unsent.mayBeStored = true;
+      if (result.kind === 'stored') this.#succeed(unsent);
+      else this.#fail(unsent, result.problem);
+    }
+  }
+
+  /** A leader that was deposed without noticing can't know which copies its successor has stored. */
+  async #storeIfLeader(batch: DeadLetterBatch): Promise<readonly DeadLetterResult[]> {
+    try {
+      await this.#stream.readBarrier();
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) throw error;
+      return batch.letters.map(() => ({ kind: 'refused', problem: error.message }));
+    }
+    return this.#port.store(batch);
+  }
+
+  /** A stream or consumer that is created again under its name gives its dead letters other ids. */
+  async #source(): Promise<DeadLetterSource> {
+    const { name: consumer, createdUs } = this.#owner;
+    const stream = this.#stream.config.name;
+    const identity = shortHash(`${await this.#stream.identity()} ${createdUs}`);
+    return { stream, consumer, origin: `${stream}.${identity}.${consumer}` };
+  }
+
+  /** Resolves with the dead letter, with the reason why there is none, or with undefined if none is needed any more. */
+  async #copy(dead: DeadMessage, source: DeadLetterSource): Promise<Buffer | string | undefined> {
+    const message = emptyStoredMessage();
+    for (;;) {
+      const prefix = this.#owner.prefix();
+      if (this.#closed || prefix === undefined || !this.#owner.isDead(dead.seq)) return undefined;
+      let wake: (() => void) | undefined;
+      switch (this.#stream.read(dead.seq as Seq, message, () => wake?.())) {
+        case 'message':
+          return deadLetterOf(message, dead, source, prefix);
+        case 'gone':
+          return undefined;
+        case 'lost':
+          return 'the message can not be read';
+        case 'wait':
+          await new Promise<void>((resolve) => (wake = resolve));
+      }
+    }
+  }
+
+  #succeed({ dead }: Unsent): void {
+    if (this.#closed) return;
+    this.#sent++;
+    this.#owner.stored(dead.seq);
+  }
+
+  #fail(unsent: Unsent, problem: string): void {
+    if (this.#closed) return;
+    this.#failures++;
+    this.#problem = problem;
+    this.#failed.add(unsent);
+    if (this.#pause !== undefined) return;
+    this.#pause = this.#stream.runtime.after(this.#pauseMs, () => {
+      this.#pause = undefined;
+      this.#retries = this.#failed.size;
+      this.#start();
+    });
+    this.#pauseMs = Math.min(this.#pauseMs * 2, LONGEST_PAUSE_MS);
+    this.#owner.failed(unsent.dead.seq, problem);
+  }
+}

@@ -1,0 +1,99 @@
+/** Owns the dead letter: the copy of a dead message, with its subject, its headers and its message id. */
+import {
+  DEAD_CONSUMER,
+  DEAD_DELIVERIES,
+  DEAD_REASON,
+  DEAD_SEQUENCE,
+  DEAD_STREAM,
+  DEAD_SUBJECT,
+  DEAD_TIME,
+  isDeadLetterHeader,
+  ORIGINAL_PREFIX,
+} from '../../base/dead-letter-headers.ts';
+import { byteString } from '../../base/byte-string.ts';
+import { withReadableSource } from '../../base/header-block.ts';
+import { formatRfc3339 } from '../../base/rfc3339.ts';
+import { encodeMessage, type MessageView, type StoredMessage } from '../../stream/index.ts';
+import { wholeMessage } from '../delivery/message-parts.ts';
+import type { DeadMessage } from '../types.ts';
+
+/** A message is copied at most so often from stream to stream. This ends cycles through several consumers. */
+const MAX_HOPS = 4;
+const MAX_SUBJECT_BYTES = 65_535;
+/** Headers with this prefix steer a stream, or describe the message's place in one. */
+const STEERING_PREFIX = 'Nats-';
+const CRLF = '\r\n';
+/** The message id is the first header, so that a search compares only the start of each message. */
+const BLOCK_START = `NATS/1.0${CRLF}Nats-Msg-Id: `;
+
+/** The consumer whose messages are copied. */
+export interface DeadLetterSource {
+  readonly stream: string;
+  readonly consumer: string;
+  /** See `DeadLetterBatch.origin`. */
+  readonly origin: string;
+}
+
+/** Returns the dead letter in stored form, or the reason why `message` can't have one. */
+export function deadLetterOf(
+  message: StoredMessage,
+  dead: DeadMessage,
+  source: DeadLetterSource,
+  prefix: string,
+): Buffer | string {
+  const original = wholeMessage(message);
+  const lines = withReadableSource(original.headers).toString('latin1').split(CRLF).slice(1).filter(Boolean);
+  const hops = lines.map(nameOf).filter((name) => isDeadLetterHeader(name) && name.endsWith(DEAD_STREAM)).length;
+  if (hops >= MAX_HOPS) return `the message has been a dead letter ${hops} times, so its consumers may form a cycle`;
+  const subject = Buffer.concat([Buffer.from(`${prefix}.`), original.subject]);
+  if (subject.length > MAX_SUBJECT_BYTES) return 'the subject of the dead letter is too long';
+  const block = [
+    `${blockStartOf(source.origin)}${dead.seq}`,
+    `${DEAD_STREAM}: ${byteString(source.stream)}`,
+    `${DEAD_CONSUMER}: ${byteString(source.consumer)}`,
+    `${DEAD_SEQUENCE}: ${dead.seq}`,
+    `${DEAD_SUBJECT}: ${original.subject.toString('latin1')}`,
+    `${DEAD_TIME}: ${formatRfc3339(message.timestampUs)}`,
+    `${DEAD_DELIVERIES}: ${dead.deliveries}`,
+    `${DEAD_REASON}: ${dead.reason}`,
+    ...withoutEffect(lines),
+    CRLF,
+  ];
+  return encodeMessage({ subject, headers: Buffer.from(block.join(CRLF), 'latin1'), payload: original.payload });
+}
+
+/** Renames the header lines that would steer the target stream, or contradict the dead letter's own. */
+function withoutEffect(lines: readonly string[]): string[] {
+  const names = new Set(lines.map(nameOf));
+  return lines.flatMap((line) => {
+    const name = nameOf(line);
+    if (isDeadLetterHeader(name)) return [ORIGINAL_PREFIX + line];
+    if (!name.startsWith(STEERING_PREFIX)) return [line];
+    // A message that was redriven has the publisher's header already, so the block doesn't grow with each round.
+    return names.has(ORIGINAL_PREFIX + name) ? [] : [ORIGINAL_PREFIX + line];
+  });
+}
+
+function nameOf(line: string): string {
+  return line.split(':', 1)[0]!;
+}
+
+function blockStartOf(origin: string): string {
+  return `${BLOCK_START}${byteString(origin)}.`;
+}
+
+/** Recognises the dead letters of one consumer among the messages of a stream. */
+export class DeadLetterMatcher {
+  readonly #start: Buffer;
+
+  constructor(origin: string) {
+    this.#start = Buffer.from(blockStartOf(origin), 'latin1');
+  }
+
+  /** Sequence of the dead message that this is the copy of; 0 for any other message. */
+  deadSeqOf({ buffer, headersStart, payloadStart }: MessageView): number {
+    const seqStart = headersStart + this.#start.length;
+    if (seqStart >= payloadStart || this.#start.compare(buffer, headersStart, seqStart) !== 0) return 0;
+    return Number(buffer.toString('latin1', seqStart, buffer.indexOf(CRLF, seqStart)));
+  }
+}

@@ -1,0 +1,43 @@
+/**
+ * Owns the form of dead letters between nodes. A request is `u32 length of the head | head in JSON | messages in stored
+ * form`. The answer is the results in JSON, or empty if the node can't store dead letters now.
+ */
+import type { TimestampUs } from '../../../base/brand.ts';
+import type { DeadLetterBatch, DeadLetterResult } from '../../../consumer/index.ts';
+import type { GroupId } from '../../../raft/index.ts';
+
+const LENGTH_BYTES = 4;
+
+interface Head {
+  readonly group: GroupId;
+  readonly origin: string;
+  readonly sinceUs: TimestampUs;
+  readonly letters: readonly (readonly [seq: number, bytes: number])[];
+}
+
+export function encodeBatch(group: GroupId, { origin, sinceUs, letters }: DeadLetterBatch): Buffer {
+  const head: Head = { group, origin, sinceUs, letters: letters.map(({ seq, message }) => [seq, message.length]) };
+  const json = Buffer.from(JSON.stringify(head));
+  const length = Buffer.alloc(LENGTH_BYTES);
+  length.writeUInt32BE(json.length);
+  return Buffer.concat([length, json, ...letters.map(({ message }) => message)]);
+}
+
+/** The messages are views of `frame`. */
+export function decodeBatch(frame: Buffer): { readonly group: GroupId; readonly batch: DeadLetterBatch } {
+  let at = LENGTH_BYTES + frame.readUInt32BE(0);
+  const { group, origin, sinceUs, letters } = JSON.parse(frame.toString('utf8', LENGTH_BYTES, at)) as Head;
+  const views = letters.map(([seq, bytes]) => {
+    at += bytes;
+    return { seq, message: frame.subarray(at - bytes, at) };
+  });
+  return { group, batch: { origin, sinceUs, letters: views } };
+}
+
+export function encodeResults(results: readonly DeadLetterResult[] | undefined): Buffer {
+  return Buffer.from(results === undefined ? '' : JSON.stringify(results));
+}
+
+export function decodeResults(frame: Buffer): readonly DeadLetterResult[] | undefined {
+  return frame.length === 0 ? undefined : (JSON.parse(frame.toString()) as DeadLetterResult[]);
+}
