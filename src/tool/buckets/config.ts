@@ -5,6 +5,7 @@ import { given } from '../config-file.ts';
 import { UsageError } from '../failure.ts';
 import { bytes, choice, count, duration, flag, list, pairs, text, toggle, type Input } from '../parameters/index.ts';
 import { PLACEMENT_OPTIONS, UNASKED } from '../streams/config-options.ts';
+import { changedMetadata, READS, readsSetting } from '../streams/settings.ts';
 import { placementOf } from '../streams/stream-config.ts';
 import { toNanos } from '../units.ts';
 
@@ -21,6 +22,7 @@ export const BUCKET_OPTIONS = {
   replicas: count('Number of servers with a copy (default: 1)', { short: 'r' }),
   compression: toggle('Compress files', { also: ['compress'] }),
   direct: toggle('Allow reads from every replica (default: on)'),
+  reads: READS,
   ...PLACEMENT_OPTIONS,
   republishSource: text('Republish new values of keys that match this', { placeholder: 'SUBJECT' }),
   republishDestination: text('... to this subject', { placeholder: 'SUBJECT' }),
@@ -64,7 +66,7 @@ export function bucketOptions(input: Input<typeof NEW_BUCKET_OPTIONS>): Partial<
     sources: input.source?.map((name) => ({ name })),
     republish: republishOf(input),
     placement: placementOf(input, {}),
-    metadata: input.metadata === undefined ? undefined : Object.fromEntries(input.metadata),
+    metadata: changedMetadata(undefined, input.metadata, readsSetting(input.reads)),
   });
 }
 
@@ -84,7 +86,7 @@ export function changedMembers(input: BucketInput, before: StreamConfig): Partia
     allow_direct: input.direct,
     republish: republishOf(input),
     placement: placementOf(input, {}),
-    metadata: input.metadata === undefined ? undefined : { ...before.metadata, ...Object.fromEntries(input.metadata) },
+    metadata: changedMetadata(before.metadata, input.metadata, readsSetting(input.reads)),
   });
 }
 

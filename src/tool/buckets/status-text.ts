@@ -2,6 +2,7 @@
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { Context } from '../context.ts';
 import { clusterFacts, metadataFacts } from '../streams/info-text.ts';
+import { settingInForce } from '../streams/settings.ts';
 import { formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';
 import { bucketName } from './bucket.ts';
 
@@ -23,6 +24,7 @@ export function statusText(info: StreamInfo, context: Context): string {
         ['Value size', formatLimit(config.max_msg_size, formatBytes)],
         ['Storage', config.storage + (config.compression === 's2' ? ', compressed' : '')],
         ['Replicas', String(config.num_replicas)],
+        ['Reads', settingInForce(config.metadata, 'reads')],
         ['Mirror of', config.mirror?.name.replace(/^KV_/, '')],
         ['Created', formatTime(info.created)],
       ],

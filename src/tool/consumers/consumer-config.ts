@@ -2,8 +2,10 @@
 import type { ConsumerConfig } from '@nats-io/jetstream';
 import { given, readConfigFile } from '../config-file.ts';
 import { UsageError } from '../failure.ts';
+import { changedMetadata } from '../streams/settings.ts';
 import { parseDuration, parseFutureTime, parseTime, toNanos } from '../units.ts';
 import type { ConsumerConfigInput } from './consumer-options.ts';
+import { jobSettings } from './job-options.ts';
 
 /** Configuration in the API's form. Members that this program does not know are kept. */
 export type ConsumerDocument = Partial<ConsumerConfig>;
@@ -27,7 +29,8 @@ export async function changedConfig(before: ConsumerDocument, input: ConsumerCon
     if (input.filter.length === 1) config.filter_subject = input.filter[0]!;
     else if (input.filter.length > 1) config.filter_subjects = [...input.filter];
   }
-  if (input.metadata !== undefined) config.metadata = { ...config.metadata, ...Object.fromEntries(input.metadata) };
+  const metadata = changedMetadata(config.metadata, input.metadata, jobSettings(input));
+  if (metadata !== undefined) config.metadata = metadata;
   return config;
 }
 

@@ -14,6 +14,7 @@ import {
   toggle,
   type Input,
 } from '../parameters/index.ts';
+import { JOB_OPTIONS } from './job-options.ts';
 
 export const CONSUMER_CONFIG_OPTIONS = {
   config: text('Read the configuration from this JSON file; other options take precedence', { placeholder: 'FILE' }),
@@ -61,6 +62,7 @@ export const CONSUMER_CONFIG_OPTIONS = {
   priorityTimeout: duration('Pin another client after this time without a pull request', { also: ['pinned-ttl'] }),
   pinnedGroups: list('Short for --priority-groups with --priority-policy pinned_client', { placeholder: 'GROUP' }),
   overflowGroups: list('Short for --priority-groups with --priority-policy overflow', { placeholder: 'GROUP' }),
+  ...JOB_OPTIONS,
   metadata: pairs('Metadata to store with it', '='),
   pedantic: flag('Refuse values that the server would otherwise adjust'),
   pull: flag('No effect: consumers without --target are pull consumers'),

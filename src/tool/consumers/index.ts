@@ -5,6 +5,7 @@ import { FIND } from './find.ts';
 import { GRAPH } from './graph.ts';
 import { INFO, LS, REPORT, STATE } from './look.ts';
 import { NEXT, SUB } from './receive.ts';
+import { REDRIVE } from './redrive.ts';
 
 export const CONSUMER = group({
   summary: 'Create, inspect and read consumers of streams',
@@ -23,6 +24,7 @@ export const CONSUMER = group({
     resume: RESUME,
     unpin: UNPIN,
     reset: RESET,
+    redrive: REDRIVE,
     copy: COPY,
     rm: RM,
     cluster: CLUSTER,

@@ -3,6 +3,7 @@ import type { ConsumerConfig, ConsumerInfo } from '@nats-io/jetstream';
 import type { Fact, Output } from '../output/index.ts';
 import { clusterFacts, metadataFacts } from '../streams/info-text.ts';
 import { formatAge, formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';
+import { jobFacts, jobStateFacts } from './job-options.ts';
 
 export function consumerText(info: ConsumerInfo, output: Output): string {
   const { config } = info;
@@ -10,6 +11,7 @@ export function consumerText(info: ConsumerInfo, output: Output): string {
     { title: `Consumer ${info.name} of ${info.stream_name}`, facts: identity(info) },
     { title: 'Delivery', facts: delivery(config) },
     { title: config.deliver_subject === undefined ? 'Pull' : 'Push', facts: mode(info) },
+    { title: 'Job queue', facts: jobFacts(config) },
     { title: 'Cluster', facts: clusterFacts(info.cluster) },
     { title: 'State', facts: state(info) },
     { title: 'Metadata', facts: metadataFacts(config.metadata) },
@@ -111,6 +113,7 @@ function state(info: Omit<ConsumerInfo, 'config'>): readonly Fact[] {
     ['Redelivered', formatCount(info.num_redelivered)],
     ['Waiting requests', formatCount(info.num_waiting)],
     ['Undelivered', formatCount(info.num_pending)],
+    ...jobStateFacts(info),
     ['Paused', info.paused === true ? `for another ${formatDuration(fromNanos(info.pause_remaining))}` : undefined],
   ];
 }

@@ -1,4 +1,5 @@
 /** Owns the configuration of an imported stream, during the copy and afterwards. */
+import { activeIn, isSettingKey, SETTING_PREFIX } from '../../base/setting-keys.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import { openConfig } from '../streams/closed-stream.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
@@ -49,7 +50,14 @@ export function finalConfig(config: StreamDocument, replicas: number | undefined
 
 /** True if the stream can't be created as a mirror. It is then copied in one piece at the end. */
 export function mustComeWhole({ mirror, ...config }: StreamDocument): boolean {
-  return mirror !== undefined || config.allow_msg_counter === true || config.allow_msg_schedules === true;
+  const hasOwnWrites = config.allow_msg_counter === true || config.allow_msg_schedules === true;
+  return mirror !== undefined || hasOwnWrites || hasDormantSettings(config);
+}
+
+/** A restore keeps `millrace.` keys that have no effect at the source as they are. An update would check them. */
+function hasDormantSettings({ metadata = {} }: StreamDocument): boolean {
+  const active = activeIn(metadata).map((name) => SETTING_PREFIX + name);
+  return Object.keys(metadata).some((key) => isSettingKey(key) && !active.includes(key));
 }
 
 /**

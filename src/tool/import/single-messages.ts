@@ -36,7 +36,7 @@ export async function* singleMessages(
 export async function singleMessage(
   api: ApiClient,
   stream: string,
-  query: { readonly seq: number; readonly next_by_subj?: string },
+  query: { readonly seq: number; readonly next_by_subj?: string } | { readonly start_time: string },
 ): Promise<ArchivedMessage | undefined> {
   try {
     const { message } = await api.request<StoredMessage>(`STREAM.MSG.GET.${stream}`, query);

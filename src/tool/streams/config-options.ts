@@ -13,6 +13,7 @@ import {
   toggle,
   type Input,
 } from '../parameters/index.ts';
+import { READS } from './settings.ts';
 
 const subject = { placeholder: 'SUBJECT' } as const;
 
@@ -81,6 +82,8 @@ export const STREAM_CONFIG_OPTIONS = {
   limitConsumerAckPending: limit('Largest --max-ack-pending of consumers', {
     also: ['limit-consumer-max-pending'],
   }),
+  reads: READS,
+  acceptDeadLetters: toggle('Let consumers store their dead letters here'),
   metadata: pairs('Metadata to store with it', '='),
   pedantic: flag('Refuse values that the server would otherwise adjust'),
   defaults: UNASKED,

@@ -2,13 +2,14 @@
 import type { ClusterInfo, StreamConfig, StreamInfo, StreamSource, StreamSourceInfo } from '@nats-io/jetstream';
 import type { Fact, Output } from '../output/index.ts';
 import { formatAge, formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';
+import { settingInForce } from './settings.ts';
 
 export function streamText(info: StreamInfo, output: Output): string {
   const { config } = info;
   return output.facts([
     { title: `Stream ${config.name}`, facts: identity(info) },
     { title: 'Limits', facts: limits(config) },
-    { title: 'Options', facts: options(config) },
+    { title: 'Options', facts: [...options(config), ...settings(config)] },
     { title: 'Origins', facts: origins(info) },
     { title: 'Cluster', facts: clusterFacts(info.cluster) },
     { title: 'State', facts: stateFacts(info) },
@@ -143,6 +144,13 @@ export function stateFacts({ state: now }: StreamInfo): readonly Fact[] {
 function position(seq: number, time: string): string {
   const when = formatTime(time);
   return when === 'never' ? 'none' : `${formatCount(seq)} at ${when}`;
+}
+
+function settings({ metadata }: StreamConfig): readonly Fact[] {
+  return [
+    ['Reads', settingInForce(metadata, 'reads')],
+    ['Dead letters', settingInForce(metadata, 'accept_dead_letters') && 'accepted'],
+  ];
 }
 
 /** For streams and consumers. Entries of the server are left out. */

@@ -5,6 +5,7 @@ import { UsageError } from '../failure.ts';
 import type { Input } from '../parameters/index.ts';
 import { toNanos } from '../units.ts';
 import type { PLACEMENT_OPTIONS, StreamConfigInput } from './config-options.ts';
+import { changedMetadata, OFF, readsSetting, type SettingChanges } from './settings.ts';
 
 /** Configuration in the API's form. Members that this program does not know are kept. */
 export type StreamDocument = Partial<StreamConfig>;
@@ -115,8 +116,13 @@ function parts(config: StreamDocument, input: StreamConfigInput): StreamDocument
       ...(input.limitConsumerAckPending !== undefined && { max_ack_pending: input.limitConsumerAckPending }),
     };
   }
-  if (input.metadata !== undefined) changed.metadata = { ...config.metadata, ...Object.fromEntries(input.metadata) };
+  const metadata = changedMetadata(config.metadata, input.metadata, settingsOf(input));
+  if (metadata !== undefined) changed.metadata = metadata;
   return changed;
+}
+
+function settingsOf({ reads, acceptDeadLetters: accepts }: StreamConfigInput): SettingChanges {
+  return { ...readsSetting(reads), accept_dead_letters: accepts === false ? OFF : accepts?.toString() };
 }
 
 const LIMITS = ['max_msgs', 'max_bytes', 'max_age', 'max_msgs_per_subject'] as const;

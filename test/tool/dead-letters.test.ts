@@ -1,0 +1,197 @@
+/** Dead letters from end to end: the options that set them up, the copies that the server makes, and `redrive`. */
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { connect, type NatsConnection, type StoredMsg } from 'nats';
+import { PATIENT } from '../harness/patience.ts';
+import { waitFor } from '../harness/wait-for.ts';
+import { commandLine, shellWords } from './command-line.ts';
+
+interface Info {
+  readonly config: { readonly metadata: Readonly<Record<string, string>> };
+  readonly state: { readonly messages: number; readonly last_seq: number };
+  readonly millrace: Readonly<Record<string, unknown>>;
+}
+
+const millrace = commandLine();
+let connection: Promise<NatsConnection> | undefined;
+let directory = '';
+before(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'millrace-dead-'));
+});
+after(async () => {
+  await (await connection)?.close();
+  await rm(directory, { recursive: true });
+});
+
+const client = (): Promise<NatsConnection> => (connection ??= connect({ servers: millrace.url }));
+const run = (line: string): Promise<string> => millrace.output(shellWords(line));
+const info = async (line: string): Promise<Info> => (await millrace.json(shellWords(line))) as Info;
+
+async function message(stream: string, seq: number): Promise<StoredMsg> {
+  const { streams } = await (await client()).jetstreamManager(PATIENT);
+  return waitFor(`message ${seq} of ${stream}`, () => streams.getMessage(stream, { seq }));
+}
+
+function headersOf({ header }: StoredMsg): Record<string, string> {
+  return Object.fromEntries(header.keys().map((name) => [name, header.values(name).join('|')]));
+}
+
+function holding(stream: string, count: number): Promise<unknown> {
+  return waitFor(`${count} in ${stream}`, async () => (await info(`stream info ${stream}`)).state.messages === count);
+}
+
+/** A work queue `name` whose consumer `c` has dead letters, and with `target` the stream `<name>_DEAD` for them. */
+async function addQueue(name: string, options = '', target: string | false = ''): Promise<void> {
+  await run(`stream add ${name} --subjects ${name}.> --retention workqueue ${options}`);
+  await run(`consumer add ${name} c --dead-letter dead --max-deliver 2`);
+  if (target !== false) await run(`stream add ${name}_DEAD --subjects dead.${name}.> --accept-dead-letters ${target}`);
+}
+
+test('options set and remove the settings, info shows them, and a configuration that is sent back is no edit', async () => {
+  await run('stream add SET --subjects set.> --reads linearizable --accept-dead-letters');
+  await run(
+    'consumer add SET c --order-by tokens:2,3 --order-window 9 --nak-delay 1s,1m --dead-letter d --dead-letter-on term',
+  );
+  assert.match(await run('stream info SET'), /Reads: +linearizable\n +Dead letters: +accepted\n/);
+  assert.match(await run('consumer info SET c'), /Ordered by: +tokens:2,3\n +Order window: +9\n[^]*Blocked keys: +0\n/);
+  const { config } = await info('consumer info SET c');
+  assert.equal(config.metadata['_millrace.active'], 'dead_letter,nak_delay,order_by');
+  for (const [call, body] of [
+    ['CONSUMER.CREATE.SET.c', { stream_name: 'SET', action: 'create', config }],
+    ['STREAM.CREATE.SET', (await info('stream info SET')).config],
+  ] as const) {
+    const answer = await (await client()).request(`$JS.API.${call}`, JSON.stringify(body), PATIENT);
+    assert.doesNotMatch(answer.string(), /"error"/);
+  }
+  const edited = await info('consumer edit SET c --order-by none --dead-letter none --max-delayed 5 --force');
+  assert.equal(edited.config.metadata['_millrace.active'], 'max_delayed,nak_delay');
+  const plain = await info('stream edit SET --reads plain --no-accept-dead-letters --force');
+  assert.deepEqual(
+    Object.keys(plain.config.metadata).filter((key) => key.includes('millrace')),
+    [],
+  );
+});
+
+test('a dead letter has the payload, the headers and the facts of its message, and only its stream gets it', async () => {
+  await addQueue('COPY');
+  const overhearing = (await client()).subscribe('dead.>');
+  await (await client()).flush();
+  await run('pub COPY.a one --msg-id mine -H Trace:x -H Nats-Expected-Stream:COPY');
+  const original = await millrace.json(['stream', 'get', 'COPY', '1']);
+  await run('consumer next COPY c --nak --count 2');
+  const letter = await message('COPY_DEAD', 1);
+  const { 'Nats-Msg-Id': id, ...headers } = headersOf(letter);
+  assert.deepEqual([letter.subject, letter.string()], ['dead.COPY.a', 'one']);
+  assert.match(id!, /^COPY\.\w{8}\.c\.1$/);
+  assert.deepEqual(headers, {
+    'Millrace-Dead-Stream': 'COPY',
+    'Millrace-Dead-Consumer': 'c',
+    'Millrace-Dead-Sequence': '1',
+    'Millrace-Dead-Subject': 'COPY.a',
+    'Millrace-Dead-Time': (original as { readonly message: { readonly time: string } }).message.time,
+    'Millrace-Dead-Deliveries': '2',
+    'Millrace-Dead-Reason': 'max_deliver',
+    'Millrace-Original-Nats-Msg-Id': 'mine',
+    'Millrace-Original-Nats-Expected-Stream': 'COPY',
+    Trace: 'x',
+  });
+  await holding('COPY', 0);
+  await (await client()).flush();
+  assert.equal(overhearing.getReceived(), 0);
+});
+
+test('a dead message waits for a stream that accepts it, also through a backup, and holds up no other', async () => {
+  await addQueue('WAIT', '', false);
+  await run('stream add WAIT_DEAD --subjects dead.WAIT.> --max-msg-size 1000');
+  const advisories = (await client()).subscribe('$JS.EVENT.ADVISORY.CONSUMER.DEAD_LETTER_FAILED.WAIT.c', { max: 1 });
+  await (await client()).flush();
+  await run(`pub WAIT.large ${'x'.repeat(1000)} -J`);
+  await run('pub WAIT.small x -J');
+  await run('consumer next WAIT c --term --count 2');
+  for await (const advisory of advisories) assert.match(advisory.string(), /"stream_seq":1,"error":"no stream with/);
+  assert.equal((await info('consumer info WAIT c')).millrace['num_dead'], 2);
+  await run(`stream backup WAIT ${directory}/wait --consumers`);
+  await run('stream rm WAIT --force');
+  await run('stream edit WAIT_DEAD --accept-dead-letters --force');
+  await run(`stream restore ${directory}/wait`);
+  assert.equal((await message('WAIT_DEAD', 1)).subject, 'dead.WAIT.small');
+  await holding('WAIT', 1);
+  assert.match(
+    await run('consumer info WAIT c'),
+    /sent: +1\n.*\n +Dead letter problem: +stream WAIT_DEAD: message size/,
+  );
+  await run('stream edit WAIT_DEAD --max-msg-size unlimited --force');
+  await holding('WAIT', 0);
+  await holding('WAIT_DEAD', 2);
+});
+
+test('a cycle through two streams ends after four copies, and the last one stays', async () => {
+  const nats = await client();
+  for (const [name, prefix] of [
+    ['ping', 'pong'],
+    ['pong', 'ping'],
+  ]) {
+    nats.subscribe(`worker.${name}`, { callback: (_, delivery) => void delivery.respond('+TERM') });
+    await nats.flush();
+    await run(`stream add ${name} --subjects ${name}.> --retention workqueue --accept-dead-letters`);
+    await run(`consumer add ${name} c --target worker.${name} --dead-letter ${prefix}`);
+  }
+  await run('pub ping.a ball -J');
+  await waitFor('the end of the cycle', async () => /cycle/.test(await run('consumer info ping c')));
+  assert.equal((await message('ping', 3)).subject, 'ping.pong.ping.pong.ping.a');
+  assert.equal((await info('stream info pong')).state.last_seq, 2);
+});
+
+test('redrive sends the chosen dead letters back with their own headers, and then the rest', async () => {
+  await addQueue('BACK');
+  await run('pub "BACK.{{Count}}" "m{{Count}}" --count 4 -J -H Trace:x');
+  await run('consumer next BACK c --term --count 4');
+  await holding('BACK', 0);
+  assert.equal(await run('consumer redrive BACK c --dry-run'), 'Would send 4 dead letters back to BACK.\n');
+  assert.match(await run('consumer redrive BACK c --reason max_deliver'), /^Sent 0 /);
+  assert.match(await run('consumer redrive BACK c --subject BACK.3'), /^Sent 1 /);
+  assert.match(await run('consumer redrive BACK c --sequence 2,4 --count 1'), /^Sent 1 /);
+  assert.match(await run('consumer redrive BACK c'), /^Sent 2 /);
+  const back = await Promise.all([5, 6, 7, 8].map((seq) => message('BACK', seq)));
+  assert.deepEqual(
+    back.map((each) => `${each.subject} ${each.string()}`),
+    ['BACK.3 m3', 'BACK.2 m2', 'BACK.1 m1', 'BACK.4 m4'],
+  );
+  assert.deepEqual(
+    back[0]!.header.keys().filter((name) => !name.startsWith('Nats-')),
+    ['Trace'],
+  );
+  await holding('BACK_DEAD', 0);
+});
+
+test('a redrive that ended before its deletes sends nothing twice, even after the duplicate window', async () => {
+  await addQueue('AGAIN', '--dupe-window 100ms');
+  await run('pub AGAIN.a job -J');
+  await run('consumer next AGAIN c --term');
+  await holding('AGAIN', 0);
+  await run(`stream backup AGAIN_DEAD ${directory}/again`);
+  await run('consumer redrive AGAIN c');
+  await run('stream rm AGAIN_DEAD --force');
+  await run(`stream restore ${directory}/again`);
+  const js = (await client()).jetstream(PATIENT);
+  const clock = (): Promise<{ readonly duplicate: boolean }> => js.publish('AGAIN.clock', '', { msgID: 'clock' });
+  await clock();
+  await waitFor('the end of the duplicate window', async () => !(await clock()).duplicate);
+  const { last_seq: last } = (await info('stream info AGAIN')).state;
+  await run('consumer redrive AGAIN c');
+  assert.equal((await info('stream info AGAIN')).state.last_seq, last);
+  await holding('AGAIN_DEAD', 0);
+});
+
+test('redrive publishes on no subject outside the stream, whatever a dead letter says', async () => {
+  await addQueue('OUT');
+  await run(
+    'pub dead.OUT.a x -J -H Millrace-Dead-Stream:OUT -H Millrace-Dead-Consumer:c -H Millrace-Dead-Subject:other',
+  );
+  await assert.rejects(run('consumer redrive OUT c'), /OUT does not have the subject other/);
+  await run('consumer redrive OUT c --to OUT.a');
+  assert.equal((await message('OUT', 1)).subject, 'OUT.a');
+});
