@@ -18,6 +18,7 @@ import { waitFor } from '../harness/wait-for.ts';
 import { addDecidedStreams, changeLeaders, DECIDED_STREAMS, requestDecisions } from './decided-requests.ts';
 import { SteadyClients } from './steady-clients.ts';
 import { contentOf } from './store-content.ts';
+import { assertSettingsWait, assertSettingsWork, storeOldKeys } from './upgraded-settings.ts';
 import { LASTING_STREAMS, PICTURE, writeStore, type WorkInHand } from './written-store.ts';
 
 const REPLICATED = [
@@ -211,7 +212,7 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
     await assertOpensStore(release, 'SIGTERM', 'key: "a key for the upgrade"');
   });
 
-  test('replicas of both versions catch up from checkpoints of the other, and the old one refuses a new store', async () => {
+  test('replicas of both versions catch up from checkpoints of the other, settings wait for the last old one, and it refuses a new store', async () => {
     const servers = await startServers({ nodes: 3, binary: release.binary });
     const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
     const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
@@ -238,6 +239,7 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
     };
     try {
       await streams.add({ name: 'FILES', subjects: ['FILES.*'], num_replicas: 3, allow_direct: true });
+      await storeOldKeys(connection);
       await third.kill('SIGTERM');
       await change([first, second]);
       third.binary = MILLRACE;
@@ -248,6 +250,13 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
       first.binary = MILLRACE;
       await start();
       for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /digestDoubt|Damaged|FTL/, node.name);
+
+      await assertSettingsWait(connection, first);
+      await second.kill('SIGTERM');
+      second.binary = MILLRACE;
+      second.start();
+      await second.ready();
+      await assertSettingsWork(connection);
 
       await third.kill('SIGTERM');
       third.binary = release.binary;

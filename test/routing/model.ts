@@ -185,6 +185,16 @@ export function expectation(world: World, sending: Sending): Expectation {
   };
 }
 
+/** A dead letter follows no mapping, import or link. Only a stream of its own account that has opted in gets it. */
+export function deadLetterCopies({ receivers }: World, place: Place, subject: string): Copy[] {
+  return receivers
+    .filter(
+      ({ client, filter, acceptsDeadLetters }) =>
+        acceptsDeadLetters === true && client.place === place && matches(filter, subject),
+    )
+    .map(({ name }) => ({ takers: [`${name} ${subject}`], isOptional: false }));
+}
+
 const START = {
   fate: 'sure',
   cameFrom: undefined,

@@ -5,6 +5,7 @@ import {
   apiOf,
   type Call,
   type Client,
+  type Death,
   type Feed,
   FORBIDDEN,
   type Import,
@@ -77,7 +78,7 @@ class Draft {
       change: 'reload',
       imports: [...apiImports, ...reloaded(imports, this.#imports(this.#some(imports)), ({ source }) => source)],
       mappings: reloaded(mappings, this.#mappings(this.#some(mappings)), ({ place }) => place),
-      probes: probes(),
+      probes: [...probes(), ...deathsAt(interest.receivers)],
     };
     const drop: World = { ...reload, change: 'links drop', links: this.#some(links), probes: probes() };
     const back: World = {
@@ -144,7 +145,8 @@ class Draft {
       const overlaps = (each: Receiver): boolean =>
         each.kind === 'stream' && each.client.place === client.place && subjectsCollide(each.filter, filter);
       if (random.chance(STREAM_CHANCE) && !receivers.some(overlaps)) {
-        receivers.push({ name, kind: 'stream', client, filter, queue: undefined });
+        const acceptsDeadLetters = this.#receivers % 3 !== 0;
+        receivers.push({ name, kind: 'stream', client, filter, queue: undefined, acceptsDeadLetters });
         continue;
       }
       const isRestricted = filter !== FORBIDDEN && random.chance(0.1);
@@ -214,6 +216,17 @@ class Draft {
   #some<T>(items: readonly T[]): T[] {
     return items.filter(() => this.#random.chance(0.65));
   }
+}
+
+/** A dead letter in the account of each stream, and of one subscriber, under a subject that the receiver wants. */
+function deathsAt(receivers: readonly Receiver[]): Death[] {
+  return receivers
+    .filter(({ kind, client }, at) => (kind === 'stream' || at === 0) && !client.place.site.isReference)
+    .map(({ client, filter }) => ({
+      kind: 'deadLetter',
+      client: { ...client, node: 0, isRestricted: false },
+      subject: filter.replace('>', '1.2').replaceAll('*', '2'),
+    }));
 }
 
 /** The reference server is not reloaded: it would keep interest that has ended, and miss that of its links. */

@@ -58,6 +58,8 @@ export interface Receiver {
   readonly client: Client;
   readonly filter: string;
   readonly queue: string | undefined;
+  /** True for a stream that has opted in. */
+  readonly acceptsDeadLetters?: boolean;
 }
 
 /** A stream from which the server sends messages, and which clients call from elsewhere. */
@@ -71,7 +73,15 @@ export interface Feed {
 export type Probe =
   | { readonly kind: 'publish' | 'request'; readonly client: Client; readonly subject: string }
   | { readonly kind: 'push' | 'republish'; readonly feed: Feed }
+  | Death
   | Call;
+
+/** `client` terminates a message of a consumer in its account, whose dead letter has `subject`. */
+export interface Death {
+  readonly kind: 'deadLetter';
+  readonly client: Client;
+  readonly subject: string;
+}
 
 /** A use of `feed` through the API under `prefix`. A pull includes its ack. */
 export interface Call {

@@ -4,7 +4,7 @@ import { waitFor } from '../harness/wait-for.ts';
 import type { Fleet } from './fleet.ts';
 import type { Difference } from './model.ts';
 import { times } from './random-topology.ts';
-import type { Call, Client, Probe, Receiver, Topology, World } from './topology.ts';
+import type { Call, Client, Death, Probe, Receiver, Topology, World } from './topology.ts';
 import { agrees, COPY, feedSubject, type Outcome, type Wanted, wantedOf } from './verdicts.ts';
 
 /** Several, because queue groups choose at random. */
@@ -94,7 +94,7 @@ export class Trial {
     this.#rounds = [];
     this.#outcomes.clear();
     for (const probe of world.probes) {
-      if ('prefix' in probe && !this.#fleet.hasWholeApi) continue;
+      if (('prefix' in probe || probe.kind === 'deadLetter') && !this.#fleet.hasWholeApi) continue;
       const wanted = wantedOf(world, probe);
       const [difference] = wanted.differences;
       if (difference !== undefined) this.skipped.push(difference);
@@ -114,8 +114,9 @@ export class Trial {
     }
   }
 
-  async #listen({ name, kind, client, filter, queue }: Receiver): Promise<() => unknown> {
-    if (kind === 'stream') return this.#watchStream(client, { name, subjects: [filter] });
+  async #listen({ name, kind, client, filter, queue, acceptsDeadLetters }: Receiver): Promise<() => unknown> {
+    const metadata = acceptsDeadLetters === true ? { 'millrace.accept_dead_letters': 'true' } : {};
+    if (kind === 'stream') return this.#watchStream(client, { name, subjects: [filter], metadata });
     const connection = await this.#connect(client);
     const subscription = connection.subscribe(filter, queue, (message) => {
       this.#arrived(name, message);
@@ -149,6 +150,7 @@ export class Trial {
   }
 
   async #arm(probe: Probe): Promise<Armed['fire']> {
+    if (probe.kind === 'deadLetter') return this.#armDeath(probe);
     if ('prefix' in probe && probe.kind !== 'mirror' && probe.kind !== 'source') return this.#armCall(probe);
     if ('prefix' in probe) {
       const origin = {
@@ -169,6 +171,33 @@ export class Trial {
         connection.publish(subject, id, inbox === undefined ? {} : { reply: `${inbox}.${id}` });
         return outcome;
       });
+  }
+
+  /** The first token of the subject is the consumer's prefix, and the rest is the subject of the stored message. */
+  async #armDeath({ client, subject }: Death): Promise<Armed['fire']> {
+    const [prefix, ...stored] = subject.split('.');
+    const name = `DYING${++this.#lastId}`;
+    const [entry, worker] = [`dying.${name}`, `worker.${name}`];
+    const connection = await this.#connect(client);
+    const subscription = connection.subscribe(worker, undefined, ({ replyTo }) => {
+      connection.publish(replyTo, '+TERM');
+    });
+    await this.#createStream(client, {
+      name,
+      subjects: [entry],
+      subject_transform: { src: entry, dest: stored.join('.') },
+    });
+    const metadata = { 'millrace.dead_letter': prefix };
+    await this.#createConsumer(client, name, { name, deliver_subject: worker, ack_policy: 'explicit', metadata });
+    this.#endings.push(async () => {
+      await this.#call(client, `STREAM.DELETE.${name}`, undefined, STREAM_IS_GONE);
+      subscription.close();
+    });
+    return () => {
+      const { id, outcome } = this.#newOutcome();
+      connection.publish(entry, id);
+      return [outcome];
+    };
   }
 
   async #armCall({ kind, feed, client, prefix }: Call): Promise<Armed['fire']> {

@@ -1,5 +1,5 @@
 /** Owns comparing what became of a probe with what the model expects. */
-import { areCopies, type Difference, type Expectation, expectation } from './model.ts';
+import { areCopies, deadLetterCopies, type Difference, type Expectation, expectation } from './model.ts';
 import { apiOf, type Call, FORBIDDEN, type Probe, type Receiver, type World } from './topology.ts';
 
 /** What became of one message or call. */
@@ -38,6 +38,7 @@ export function wantedOf(world: World, probe: Probe): Wanted {
     return { ...NOTHING, copies: isSent ? expected.copies : unsure, differences: expected.differences };
   }
   const { client, subject, kind } = probe;
+  if (kind === 'deadLetter') return { ...NOTHING, copies: deadLetterCopies(world, client.place, subject) };
   const expected = expectation(world, { place: client.place, subject, byClient: true });
   if (client.isRestricted && expected.subject === FORBIDDEN) return NOTHING;
   return kind === 'request' ? expected : { ...NOTHING, copies: expected.copies, differences: expected.differences };

@@ -5,7 +5,7 @@
 import type { NodeId, TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
 import type { Requests } from '../../src/cluster/requests.ts';
-import { createConsumers, type ConsumerSet } from '../../src/consumer/index.ts';
+import { createConsumers, type ConsumerSet, type DeadLetterPort } from '../../src/consumer/index.ts';
 import { decodeFrame } from '../../src/raft/wire/frame.ts';
 import {
   createRaftHost,
@@ -97,6 +97,8 @@ export interface NodeSurroundings {
     readonly partOf: (node: NodeId) => CataloguePart | undefined;
     readonly rehome: CataloguePartOptions['rehome'];
   };
+  /** Absent: consumers send no dead letters. */
+  readonly deadLetters?: (node: SimulatedNode, runtime: SimulatedRuntime) => DeadLetterPort;
   readonly watch: (node: NodeId, spec: StreamSpec) => MachineWatch;
   readonly inbox: (node: NodeId, spec: StreamSpec) => ClientInbox;
   /** Called when the node's process has started or ended. */
@@ -345,6 +347,7 @@ export class SimulatedNode {
     const clients = guarded(inbox(this.id, spec), life);
     const outlet = new RecordingOutlet(clients, account.outletOf({ node: this.id, runtime }));
     const port = account.portOf({ node: this.id, runtime });
+    const deadLetters = this.#surroundings.deadLetters?.(this, runtime);
     let consumers: ConsumerSet | undefined;
     const stream = createStream({
       account: 'A',
@@ -371,7 +374,8 @@ export class SimulatedNode {
           sourcing.close();
         },
       },
-      createExtension: (extensionHost) => (consumers = createConsumers(extensionHost, { runtime, outlet, logger })),
+      createExtension: (extensionHost) =>
+        (consumers = createConsumers(extensionHost, { runtime, outlet, deadLetters, logger })),
     });
     const sourcing = new StreamSourcing({
       stream: interference.taker?.(stream.instance) ?? stream.instance,
