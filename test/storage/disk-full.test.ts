@@ -1,6 +1,6 @@
 /** A server on a file system that runs full: it refuses messages, keeps every acknowledged one, and recovers by itself. */
 import assert from 'node:assert/strict';
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { connect, type JetStreamClient, type JetStreamManager, type NatsConnection } from 'nats';
@@ -45,11 +45,11 @@ async function publish({ js }: Client, { stored }: Promised): Promise<boolean> {
 }
 
 /** Deletes the first message that is left. True if that was confirmed. */
-async function deleteOne({ jsm }: Client, { stored, deleted }: Promised): Promise<boolean> {
+async function deleteOne({ jsm }: Client, { stored, deleted }: Promised, erase = true): Promise<boolean> {
   const [seq] = stored;
   // Whatever comes of it: without an answer it may be gone or not.
   stored.delete(seq!);
-  const done = await jsm.streams.deleteMessage(STREAM, seq!).catch(() => false);
+  const done = await jsm.streams.deleteMessage(STREAM, seq!, erase).catch(() => false);
   if (done) deleted.add(seq!);
   return done;
 }
@@ -79,12 +79,16 @@ async function lifeOnAFullDisk(disk: SmallDisk): Promise<void> {
 
     disk.fill(lowWaterBytes / 2);
     await waitFor('publishes being refused', async () => !(await publish(client, promised)));
-    assert.ok(await deleteOne(patient, promised), 'deleting works where publishing is refused');
+    assert.ok(await deleteOne(patient, promised, false), 'deleting works where publishing is refused');
     disk.free();
     await waitFor('publishes being taken again', () => publish(client, promised));
 
+    const pid = node.pid!;
+    await waitFor('the index being written', () => isIndexed(disk));
+    // A running server would give up its reserve while the disk is being filled, and the ballast would take that too.
+    process.kill(pid, 'SIGSTOP');
     disk.fill(0);
-    const { pid } = node;
+    process.kill(pid, 'SIGCONT');
     await waitFor('publishes being refused', async () => !(await publish(client, promised)));
     for (let count = 0; count < 20; count++) assert.ok(await deleteOne(patient, promised), 'deleting still works');
     await checkPromises(patient, promised);
@@ -107,6 +111,15 @@ async function lifeOnAFullDisk(disk: SmallDisk): Promise<void> {
     await connection.close();
     await servers.stop();
   }
+}
+
+/** True if LevelDB was written after the batch log, so that no write to it is in flight. */
+function isIndexed(disk: SmallDisk): boolean {
+  const lastWriteMs = (folder: string): number => {
+    const path = join(disk.directory, 'n1', 'jetstream', folder);
+    return Math.max(...readdirSync(path).map((name) => statSync(join(path, name)).mtimeMs));
+  };
+  return lastWriteMs('db') > lastWriteMs('log');
 }
 
 function findReserve(disk: SmallDisk): string | undefined {

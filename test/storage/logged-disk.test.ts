@@ -22,9 +22,9 @@ class Place {
   readonly files = new FaultyFiles();
   readonly database = new FaultyDatabase();
 
-  open(): Promise<LoggedDisk> {
+  open(whenRoomy?: () => Promise<void>): Promise<LoggedDisk> {
     const database = this.database.mount();
-    const files = this.files.mount();
+    const files = Object.assign(this.files.mount(), whenRoomy && { whenRoomy });
     return LoggedDisk.open({
       files,
       database,
@@ -267,4 +267,28 @@ test('what is written after a start removed the last segment survives a power cu
     assert.equal((await again.get(hardStateKey(GROUP)))?.toString(), 'state 1000', `start ${startsBefore}`);
     await again.close();
   }
+});
+
+test('while the index has no room, keys are listed in a range that no later batch changes', async () => {
+  let room = Promise.resolve();
+  const disk = await new Place().open(() => room);
+  const write = async (index: number): Promise<void> => {
+    const batch = disk.batch();
+    batch.put(key(index), Buffer.from('value'));
+    await disk.write(batch, true);
+  };
+  await write(1);
+  await disk.whenIndexed();
+  let makeRoom!: () => void;
+  room = new Promise((resolve) => (makeRoom = resolve));
+  await write(2);
+
+  const listed: Buffer[] = [];
+  for await (const each of disk.keys({ from: key(1), to: key(2) })) listed.push(each);
+  assert.deepEqual(listed, [key(1)]);
+
+  const whole = contentOf(disk);
+  makeRoom();
+  assert.equal((await whole).size, 2);
+  await disk.close();
 });

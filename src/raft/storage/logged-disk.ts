@@ -175,7 +175,7 @@ export class LoggedDisk implements KeyValueDisk {
   }
 
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
-    await this.#caughtUp();
+    await this.#caughtUpIn(range);
     for await (const [key, stored, place] of this.#index.entries(range)) {
       const value = place === undefined ? stored : await this.#reading(() => this.#valueOf(key, place));
       if (value !== undefined) yield [key, value];
@@ -183,7 +183,7 @@ export class LoggedDisk implements KeyValueDisk {
   }
 
   async *keys(range: KeyRange): AsyncIterable<Buffer> {
-    await this.#caughtUp();
+    await this.#caughtUpIn(range);
     yield* this.#index.keys(range);
   }
 
@@ -292,6 +292,11 @@ export class LoggedDisk implements KeyValueDisk {
       if (this.#failure !== undefined) throw this.#failure;
       await nextProgress();
     }
+  }
+
+  /** Like `caughtUp`, for the keys in `range`. On a full disk the index stands still, and reads must go on. */
+  async #caughtUpIn(range: KeyRange): Promise<void> {
+    if (this.#unindexed.changesKeyIn(range)) await this.#caughtUp();
   }
 
   #nextProgress(): Promise<void> {

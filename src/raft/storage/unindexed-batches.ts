@@ -1,6 +1,7 @@
 /** Owns the batches that are in the log and not yet in the index, and finds the latest change of a key among them. */
 import type { LoggedBatch } from './batch-log.ts';
 import { placeOf, type Place } from './batch-record.ts';
+import type { KeyRange } from './key-value-disk.ts';
 
 /** A key's value, its position in the log, or undefined if the key was deleted. */
 export interface LatestChange {
@@ -59,6 +60,12 @@ export class UnindexedBatches {
   find(key: Buffer): LatestChange | undefined {
     for (; this.#mapped < this.#batches.length; this.#mapped++) this.#map(this.#batches[this.#mapped]!);
     return this.#latest.get(key.toString('latin1'));
+  }
+
+  changesKeyIn({ from, to }: KeyRange): boolean {
+    return this.#batches.some(({ changes }) =>
+      changes.some(({ key }) => key.compare(from) >= 0 && key.compare(to) < 0),
+    );
   }
 
   #map(batch: LoggedBatch): void {
