@@ -4,8 +4,8 @@
  */
 import { hasWildcards } from '../../base/subjects.ts';
 import type { SubjectFilter } from '../types.ts';
-import { SubjectPattern } from './subject-pattern.ts';
-import { GROUP_BITS, IDS_PER_GROUP, matchGroup, type SubjectGroup } from './subject-summary.ts';
+import type { SubjectPattern } from './subject-pattern.ts';
+import { GROUP_BITS, IDS_PER_GROUP, type GroupMatch, type SubjectGroup } from './subject-summary.ts';
 
 const WORDS_PER_GROUP = IDS_PER_GROUP / 32;
 
@@ -17,6 +17,7 @@ export interface Subjects {
   countOf(id: number): number;
   lastBound(id: number): number;
   matches(id: number, filter: SubjectFilter): boolean;
+  patternsOf(filter: SubjectFilter): readonly SubjectPattern[];
 }
 
 /** Which subjects one filter matches, a bit for each. It saves comparing millions of subjects for each query. */
@@ -57,7 +58,7 @@ export class MatchingRanges {
     this.#filter = filter;
     this.#known = known;
     if (filter === undefined) return;
-    if (filter.subjects.some(hasWildcards)) this.#patterns = filter.subjects.map((each) => new SubjectPattern(each));
+    if (filter.subjects.some(hasWildcards)) this.#patterns = index.patternsOf(filter);
     else this.#literals = idsOf(index, filter);
   }
 
@@ -69,7 +70,7 @@ export class MatchingRanges {
       const number = this.#nextGroup++;
       const group = groups[number];
       if (group === undefined || group.messages === 0) continue;
-      const match = this.#patterns === undefined ? 'all' : matchGroup(group, this.#patterns);
+      const match = this.#patterns === undefined ? 'all' : group.match(this.#patterns);
       if (match === 'none') continue;
       this.start = number << GROUP_BITS;
       this.end = Math.min(this.start + IDS_PER_GROUP, this.#index.idLimit);
@@ -79,7 +80,10 @@ export class MatchingRanges {
       this.first = group.first;
       this.last = group.last;
       this.#bits = this.#known?.newest[number] === group.newest ? this.#known.words : undefined;
-      if (this.#mayMatch()) return true;
+      if (this.isWhole || this.#bits === undefined) return true;
+      const known = knownMatch(this.#bits, number);
+      this.isWhole = known === 'all';
+      if (known !== 'none') return true;
     }
     return false;
   }
@@ -103,13 +107,6 @@ export class MatchingRanges {
     return true;
   }
 
-  /** False if the current range is known to have no match. */
-  #mayMatch(): boolean {
-    if (this.isWhole || this.#bits === undefined) return true;
-    for (let word = this.start >>> 5; word << 5 < this.end; word++) if (this.#bits[word] !== 0) return true;
-    return false;
-  }
-
   #nextLiteral(ids: number[]): boolean {
     for (let id = ids.pop(); id !== undefined; id = ids.pop()) {
       this.messages = this.#index.countOf(id);
@@ -122,6 +119,17 @@ export class MatchingRanges {
     }
     return false;
   }
+}
+
+function knownMatch(bits: Uint32Array, group: number): GroupMatch {
+  let some = 0;
+  let every = -1;
+  for (let word = group * WORDS_PER_GROUP; word < (group + 1) * WORDS_PER_GROUP; word++) {
+    some |= bits[word]!;
+    every &= bits[word]!;
+  }
+  if (every === -1) return 'all';
+  return some === 0 ? 'none' : 'some';
 }
 
 function idsOf(index: Subjects, filter: SubjectFilter): number[] {

@@ -17,7 +17,7 @@ import { InternedStrings } from './interned-strings.ts';
 import { KnownMatches, MatchingRanges, type Subjects } from './matching-ranges.ts';
 import { PageTracker } from './page-tracker.ts';
 import { SubjectPattern } from './subject-pattern.ts';
-import { GROUP_BITS, IDS_PER_GROUP, matchGroup, SubjectSummary, type SubjectGroup } from './subject-summary.ts';
+import { GROUP_BITS, IDS_PER_GROUP, SubjectSummary, type SubjectGroup } from './subject-summary.ts';
 import type { SubjectFilter } from '../types.ts';
 
 /** Only subjects with ids below this number stay without messages. */
@@ -25,6 +25,8 @@ const DORMANT_IDS = 1024;
 /** Ids checked for dormant subjects when a new subject gets a higher id. */
 const IDS_PER_BIRTH = 8;
 const SUBJECTS_PER_SLICE = 16_384;
+/** A walk through this many summaries takes a millisecond or two. */
+const GROUPS_PER_SLICE = 4096;
 /** Filters whose matches are remembered, if the stream has more subjects than one slice covers. */
 const MAX_KNOWN_FILTERS = 8;
 
@@ -68,6 +70,7 @@ export class SubjectIndex implements Subjects {
   });
   /** By the subjects of the filter, least recently used first. */
   #known: Map<string, KnownMatches> | undefined;
+  #lastFilter: { readonly key: string; readonly patterns: readonly SubjectPattern[] } | undefined;
   #visits: Visit[] = [];
   #nextGeneration = 1;
   #live = 0;
@@ -199,15 +202,22 @@ export class SubjectIndex implements Subjects {
     return filter.matches(this.#strings.segment(id), start, start + this.#strings.lengthOf(id));
   }
 
+  /** Returns the same array while equal filters follow each other, so that groups can remember their answer. */
+  patternsOf({ subjects }: SubjectFilter): readonly SubjectPattern[] {
+    const key = subjects.join(' ');
+    if (this.#lastFilter?.key !== key) {
+      this.#lastFilter = { key, patterns: subjects.map((subject) => new SubjectPattern(subject)) };
+    }
+    return this.#lastFilter.patterns;
+  }
+
   /**
    * True if every subject with live messages matches. May return false although they do, because it doesn't check each
    * one.
    */
   allMatch(filter: SubjectFilter): boolean {
-    const patterns = filter.subjects.map((subject) => new SubjectPattern(subject));
-    return this.groups.every(
-      (group) => group === undefined || group.messages === 0 || matchGroup(group, patterns) === 'all',
-    );
+    const patterns = this.patternsOf(filter);
+    return this.groups.every((group) => group === undefined || group.messages === 0 || group.match(patterns) === 'all');
   }
 
   /**
@@ -215,7 +225,13 @@ export class SubjectIndex implements Subjects {
    * about a tenth of the time. Does nothing unless the stream has many subjects.
    */
   *learn(filter: SubjectFilter): Sliced<void> {
-    if (this.#live <= SUBJECTS_PER_SLICE || !filter.subjects.some(hasWildcards) || this.#isCheap(filter)) return;
+    if (this.#live <= SUBJECTS_PER_SLICE || !filter.subjects.some(hasWildcards)) return;
+    // The caller has walked the summaries already, and will do so again: each walk gets a turn of its own.
+    const isLongWalk = this.groups.length > GROUPS_PER_SLICE;
+    if (isLongWalk) yield;
+    const isCheap = this.#isCheap(filter);
+    if (isLongWalk) yield;
+    if (isCheap) return;
     const known = (this.#known ??= new Map<string, KnownMatches>());
     const key = filter.subjects.join(' ');
     const before = known.get(key);

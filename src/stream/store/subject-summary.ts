@@ -44,9 +44,13 @@ export class SubjectGroup {
   #leastTokens = MANY_TOKENS;
   #mostTokens = 0;
   #tokens = new Uint32Array(TOKEN_WORDS);
+  /** The last call of `match` and its result. One request walks all groups several times with the same patterns. */
+  #lastPatterns: readonly SubjectPattern[] | undefined;
+  #lastMatch: GroupMatch = 'none';
 
   add(buffer: Buffer, start: number, end: number): void {
     this.births++;
+    this.#lastPatterns = undefined;
     this.#shorten(buffer, start, end);
     let tokens = 0;
     let hash = beginToken(0);
@@ -76,8 +80,20 @@ export class SubjectGroup {
     this.#tokens.fill(0);
   }
 
-  match(pattern: SubjectPattern): GroupMatch {
-    if (this.messages === 0 || this.#prefix === undefined) return 'none';
+  /** Whether none, some or all subjects of the group match at least one of the patterns. */
+  match(patterns: readonly SubjectPattern[]): GroupMatch {
+    if (patterns === this.#lastPatterns) return this.#lastMatch;
+    let best: GroupMatch = 'none';
+    for (let at = 0; at < patterns.length && best !== 'all'; at++) {
+      const match = this.#matchOne(patterns[at]!);
+      if (match !== 'none') best = match;
+    }
+    this.#lastPatterns = patterns;
+    return (this.#lastMatch = best);
+  }
+
+  #matchOne(pattern: SubjectPattern): GroupMatch {
+    if (this.#prefix === undefined) return 'none';
     if (this.#mostTokens < pattern.tokens || (!pattern.open && this.#leastTokens > pattern.tokens)) return 'none';
     const common = Math.min(this.#prefixBytes, pattern.prefix.length);
     for (let at = 0; at < common; at++) if (this.#prefix[at] !== pattern.prefix[at]) return 'none';
@@ -163,15 +179,4 @@ export class SubjectSummary {
   clear(): void {
     this.#groups = [];
   }
-}
-
-/** Whether none, some or all subjects of the group match at least one of the patterns. */
-export function matchGroup(group: SubjectGroup, patterns: readonly SubjectPattern[]): GroupMatch {
-  let best: GroupMatch = 'none';
-  for (const pattern of patterns) {
-    const match = group.match(pattern);
-    if (match === 'all') return 'all';
-    if (match === 'some') best = 'some';
-  }
-  return best;
 }
