@@ -65,6 +65,7 @@ const group = {
   status,
   canPropose: false,
   cachedRecord: () => undefined,
+  findCachedBody: () => false,
   readRecord: () => Promise.reject(new Error('nothing is read here')),
 } as unknown as GroupHandle;
 

@@ -3,7 +3,7 @@ export type { CheckpointPolicy } from './group/checkpoints/checkpointer.ts';
 export { createRaftHost, type RaftHostOptions } from './host/host.ts';
 export type { HostMetrics } from './host-metrics.ts';
 export * from './kept-records.ts';
-export { allocateRecord, RECORD_HEADER_BYTES } from './record.ts';
+export { allocateRecord, pointAtBody, RECORD_HEADER_BYTES } from './record.ts';
 export { IndexRanges } from './storage/index-ranges.ts';
 export type { DiskBatch, KeyRange, KeyValueDisk } from './storage/key-value-disk.ts';
 export { NodeStorage, type NodeStorageOptions, type SyncInterval } from './storage/node-storage.ts';

@@ -18,7 +18,7 @@
  */
 import { appendChecksum, crc32c } from '../base/checksum.ts';
 import { readSafeInteger, writeSafeInteger } from './safe-integer.ts';
-import type { Entry, EntryKind, GroupId, LogIndex, Term } from './types.ts';
+import type { BodySpan, Entry, EntryKind, GroupId, LogIndex, Term } from './types.ts';
 
 export const RECORD_HEADER_BYTES = 40;
 /** Room for the largest message and its batch. A longer record is damaged or malicious. */
@@ -95,6 +95,12 @@ export function sealRecord(
     record,
     body: record.subarray(RECORD_HEADER_BYTES),
   };
+}
+
+export function pointAtBody(record: Buffer, into: BodySpan): void {
+  into.buffer = record;
+  into.start = RECORD_HEADER_BYTES;
+  into.end = record.length;
 }
 
 /** Length of the record that starts at `offset`, including its header; undefined if `source` ends before it does. */

@@ -76,6 +76,13 @@ export interface FormerFormat {
   convert(pages: Pages): Pages;
 }
 
+/** The body of an entry, as buffer[start, end). Readers reuse one object. */
+export interface BodySpan {
+  buffer: Buffer;
+  start: number;
+  end: number;
+}
+
 /** Entries that are stored together, and their size. */
 export interface PackSpan {
   readonly last: LogIndex;
@@ -216,6 +223,8 @@ export interface GroupHandle {
   readRecord(index: LogIndex): Promise<Buffer>;
   /** Like `readRecord`, but only from memory. */
   cachedRecord(index: LogIndex): Buffer | undefined;
+  /** Like `cachedRecord`, for the body alone. An entry in a pack is not copied. Returns false if it is not in memory. */
+  findCachedBody(index: LogIndex, into: BodySpan): boolean;
   /** The pack with the entry, if there is one: reading any of its records brings the others into memory. */
   packOf(index: LogIndex): PackSpan | undefined;
   /**

@@ -86,9 +86,11 @@ export class StreamReads implements StreamReader, CursorSource {
     if (block === undefined || slot < 0) return 'gone';
     const { entries, positions, times } = block.columns;
     const index = entries[slot]! as LogIndex;
-    const record = this.loader.get(index, onReady);
-    if (record === 'wait' || record === 'lost') return record;
-    if (!this.#walker.read(record, index, positions[slot]!, into)) return 'lost';
+    const step = this.loader.find(index, this.#walker.body, onReady);
+    if (step !== 'found') return step;
+    const isRead = this.#walker.read(index, positions[slot]!, into);
+    this.#walker.release();
+    if (!isRead) return 'lost';
     into.seq = seq;
     into.timestampUs = times[slot]! as TimestampUs;
     return 'message';

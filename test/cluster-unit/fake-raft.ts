@@ -240,6 +240,10 @@ class FakeHandle implements GroupHandle {
     return undefined;
   }
 
+  findCachedBody(): boolean {
+    return false;
+  }
+
   packOf(): undefined {
     return undefined;
   }

@@ -3,8 +3,9 @@
  * and applied.
  */
 import type { NodeId } from '../../src/base/brand.ts';
-import { RECORD_HEADER_BYTES, sealRecord } from '../../src/raft/record.ts';
+import { pointAtBody, RECORD_HEADER_BYTES, sealRecord } from '../../src/raft/record.ts';
 import type {
+  BodySpan,
   Entry,
   GroupHandle,
   GroupId,
@@ -139,6 +140,12 @@ export class FakeGroup implements GroupHandle {
   cachedRecord(index: LogIndex): Buffer | undefined {
     if (this.coldRecords.has(index) || this.corruptRecords.has(index)) return undefined;
     return this.entries.get(index)?.record;
+  }
+
+  findCachedBody(index: LogIndex, into: BodySpan): boolean {
+    const record = this.cachedRecord(index);
+    if (record !== undefined) pointAtBody(record, into);
+    return record !== undefined;
   }
 
   packOf(): undefined {

@@ -295,7 +295,9 @@ export class PullQueue {
 
   #rotate(request: WaitingPull): void {
     if (this.#requests.length === 1) return;
-    this.#requests.splice(this.#requests.indexOf(request), 1);
+    // Unlike `splice`, `shift` allocates nothing.
+    if (this.#requests[0] === request) this.#requests.shift();
+    else this.#requests.splice(this.#requests.indexOf(request), 1);
     this.#insert(request);
   }
 }

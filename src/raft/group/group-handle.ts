@@ -14,7 +14,9 @@ import type { NodeView } from './node-view.ts';
 import { OpenRequests } from './open-requests.ts';
 import { ProposalMeter } from './proposal-meter.ts';
 import type { GroupStorage } from '../storage/group-storage.ts';
+import { pointAtBody } from '../record.ts';
 import type {
+  BodySpan,
   Entry,
   GroupHandle,
   GroupId,
@@ -116,6 +118,14 @@ export class Handle implements GroupHandle {
   cachedRecord(index: LogIndex): Buffer | undefined {
     // A leader may apply an entry that a majority has stored before it has begun to write it itself.
     return this.#group.core.cachedEntry(index)?.record ?? this.#group.storage.cachedRecord(index);
+  }
+
+  findCachedBody(index: LogIndex, into: BodySpan): boolean {
+    const { core, storage } = this.#group;
+    const loose = core.cachedEntry(index)?.record ?? storage.cachedLooseRecord(index);
+    if (loose === undefined) return storage.cold.packs.cachedPack(index)?.findBody(index, into) === true;
+    pointAtBody(loose, into);
+    return true;
   }
 
   async readRecord(index: LogIndex): Promise<Buffer> {

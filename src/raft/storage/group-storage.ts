@@ -170,9 +170,12 @@ export class GroupStorage {
   }
 
   cachedRecord(index: LogIndex): Buffer | undefined {
-    const loose =
-      this.#memory === undefined ? this.#cached.get(index)?.record : this.#memory.getNow(entryKey(this.group, index));
-    return loose ?? this.cold.packs.cachedEntry(index)?.record;
+    return this.cachedLooseRecord(index) ?? this.cold.packs.cachedPack(index)?.entry(index)?.record;
+  }
+
+  cachedLooseRecord(index: LogIndex): Buffer | undefined {
+    if (this.#memory === undefined) return this.#cached.get(index)?.record;
+    return this.#memory.getNow(entryKey(this.group, index));
   }
 
   /**

@@ -48,8 +48,7 @@ export class BlockCursor implements StreamCursor {
   #ahead: ReadAhead | undefined;
   #filter: SubjectFilter | undefined;
   #scan: MatchScan;
-  /** Record of the current message, which is in entry `#recordIndex`. */
-  #record: Buffer | undefined;
+  /** The entry whose body the walker has; 0 for none. */
   #recordIndex = 0;
   #closed = false;
 
@@ -128,20 +127,19 @@ export class BlockCursor implements StreamCursor {
     const { position: seq, slot } = this.#scan;
     const { entries, positions, times } = this.#scan.block!.columns;
     const index = entries[slot]! as LogIndex;
-    if (this.#record === undefined || this.#recordIndex !== index) {
+    if (this.#recordIndex !== index) {
       this.#release();
-      const record = this.#loader.get(index, this.#onReady);
-      if (record === 'wait') {
+      const step = this.#loader.find(index, this.#walker.body, this.#onReady);
+      if (step === 'wait') {
         this.#ahead ??= new ReadAhead(this.#source, this.#filter);
         this.#ahead.waits(index, seq);
         return 'wait';
       }
       this.#ahead?.entered(index, seq);
-      if (record === 'lost') return this.#lose(index);
-      this.#record = record;
+      if (step === 'lost') return this.#lose(index);
       this.#recordIndex = index;
     }
-    if (!this.#walker.read(this.#record, index, positions[slot]!, this.view)) return this.#lose(index);
+    if (!this.#walker.read(index, positions[slot]!, this.view)) return this.#lose(index);
     this.view.seq = seq as Seq;
     this.view.timestampUs = times[slot]! as TimestampUs;
     this.#scan.position = seq + 1;
@@ -156,7 +154,8 @@ export class BlockCursor implements StreamCursor {
 
   /** Releases the record while the cursor waits, because there may be thousands of cursors. */
   #release(): void {
-    this.#record = undefined;
+    this.#recordIndex = 0;
+    this.#walker.release();
     this.view.buffer = NO_BUFFER;
   }
 }

@@ -5,14 +5,12 @@
  */
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { GroupHandle, LogIndex, PackSpan } from '../../raft/index.ts';
+import { pointAtBody, type BodySpan, type GroupHandle, type LogIndex, type PackSpan } from '../../raft/index.ts';
 import type { Loaded, ReadBudget, Shelf } from './read-budget.ts';
 
 /** Number of attempts to read a damaged record while other replicas may repair it. */
 const REPAIR_ATTEMPTS = 50;
 const REPAIR_PAUSE_MS = 100;
-
-export type LoadedRecord = Loaded | 'wait';
 
 export class RecordLoader {
   readonly #group: GroupHandle;
@@ -35,13 +33,21 @@ export class RecordLoader {
     this.budget = services.budget;
   }
 
-  /** `wait`: `onReady` will be called once. `lost`: the record is damaged or missing; a later call tries again. */
-  get(index: LogIndex, onReady: () => void): LoadedRecord {
-    const cached = this.#group.cachedRecord(index);
-    if (cached !== undefined) return cached;
+  /**
+   * Points `into` at the body of an entry. `wait`: `onReady` will be called once. `lost`: the record is damaged or
+   * missing; a later call tries again.
+   */
+  find(index: LogIndex, into: BodySpan, onReady: () => void): 'found' | 'wait' | 'lost' {
+    if (this.#group.findCachedBody(index, into)) return 'found';
     const kept = this.#shelf.get(index)?.record;
-    if (kept === 'lost') this.#forget(index);
-    if (kept !== undefined) return kept;
+    if (kept === 'lost') {
+      this.#forget(index);
+      return 'lost';
+    }
+    if (kept !== undefined) {
+      pointAtBody(kept, into);
+      return 'found';
+    }
     const waiting = this.#loading.get(index);
     if (waiting !== undefined) waiting.add(onReady);
     else void this.#load(index, new Set([onReady]));

@@ -19,7 +19,7 @@ import {
   RECORD_HEADER_BYTES,
   sealRecord,
 } from '../../record.ts';
-import type { Entry, GroupId, LogIndex, Term } from '../../types.ts';
+import type { BodySpan, Entry, GroupId, LogIndex, Term } from '../../types.ts';
 
 const PLAIN = 0;
 const BROTLI = 1;
@@ -29,7 +29,7 @@ const BROTLI_QUALITY = 4;
 const AT_ONCE_BYTES = 16 * 1024;
 const MAX_HEADER_BYTES = 32;
 /** Memory of a record's place in an open pack. */
-const PLACE_BYTES = 16;
+const PLACE_BYTES = 32;
 
 /** An entry for a pack, with its own body or a trimmed one. */
 export interface PackedEntry {
@@ -69,8 +69,8 @@ export class OpenPack {
   readonly #records: Buffer;
   /** Where each record continues after the step of its index. */
   readonly #starts: number[] = [];
-  /** The entry that was read last. Readers often want several messages of it, or the next entry. */
-  #last: Entry | undefined;
+  /** Where the body of each record begins and ends. */
+  readonly #bodies: number[] = [];
   #lastPosition = 0;
 
   constructor(group: GroupId, records: Buffer) {
@@ -84,6 +84,7 @@ export class OpenPack {
       const checksumBytes = reader.next() % 2 === 1 ? 8 : 4;
       const bodyBytes = reader.next();
       reader.at += checksumBytes + bodyBytes;
+      this.#bodies.push(reader.at - bodyBytes, reader.at);
     }
   }
 
@@ -94,13 +95,32 @@ export class OpenPack {
 
   /** Undefined if the pack has no such entry. */
   entry(index: LogIndex): Entry | undefined {
-    if (this.#last?.index === index) return this.#last;
+    const position = this.#positionOf(index);
+    return position < 0 ? undefined : this.#build(index, this.#starts[position]!);
+  }
+
+  /** Like `entry`, without a copy. */
+  findBody(index: LogIndex, into: BodySpan): boolean {
+    const position = this.#positionOf(index);
+    if (position < 0) return false;
+    into.buffer = this.#records;
+    into.start = this.#bodies[2 * position]!;
+    into.end = this.#bodies[2 * position + 1]!;
+    return true;
+  }
+
+  /** -1 if the pack has no such entry. Readers mostly want the entry after the last one. */
+  #positionOf(index: LogIndex): number {
     const { indexes } = this;
     const next = this.#lastPosition + 1;
-    const position = indexes[next] === index ? next : lowerBound(indexes.length, (at) => indexes[at]! < index);
-    if (indexes[position] !== index) return undefined;
-    this.#lastPosition = position;
-    return (this.#last = this.#build(index, this.#starts[position]!));
+    const position = indexes[next] === index ? next : this.#search(index);
+    if (indexes[position] !== index) return -1;
+    return (this.#lastPosition = position);
+  }
+
+  #search(index: LogIndex): number {
+    const { indexes } = this;
+    return lowerBound(indexes.length, (at) => indexes[at]! < index);
   }
 
   #build(index: LogIndex, start: number): Entry {

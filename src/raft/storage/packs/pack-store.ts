@@ -3,7 +3,7 @@
  * the list is read from the keys, when it is first needed.
  */
 import { lowerBound } from '../../../base/lower-bound.ts';
-import type { Entry, GroupId, LogIndex } from '../../types.ts';
+import type { GroupId, LogIndex } from '../../types.ts';
 import type { DiskBatch, KeyValueDisk } from '../key-value-disk.ts';
 import { packKey, packOfKey, packsRange, type Pack } from '../keys.ts';
 import { openValue, sealValue } from '../sealed-value.ts';
@@ -71,9 +71,10 @@ export class PackStore {
     return this.#packs.slice(start, start + limit).filter(({ first }) => first <= through);
   }
 
-  cachedEntry(index: LogIndex): Entry | undefined {
+  /** Like `at`, if that pack is in the cache. */
+  cachedPack(index: LogIndex): OpenPack | undefined {
     const pack = this.at(index);
-    return pack && this.#cache.get(pack)?.entry(index);
+    return pack && this.#cache.get(pack);
   }
 
   /** Like `read`, and keeps the pack in the cache. */
