@@ -12,6 +12,8 @@ const POLL_MS = 250;
 const STOP_TIMEOUT_MS = 15_000;
 
 export const MILLRACE = join(import.meta.dirname, '..', 'bin', 'millrace');
+/** Users and console of `npm start`. */
+export const LOCAL_CONFIG = join(import.meta.dirname, 'local-cluster.conf');
 
 export interface NodePorts {
   readonly client: number;
@@ -23,6 +25,8 @@ export interface LocalClusterOptions {
   /** Path of the server's executable. nats-server works as well. */
   readonly program: string;
   readonly dataDir: string;
+  /** Configuration file of all nodes, for the options that have no flag. */
+  readonly configFile?: string;
   /** Ports of each node. */
   readonly ports: readonly NodePorts[];
   readonly onLogLine: (node: string, line: string) => void;
@@ -52,9 +56,10 @@ export class LocalNode {
   }
 
   start(): void {
-    const { program, dataDir, ports, onLogLine, onUnexpectedExit } = this.#options;
+    const { program, dataDir, configFile, ports, onLogLine, onUnexpectedExit } = this.#options;
     const routes = ports.map(({ cluster }) => `nats://${HOST}:${cluster}`).join(',');
     const flags = [
+      ...(configFile === undefined ? [] : ['-c', configFile]),
       ...['-n', this.name, '-a', HOST, '-p', String(this.ports.client), '-m', String(this.ports.monitoring)],
       ...['-js', '-sd', join(dataDir, this.name)],
       ...['--cluster_name', CLUSTER_NAME, '--cluster', `nats://${HOST}:${this.ports.cluster}`, '--routes', routes],

@@ -1,6 +1,6 @@
 /**
  * Runs three nodes on this machine until Ctrl-C, and tests them with a first message. Their data stays in ./data for
- * the next run.
+ * the next run. local-cluster.conf has their users.
  *
  * `npm start -- --port 5222` uses ports 5222 to 5224 for clients. The ports for monitoring are 4000 above them, those
  * of the cluster 2000, unless `--monitoring-port` and `--cluster-port` are given. `--data` sets another directory.
@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildIfChanged } from './build-if-changed.ts';
 import { tryOut } from './first-message.ts';
-import { LocalCluster, MILLRACE, type NodePorts } from './local-cluster.ts';
+import { LOCAL_CONFIG, LocalCluster, MILLRACE, type NodePorts } from './local-cluster.ts';
 import { takenPorts } from './ports.ts';
 
 const NODES = 3;
@@ -54,6 +54,7 @@ let ready = false;
 const cluster = new LocalCluster({
   program: MILLRACE,
   dataDir: resolve(values.data),
+  configFile: LOCAL_CONFIG,
   ports,
   onLogLine: (node, line) => {
     if (ready || /\[(ERR|FTL)\]/.test(line)) console.log(`${node} | ${line}`);
@@ -82,15 +83,17 @@ if (await cluster.waitUntilHealthy(READY_TIMEOUT_MS)) {
   const servers = cluster.nodes.map((node) => node.clientUrl);
   await tryOut(servers, console.log);
   console.log(`
-Three nodes are ready. Any NATS client works with them:
+Three nodes are ready. Any NATS client works with them, without credentials:
   servers     ${servers.join(', ')}
+  console     ${cluster.nodes[0]!.monitoringUrl}/console (to read messages and make changes, log in as app / secret)
   monitoring  ${cluster.nodes.map((node) => node.monitoringUrl).join(', ')}
   metrics     ${cluster.nodes[0]!.monitoringUrl}/metrics
 
 Try, in another terminal:${first.client === DEFAULT_PORT ? '' : `\n  export NATS_URL=${servers[0]!}`}
-  bin/millrace stream add ORDERS --subjects "orders.>" --replicas 3
-  bin/millrace pub orders.new "first order" --jetstream
-  bin/millrace stream info ORDERS
+  bin/millrace stream add TASKS --subjects "tasks.>" --replicas 3
+  bin/millrace pub tasks.new "first task" --jetstream
+  bin/millrace stream info TASKS
+  bin/millrace server ls --user admin --password secret
 and kill one of the nodes while you publish: ${cluster.nodes.map(({ name, pid }) => `kill -9 ${pid ?? 0} ends ${name}`).join(', ')}.
 
 Ctrl-C stops all nodes. Their logs follow.
