@@ -5,6 +5,7 @@ import type { NatsConnection } from '@nats-io/transport-node';
 import {
   ApiClient,
   connectionSettings,
+  OrderedConsumers,
   type CommonOptions,
   type ConnectionSettings,
   type Environment,
@@ -38,9 +39,11 @@ export class Context {
   /** Exit code of a command that has more than success and failure, such as a check for monitoring. */
   exitCode: number | undefined;
   readonly #interruption = new AbortController();
+  readonly #orderedConsumers = new OrderedConsumers();
   #connection: Promise<NatsConnection> | undefined;
   #progress: ProgressBar | undefined;
   #endsByInterruption = false;
+  #ignoresComplaints = false;
   #settings: ConnectionSettings | undefined;
 
   constructor(options: CommonOptions, surroundings: Surroundings) {
@@ -78,6 +81,7 @@ export class Context {
   async openTo(settings: ConnectionSettings, lasting: boolean): Promise<NatsConnection> {
     const { openConnection } = await import('./connection/connect.ts');
     const complain = (problem: string): void => {
+      if (this.#ignoresComplaints) return;
       this.complained ||= !problem.includes('connected');
       this.note(problem);
     };
@@ -103,11 +107,21 @@ export class Context {
   async jetstream(connection?: NatsConnection): Promise<JetStreamClient> {
     const { jetstream } = await import('@nats-io/jetstream');
     const { apiPrefix, timeoutMs } = this.settings;
-    return jetstream(connection ?? (await this.connect()), { apiPrefix, timeout: timeoutMs });
+    const client = jetstream(connection ?? (await this.connect()), { apiPrefix, timeout: timeoutMs });
+    this.#orderedConsumers.track(client);
+    return client;
   }
 
   async manager(): Promise<JetStreamManager> {
     return (await this.jetstream()).jetstreamManager(false);
+  }
+
+  /**
+   * Ignores the server's errors from now on. Call it after the command's own work, before requests that the user did not
+   * ask for and may have no permission for.
+   */
+  ignoreComplaints(): void {
+    this.#ignoresComplaints = true;
   }
 
   /** Prints a line for the user to stderr. */
@@ -175,6 +189,11 @@ export class Context {
   async close(): Promise<void> {
     this.#progress?.end();
     const connection = await this.#connection?.catch(() => undefined);
-    await connection?.close();
+    if (connection === undefined) return;
+    if (!this.#orderedConsumers.isEmpty) {
+      this.ignoreComplaints();
+      await this.#orderedConsumers.deleteAll(this.apiOf(connection, this.settings));
+    }
+    await connection.close();
   }
 }

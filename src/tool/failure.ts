@@ -13,10 +13,23 @@ export class ToolError extends Error {
 /** An error answer of the JetStream API. `code` is its `err_code`, which is stable; texts may change. */
 export class ApiError extends ToolError {
   readonly code: number;
+  /** Body of the refused request, if it had one. */
+  readonly request: unknown;
 
-  constructor(description: string, code: number) {
+  constructor(description: string, code: number, request?: unknown) {
     super(`${description} (${code})`);
     this.code = code;
+    this.request = request;
+  }
+}
+
+/** A failure together with a second line, which names the wrong value and a remedy. */
+export class AdvisedError extends ToolError {
+  readonly advice: string;
+
+  constructor(cause: unknown, advice: string) {
+    super(describe(cause), { cause });
+    this.advice = advice;
   }
 }
 

@@ -3,7 +3,7 @@ import type { Command, Group } from './command.ts';
 import { ALIASES, COMMANDS } from './commands.ts';
 import { COMMON_OPTIONS, type CommonOptions } from './connection/index.ts';
 import { Context, type Surroundings } from './context.ts';
-import { describe, UsageError } from './failure.ts';
+import { AdvisedError, describe, UsageError } from './failure.ts';
 import { commandHelp, groupHelp, overview, PROGRAM } from './help.ts';
 import { styleFor } from './output/index.ts';
 import { flag, toggle } from './parameters/index.ts';
@@ -19,7 +19,7 @@ const INTERRUPTED = 130;
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 const CLEANING_UP_MS = 300;
 
-/** `words` are the arguments without the program's name. Never throws: errors become one line on stderr. */
+/** `words` are the arguments without the program's name. Never throws: errors are printed to stderr. */
 export async function runTool(words: readonly string[], surroundings: Surroundings): Promise<number> {
   const path: string[] = [];
   try {
@@ -27,6 +27,7 @@ export async function runTool(words: readonly string[], surroundings: Surroundin
   } catch (error) {
     const isUsage = error instanceof UsageError;
     surroundings.stderr.write(`${PROGRAM}: ${describe(error)}\n`);
+    if (error instanceof AdvisedError) surroundings.stderr.write(`${error.advice}\n`);
     if (isUsage) surroundings.stderr.write(`Try: ${['millrace help', ...path].join(' ')}\n`);
     return isUsage ? USAGE : FAILURE;
   }
@@ -117,7 +118,9 @@ async function execute(
   try {
     await Promise.race([command.execute(values, context), signals.brokenOff]);
   } catch (error) {
-    if (!context.brokenOff) throw error;
+    if (context.brokenOff) return INTERRUPTED;
+    const { withAdvice } = await import('./advice/index.ts');
+    throw await withAdvice(error, values, context);
   } finally {
     signals.close();
     if (!context.brokenOff) await context.close();

@@ -84,6 +84,14 @@ describe('a cluster', { skip: process.env['TARGET'] !== undefined && 'needs its 
     assert.equal(await millrace.output(['kv', 'ls']), 'No buckets.\n');
   });
 
+  test('more replicas than servers are refused with the number that would do', async () => {
+    for (const words of ['stream add FIVE --replicas 5', 'kv add five --replicas 5', 'stream cluster scale ORDERS 5']) {
+      const { code, stderr } = await millrace.run(shellWords(words));
+      assert.equal(code, 1, words);
+      assert.match(stderr, /\(10005\)\n5 replicas need 5 running servers .* announces 3\. Use --replicas 3,/, words);
+    }
+  });
+
   test('account restore recreates all streams with their replicas', async () => {
     await millrace.output(['consumer', 'add', 'ORDERS', 'worker']);
     await millrace.output(['consumer', 'next', 'ORDERS', 'worker', '--count', '5']);

@@ -56,7 +56,7 @@ describe('consumers', () => {
     consumer = created['name'] as string;
     await millrace.output(['consumer', 'rm', stream, consumer, '--force']);
     const { code, stderr } = await millrace.run(['consumer', 'info', stream, consumer]);
-    assert.deepEqual([code, stderr], [1, 'millrace: consumer not found (10014)\n']);
+    assert.deepEqual([code, stderr.split('\n')[0]], [1, 'millrace: consumer not found (10014)']);
   });
 
   test('next acknowledges, rejects or terminates messages', async () => {
@@ -67,7 +67,10 @@ describe('consumers', () => {
     assert.equal(await next('--raw', '--count', '2'), 'm2\nm3\n');
     assert.equal((await info())['num_ack_pending'], 0);
     assert.equal(await next('--raw', '--nak'), 'm4');
-    assert.match(await next(), new RegExp(`^\\[#1\\] ${stream}\\.4 ${stream} #4 at .*, delivery 2, 1 pending\nm4\n`));
+    assert.match(
+      await next(),
+      new RegExp(`^\\[#1\\] ${stream}\\.4 ${stream} #4 at .*, delivery 2, 1 unprocessed\nm4\n`),
+    );
     assert.equal(await next('--raw', '--term'), 'm5');
     // On a busy machine, the request itself may time out.
     await waitFor('hearing that there is no message', async () => {

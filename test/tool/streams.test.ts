@@ -221,9 +221,10 @@ describe('streams', () => {
     });
   });
 
-  test('errors of the API are one line with their code', async () => {
+  test('errors of the API are one line with their code, followed by advice', async () => {
     const missing = await millrace.run(['stream', 'info', 'NOPE']);
-    assert.deepEqual(missing, { code: 1, stdout: '', stderr: 'millrace: stream not found (10059)\n' });
+    const advice = 'No stream is called NOPE. List them with: millrace stream ls';
+    assert.deepEqual(missing, { code: 1, stdout: '', stderr: `millrace: stream not found (10059)\n${advice}\n` });
     const file = join(directory, 'broken.json');
     writeFileSync(file, '{');
     const broken = await millrace.run(['stream', 'add', 'X', '--config', file]);

@@ -5,6 +5,7 @@ import type { NatsConnection } from '@nats-io/transport-node';
 import type { Context } from '../context.ts';
 import { apiCode, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
 import { argument, bucketArgument, flag } from '../parameters/index.ts';
+import { didYouMean } from '../suggestion.ts';
 
 export const BUCKET = bucketArgument('BUCKET', 'Name of the bucket');
 export const KEY = argument('KEY', 'Key');
@@ -25,8 +26,17 @@ export async function findBucket(context: Context, name: string): Promise<Stream
 
 export async function bucketInfo(context: Context, name: string): Promise<StreamInfo> {
   const info = await findBucket(context, name);
-  if (info === undefined) throw new ToolError(`no bucket is called ${name}`);
+  if (info === undefined) throw await unknownBucket(context, name, PREFIX);
   return info;
+}
+
+/** Returns the error for a bucket that does not exist. `prefix` begins the stream names of its kind of bucket. */
+export async function unknownBucket(context: Context, name: string, prefix: string): Promise<ToolError> {
+  // A user who may not list streams gets no suggestion.
+  context.ignoreComplaints();
+  const streams = await (await context.api()).list<string>('STREAM.NAMES', 'streams').catch(() => []);
+  const names = streams.filter((stream) => stream.startsWith(prefix)).map((stream) => stream.slice(prefix.length));
+  return new ToolError(`no bucket is called ${name}${didYouMean(name, names)}`);
 }
 
 /** Lists all buckets. The prefix of a stream's name tells that it is one. */

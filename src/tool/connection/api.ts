@@ -61,7 +61,7 @@ export class ApiClient {
       });
     const answer = message.string();
     this.#trace(`<<< ${answer}`);
-    return parseAnswer(answer) as T & { readonly type: string };
+    return parseAnswer(answer, body) as T & { readonly type: string };
   }
 
   #explained(error: unknown): unknown {
@@ -83,9 +83,9 @@ export class ApiClient {
   }
 }
 
-/** @throws {ApiError} if the answer is an error */
-export function parseAnswer(text: string): object {
+/** `request`: the body that was answered. @throws {ApiError} if the answer is an error */
+export function parseAnswer(text: string, request?: unknown): object {
   const answer = JSON.parse(text) as Answer;
-  if (answer.error !== undefined) throw new ApiError(answer.error.description, answer.error.err_code);
+  if (answer.error !== undefined) throw new ApiError(answer.error.description, answer.error.err_code, request);
   return answer;
 }

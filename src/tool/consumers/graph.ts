@@ -5,7 +5,7 @@ import { Rate, watch, WATCHING } from '../watching.ts';
 import { consumerInfo, NAME, STREAM } from './configure.ts';
 
 export const GRAPH = command({
-  summary: 'Draw live charts of deliveries, unacknowledged and undelivered messages',
+  summary: 'Draw live charts of deliveries, outstanding acks and unprocessed messages',
   details: 'Runs until Ctrl-C unless --count is given.',
   parameters: { stream: STREAM, consumer: NAME, ...WATCHING },
   examples: ['consumer graph ORDERS worker'],
@@ -20,8 +20,8 @@ export const GRAPH = command({
       series.pending.push(info.num_pending);
       return charts(context.output, [
         [`Delivered by ${consumer} per second`, series.delivered],
-        ['Unacknowledged', series.unacknowledged],
-        ['Undelivered', series.pending],
+        ['Outstanding acks', series.unacknowledged],
+        ['Unprocessed', series.pending],
       ]);
     });
   },

@@ -53,10 +53,10 @@ export const REPORT_COLUMNS: readonly Column<ConsumerInfo>[] = [
   { title: 'Mode', cell: ({ config }) => (config.deliver_subject === undefined ? 'pull' : 'push') },
   { title: 'Delivered', align: 'right', cell: ({ delivered }) => formatCount(delivered.stream_seq) },
   { title: 'Acknowledged', align: 'right', cell: ({ ack_floor: floor }) => formatCount(floor.stream_seq) },
-  { title: 'Unacknowledged', align: 'right', cell: ({ num_ack_pending: pending }) => formatCount(pending) },
-  { title: 'Again', align: 'right', cell: ({ num_redelivered: again }) => formatCount(again) },
-  { title: 'Waiting', align: 'right', cell: ({ num_waiting: waiting }) => formatCount(waiting) },
-  { title: 'To come', align: 'right', cell: ({ num_pending: pending }) => formatCount(pending) },
+  { title: 'Outstanding acks', align: 'right', cell: ({ num_ack_pending: pending }) => formatCount(pending) },
+  { title: 'Redelivered', align: 'right', cell: ({ num_redelivered: again }) => formatCount(again) },
+  { title: 'Waiting pulls', align: 'right', cell: ({ num_waiting: waiting }) => formatCount(waiting) },
+  { title: 'Unprocessed', align: 'right', cell: ({ num_pending: pending }) => formatCount(pending) },
   { title: 'Leader', cell: ({ cluster }) => cluster?.leader ?? '' },
 ];
 

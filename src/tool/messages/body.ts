@@ -50,11 +50,21 @@ export async function readBody(
 
 const LF = 0x0a;
 const CR = 0x0d;
+const BYTE_ORDER_MARK = Buffer.from('\uFEFF');
 
-/** Yields the lines of stdin as bytes, without line ends. */
+/** Yields the lines of stdin as bytes, without line ends, and without the byte order mark that some editors write. */
 export async function* stdinLines(context: Context): AsyncGenerator<Uint8Array> {
+  let isFirst = true;
+  for await (const line of splitLines(context.surroundings.stdin)) {
+    const isMarked = isFirst && BYTE_ORDER_MARK.equals(line.subarray(0, BYTE_ORDER_MARK.length));
+    isFirst = false;
+    yield isMarked ? line.subarray(BYTE_ORDER_MARK.length) : line;
+  }
+}
+
+async function* splitLines(input: NodeJS.ReadStream): AsyncGenerator<Buffer> {
   let begun: Buffer[] = [];
-  for await (const read of context.surroundings.stdin) {
+  for await (const read of input) {
     let chunk = read as Buffer;
     for (let end = chunk.indexOf(LF); end >= 0; end = chunk.indexOf(LF)) {
       yield withoutReturn(Buffer.concat([...begun, chunk.subarray(0, end)]));

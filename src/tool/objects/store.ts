@@ -1,7 +1,7 @@
 /** Owns opening an object store, and the parameters that all `object` commands share. */
 import type { ObjectStore } from '@nats-io/obj';
+import { unknownBucket } from '../buckets/bucket.ts';
 import type { Context } from '../context.ts';
-import { ToolError } from '../failure.ts';
 import { bucketArgument, flag } from '../parameters/index.ts';
 
 export const BUCKET = bucketArgument('BUCKET', 'Name of the bucket');
@@ -12,8 +12,8 @@ export const PREFIX = 'OBJ_';
 export async function openStore(context: Context, name: string): Promise<ObjectStore> {
   const { Objm } = await import('@nats-io/obj');
   const manager = new Objm(await context.jetstream());
-  return manager.open(name).catch((error: unknown) => {
+  return manager.open(name).catch(async (error: unknown) => {
     if (!(error instanceof Error) || error.message !== 'object store not found') throw error;
-    throw new ToolError(`no bucket is called ${name}`, { cause: error });
+    throw await unknownBucket(context, name, PREFIX);
   });
 }

@@ -93,6 +93,6 @@ function fullText(output: Output, message: ShownMessage, form: MessageForm, coun
 
 function positionText({ stream, seq, time, deliveries, pending }: StreamPosition): string {
   const again = deliveries === undefined || deliveries < 2 ? '' : `, delivery ${deliveries}`;
-  const rest = pending === undefined ? '' : `, ${pending} pending`;
+  const rest = pending === undefined ? '' : `, ${pending} unprocessed`;
   return `${stream} #${seq} at ${formatTime(time)}${again}${rest}`;
 }

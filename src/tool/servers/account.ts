@@ -50,7 +50,7 @@ function limits(limits: AccountLimits): readonly Fact[] {
     ['Memory', limit(limits.max_memory, formatBytes)],
     ['Streams', limit(limits.max_streams)],
     ['Consumers of a stream', limit(limits.max_consumers)],
-    ['Unacknowledged messages', limit(limits.max_ack_pending)],
+    ['Outstanding acks', limit(limits.max_ack_pending)],
   ];
 }
 

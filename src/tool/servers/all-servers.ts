@@ -3,7 +3,8 @@ import type { Context } from '../context.ts';
 import { isNoResponders, ToolError } from '../failure.ts';
 
 const PING = '$SYS.REQ.SERVER.PING';
-const NOBODY = 'no server answers: this needs a user of the system account';
+export const NO_SERVER_ANSWERS =
+  'no server answers: this needs a user of the system account; name one with --user and --password, or --creds';
 
 export interface ServerIdentity {
   readonly name: string;
@@ -132,7 +133,7 @@ async function ask<T>(
     const body = question.body === undefined ? '' : JSON.stringify(question.body);
     connection.publish(question.subject, body, { reply: inbox });
     for await (const message of subscription) {
-      if (message.headers?.code === NO_RESPONDERS) throw new ToolError(NOBODY);
+      if (message.headers?.code === NO_RESPONDERS) throw new ToolError(NO_SERVER_ANSWERS);
       const answer = message.json<T>();
       answers.push(answer);
       if (answers.length >= question.expected(answer)) break;
@@ -142,7 +143,7 @@ async function ask<T>(
   } finally {
     clearTimeout(timer);
   }
-  if (answers.length === 0) throw new ToolError(NOBODY);
+  if (answers.length === 0) throw new ToolError(NO_SERVER_ANSWERS);
   return answers;
 }
 

@@ -24,8 +24,8 @@ const CHECK_COLUMNS: readonly Column<Check>[] = [
 const LIMITS = {
   stream: text('Check only this stream', { placeholder: 'STREAM' }),
   maxLag: withDefault(integer('Largest allowed lag of a replica, mirror or source, in messages'), 1000),
-  maxPending: integer('Also check consumers: most undelivered messages'),
-  maxAckPending: integer('Also check consumers: most unacknowledged messages'),
+  maxPending: integer('Also check consumers: most unprocessed messages'),
+  maxAckPending: integer('Also check consumers: most outstanding acks'),
 } as const;
 
 type Limits = Input<typeof LIMITS>;
@@ -77,7 +77,7 @@ async function consumerChecks(api: ApiClient, stream: string, limits: Limits): P
   if (maxPending === Infinity && maxAckPending === Infinity) return [];
   const consumers = await api.list<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
   return consumers.map(({ name, num_pending: pending, num_ack_pending: unacknowledged, cluster }) => {
-    const detail = `${formatCount(pending)} waiting, ${formatCount(unacknowledged)} unacknowledged`;
+    const detail = `${formatCount(pending)} unprocessed, ${formatCount(unacknowledged)} outstanding acks`;
     const leads = cluster === undefined || cluster.leader !== undefined;
     const ok = leads && pending <= maxPending && unacknowledged <= maxAckPending;
     return { what: `consumer ${stream} ${name}`, ok, detail: leads ? detail : 'no leader' };

@@ -5,6 +5,7 @@ import { isNoResponders, ToolError, UsageError } from '../failure.ts';
 import type { Column } from '../output/index.ts';
 import { argument, choice, duration, flag, numberArgument, optional, withDefault } from '../parameters/index.ts';
 import { formatAge, formatBytes, formatCount } from '../units.ts';
+import { NO_SERVER_ANSWERS } from './all-servers.ts';
 
 export const WAIT = withDefault(duration('How long to wait for all answers'), 500, '500ms');
 
@@ -25,8 +26,7 @@ export async function askServers<T>(
   } catch (error) {
     if (!isNoResponders(error)) throw error;
   }
-  if (answers.length === 0)
-    throw new ToolError('no server answers: this needs servers with system services, and a user with permission');
+  if (answers.length === 0) throw new ToolError(NO_SERVER_ANSWERS);
   return answers;
 }
 

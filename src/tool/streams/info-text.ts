@@ -46,7 +46,7 @@ function limits(config: StreamConfig): readonly Fact[] {
       config.subject_delete_marker_ttl === undefined ? undefined : duration(config.subject_delete_marker_ttl),
     ],
     ['Consumer inactivity', inactive === undefined ? undefined : duration(inactive)],
-    ['Consumer unacknowledged', ackPending === undefined ? undefined : formatCount(ackPending)],
+    ['Consumer outstanding acks', ackPending === undefined ? undefined : formatCount(ackPending)],
   ];
 }
 

@@ -14,9 +14,9 @@ const PARAMETERS = {
   consumerName: optional(nameArgument('CONSUMER', 'Consumer to check')),
   stream: text('The same', { placeholder: 'STREAM' }),
   consumer: text('The same', { placeholder: 'CONSUMER' }),
-  outstandingAckCritical: integer('Critical at this number of unacknowledged messages'),
-  waitingCritical: integer('Critical at this number of waiting pull requests'),
-  unprocessedCritical: integer('Critical at this number of undelivered messages'),
+  outstandingAckCritical: integer('Critical at this number of outstanding acks'),
+  waitingCritical: integer('Critical at this number of waiting pulls'),
+  unprocessedCritical: integer('Critical at this number of unprocessed messages'),
   lastDeliveryCritical: duration('Critical if the last delivery is older than this'),
   lastAckCritical: duration('Critical if the last acknowledgement is older than this'),
   redeliveryCritical: integer('Critical at this number of redelivered messages'),
@@ -41,9 +41,9 @@ export const CONSUMER = checkCommand({
     const none = { peerExpect: undefined, peerLagCritical: undefined, peerSeenCritical: undefined };
     checkReplicas({ cluster: info.cluster } as Parameters<typeof checkReplicas>[0], none, findings);
     const counts = [
-      ['ack_pending', 'Unacknowledged messages', info.num_ack_pending, bounds.outstandingAckCritical, 'unacknowledged'],
-      ['waiting', 'Waiting pull requests', info.num_waiting, bounds.waitingCritical, 'waiting pull requests'],
-      ['unprocessed', 'Undelivered messages', info.num_pending, bounds.unprocessedCritical, 'undelivered'],
+      ['ack_pending', 'Outstanding acks', info.num_ack_pending, bounds.outstandingAckCritical, 'outstanding acks'],
+      ['waiting', 'Waiting pulls', info.num_waiting, bounds.waitingCritical, 'waiting pulls'],
+      ['unprocessed', 'Unprocessed messages', info.num_pending, bounds.unprocessedCritical, 'unprocessed'],
       ['redelivered', 'Redelivered messages', info.num_redelivered, bounds.redeliveryCritical, 'redelivered'],
     ] as const;
     for (const [name, help, value, critical, words] of counts)
