@@ -47,7 +47,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'While a stream is restored, its name and subjects are taken: creating or restoring it again gives 10058 or 10130.',
-    why: 'The reference server lets both continue, and one of them fail at the end.',
+    why: 'The reference server accepts both requests, and one of them fails at the end.',
   },
   {
     topic: 'Streams',
@@ -72,7 +72,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Cluster',
     what: 'META.RESCUE is refused with 10224.',
-    why: 'If both halves of a divided cluster were rescued, both would continue, each with streams of its own. `millrace server rescue` gives the cluster a new identity first.',
+    why: 'If both halves of a partitioned cluster were rescued, both would continue with different streams. `millrace server rescue` gives the cluster a new identity first.',
   },
   {
     topic: 'Cluster',
@@ -132,7 +132,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Publishing',
     what: 'Replicated streams check a publish in the same order as streams with one replica.',
-    why: 'One order for all: for example, a full subject may always replace its messages.',
+    why: 'The result must not depend on the number of replicas. For example, a full subject may always replace its messages.',
   },
   {
     topic: 'Reading',
@@ -171,7 +171,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Reading',
     what: 'A header that the server adds to a message appears once, also if the message already had one of that name.',
-    why: 'Readers take the first one, which would be that of another stream.',
+    why: 'Clients read the first header of a name, and that one would come from another stream.',
   },
   {
     topic: 'Publishing',
@@ -192,7 +192,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Publishing',
     what: 'The errors 10158 and 10164 for publishes in progress never occur.',
-    why: 'All checks run when the message is stored, after everything before it.',
+    why: 'All checks run when the message is stored, and all earlier messages are stored by then.',
   },
   {
     topic: 'Publishing',
@@ -230,7 +230,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'A time to live above 136 years means 136 years.',
-    why: 'It is kept as 32 bits of seconds for each message.',
+    why: 'The time to live of a message is stored as 32 bits of seconds.',
   },
   {
     topic: 'Publishing',
@@ -328,7 +328,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'An ack for a message of a deleted stream has no effect on a new stream of the same name, and gets no answer.',
-    why: 'The reference server compares sequences alone, so a work queue can lose a message that no client has processed.',
+    why: 'The reference server compares only sequences, so a work queue can lose a message that no client has processed.',
     scenario: scenario(
       'acks from before a stream was created again leave its new messages alone',
       ['C'],
@@ -350,7 +350,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Publishing',
     what: 'The messages of an atomic batch have at most 64 MiB together.',
-    why: 'They are stored as one log entry.',
+    why: 'An atomic batch is stored as one log entry.',
   },
   {
     topic: 'Publishing',
@@ -360,12 +360,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Publishing',
     what: 'A fast batch on a stream with `no_ack` gets no answers, not even at its end.',
-    why: 'The stream is configured that way.',
+    why: '`no_ack` switches off all answers to publishes.',
   },
   {
     topic: 'Publishing',
     what: 'A message of a fast batch that also names an atomic batch is refused.',
-    why: 'It can not belong to both.',
+    why: 'A message can belong to only one batch.',
   },
   {
     topic: 'Reading',
@@ -374,7 +374,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
-    what: 'The lag of a mirror or source that is full counts all messages that wait in its origin.',
+    what: 'If a mirror or source is full, its lag counts all messages that wait in its origin.',
     why: 'The reference server counts from the last message that it was sent, which may be none.',
   },
   {
@@ -403,13 +403,13 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
-    what: '`last_active` outlasts a restart and a change of leader.',
+    what: '`last_active` survives a restart and a change of leader.',
     why: 'The reference server forgets it, and checks of a healthy consumer fail.',
   },
   {
     topic: 'Cluster',
-    what: 'A consumer with `num_replicas` follows its `interest` or `workqueue` stream also when that is scaled up.',
-    why: 'The reference server keeps the lower number, with which it refuses every update of the consumer.',
+    what: 'When an `interest` or `workqueue` stream is scaled up, `num_replicas` of its consumers rises with it.',
+    why: 'The reference server keeps the lower number, and then refuses every update of the consumer.',
     scenario: onCluster(
       'consumers with their own number of replicas follow a stream that is scaled, and can still be updated',
       ['C'],
@@ -427,7 +427,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'Times have microseconds, not nanoseconds.',
-    why: 'They are kept as exact floating-point numbers.',
+    why: 'Times are stored as exact floating-point numbers.',
   },
   {
     topic: 'Consumers',
@@ -451,7 +451,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: 'Names of consumers have at most 255 bytes; longer ones are refused with 10102.',
-    why: 'The reference server checks this for durable consumers alone.',
+    why: 'The reference server checks the length only for durable consumers.',
     scenario: scenario(
       'a long name is refused in all forms',
       ['C'],
@@ -469,8 +469,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
-    what: 'Times in configurations are returned in UTC, and a pause until the zero time is no pause.',
-    why: 'They are kept as numbers.',
+    what: 'A `pause_until` of `0001-01-01T00:00:00Z`, the zero time of Go, means no pause.',
+    why: 'Times are stored as numbers, and the zero time stands for a time that is not set.',
   },
   {
     topic: 'Streams',
@@ -485,7 +485,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Streams',
     what: 'Settings between 2^53 and 2^63 are rounded, and sequences from 2^53 on mean the highest one.',
-    why: 'They are kept as floating-point numbers. The largest 64-bit values come back exactly.',
+    why: 'Settings are stored as floating-point numbers. The largest 64-bit values come back exactly.',
   },
   {
     topic: 'Streams',
@@ -499,12 +499,12 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: 'A subscription is allowed if every subject that it matches is allowed. Messages on denied subjects are left out of it.',
+    what: 'A subscription is allowed if every subject that it matches is allowed. It gets no messages on denied subjects.',
     why: 'The reference server compares wildcards as tokens: `one.>` passes for `one.*`, and a deny of `a.*` forbids `a.>`.',
   },
   {
     topic: 'Accounts and logins',
-    what: '`permissions` beside a single user or a token apply to these clients.',
+    what: '`permissions` next to a single user or a token in `authorization` apply to its clients.',
     why: 'The reference server reads them and allows everything.',
   },
   {
@@ -514,7 +514,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: 'Imports are refused as a cycle exactly if a message could go round in them. That includes an import from the account itself under the same name.',
+    what: 'Imports are refused as a cycle only if a message could loop through them. That includes an import from the account itself under the same name.',
     why: "The reference server's answer depends on the random order in which it visits accounts.",
   },
   {
@@ -529,13 +529,13 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: 'An import with an activation for another account or subject has no effect; the rest of the account is in force.',
+    what: 'An import with an activation for another account or subject has no effect; the other claims of the account apply.',
     why: 'The reference server refuses all claims of the account.',
   },
   {
     topic: 'WebSocket',
     what: 'A compressed message may hold several operations that together exceed `max_payload`.',
-    why: 'Each of them is allowed, and clients without compression may send the same.',
+    why: 'Each operation is within the limit, and a client without compression could send the same ones.',
   },
   {
     topic: 'WebSocket',
@@ -545,7 +545,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'WebSocket',
     what: 'Clients that agreed not to mask frames may still mask them.',
-    why: 'Each frame says whether it is masked; the reference server takes the mask for data.',
+    why: 'Each frame says whether it is masked; the reference server reads the mask as data.',
   },
   {
     topic: 'Accounts and logins',
@@ -624,7 +624,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
-    what: 'The stream sequences in `delivered` and `ack_floor` may be other ones, if no message for the consumer lies in between.',
+    what: 'The stream sequences in `delivered` and `ack_floor` may differ from those of the reference server, but only by sequences that hold no message for the consumer.',
     why: 'The reference server moves them over removed and skipped messages at other moments. The same messages are delivered.',
   },
   {
@@ -640,7 +640,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     what: '`num_pending` of a consumer with `last_per_subject` counts every message that was stored after its start.',
-    why: 'When the reference server counts again, it counts one for each subject, although it delivers all.',
+    why: 'When the reference server recounts, it counts one message for each subject, although it delivers all of them.',
   },
   {
     topic: 'Consumers',
@@ -675,7 +675,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Accounts and logins',
     what: 'A token is also accepted as the user name of a login.',
-    why: 'Old clients send it that way. The reference server refuses them.',
+    why: 'Old clients send their token as the user name. The reference server refuses them.',
   },
   {
     topic: 'Cluster',

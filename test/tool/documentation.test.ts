@@ -1,31 +1,30 @@
-/** Runs all commands of docs/command-line.md in order, against an empty server. */
+/**
+ * Runs the commands of the README and then of each page, in order, on three nodes with the configuration of `npm start`.
+ * Blocks that begin with "```sh template" need other servers or a failure, and are only parsed (commands.test.ts).
+ */
 import assert from 'node:assert/strict';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { waitFor } from '../harness/wait-for.ts';
 import { commandLine, shellWords, type LastingCommand } from './command-line.ts';
 
 const root = join(import.meta.dirname, '..', '..');
-const ACCOUNTS = `accounts {
-  SYS: { users: [{ user: admin, password: secret }] }
-  SHOP: { jetstream: enabled, users: [{ user: shop, password: shop }] }
-}
-system_account: SYS
-no_auth_user: shop`;
+const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
-/** Commands that need the settings of an example server, which does not exist. */
-const ELSEWHERE = ['stream ls --context prod'];
-/** Section whose commands run in cluster.test.ts. */
-const NEEDS_NODES = 'In a cluster';
 /** Commands that run until Ctrl-C. The test stops them at the end of their block. */
 const LASTING =
   /^(sub|reply|events|top|server watch|stream graph|kv watch|consumer sub|bench sub|service serve)\b(?!.* (-T|--until-end|--count [12]?\d( |$)))/;
+/** Commands that fail while a replica is behind. A person types slowly enough for it to catch up; the test repeats them. */
+const CHECKING = /^server (check|verify|report health|ls)\b/;
 /** The test reduces the message counts of the documented measurements. */
 const MOST_MEASURED = 100;
+const LOCAL_URL = 'nats://127.0.0.1:4222';
 
-const millrace = commandLine({ config: ACCOUNTS });
+const millrace = commandLine({ nodes: 3, oneProcess: true, config: read('scripts/local-cluster.conf') });
 const directory = mkdtempSync(join(tmpdir(), 'millrace-docs-'));
+const env = { XDG_CONFIG_HOME: join(directory, 'config') };
 const former = process.cwd();
 before(() => {
   copyFileSync(join(root, 'package.json'), join(directory, 'package.json'));
@@ -36,45 +35,45 @@ after(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** Commands of each code block, with the heading above it. */
-function documentedBlocks(): readonly { readonly heading: string; readonly lines: readonly string[] }[] {
-  const page = readFileSync(join(root, 'docs', 'command-line.md'), 'utf8');
-  let heading = '';
-  const blocks: { heading: string; lines: string[] }[] = [];
-  for (const part of page.split(/^(?=## |```)/m)) {
-    heading = /^## (.*)/.exec(part)?.[1] ?? heading;
-    if (!part.startsWith('```sh')) continue;
-    blocks.push({ heading, lines: [...part.matchAll(/^millrace (.*)$/gm)].map(([, line]) => line!) });
+/** The README, then the pages in the order of its table, then any others. */
+function pages(): readonly string[] {
+  const table = read('README.md').split('\n## Documentation\n')[1]!;
+  const linked = [...table.matchAll(/\]\((docs\/[\w-]+\.md)\)/g)].map(([, page]) => page!);
+  const all = readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? `docs/${name}` : []));
+  return [...new Set(['README.md', ...linked, ...all])];
+}
+
+/** Client commands of each shell block, without the program's name. */
+function blocksOf(page: string): readonly (readonly string[])[] {
+  const blocks = [...read(page).matchAll(/^```sh\n([\s\S]*?)^```/gm)];
+  return blocks.map(([, block]) => [...block!.matchAll(/^(?:bin\/)?millrace ([a-z].*)$/gm)].map(([, line]) => line!));
+}
+
+function wordsOf(line: string): readonly string[] {
+  const smaller = line.replace(/(?<=^bench .*--count )\d+/, (count) => String(Math.min(+count, MOST_MEASURED)));
+  return shellWords(smaller.replace(/ +# [^'"]*$/, '').replaceAll(LOCAL_URL, millrace.url));
+}
+
+async function runBlock(lines: readonly string[]): Promise<void> {
+  const lasting = new Map<string, LastingCommand>();
+  for (const line of lines) {
+    const words = wordsOf(line);
+    if (LASTING.test(line)) lasting.set(line, await millrace.begin(words, { env }));
+    else if (CHECKING.test(line)) await waitFor(line, async () => (await millrace.run(words, { env })).code === 0);
+    else await millrace.output(words, { env });
   }
-  return blocks;
+  for (const [line, command] of lasting) {
+    const { code, stderr } = await command.interrupt();
+    assert.equal(code, 0, `millrace ${line}: ${stderr}`);
+  }
 }
 
 test(
-  'the documented commands work in the order of the page',
+  'the documented commands work one after the other, from the README to the last page',
   { skip: process.env['TARGET'] !== undefined },
   async () => {
-    const env = { XDG_CONFIG_HOME: join(directory, 'config') };
-    let ran = 0;
-    for (const { heading, lines } of documentedBlocks()) {
-      if (heading === NEEDS_NODES) continue;
-      const lasting: LastingCommand[] = [];
-      for (const line of lines) {
-        if (ELSEWHERE.some((part) => line.includes(part))) continue;
-        const words = shellWords(
-          line.replace(/(?<=^bench .*--count )\d+/, (count) => String(Math.min(+count, MOST_MEASURED))),
-        );
-        if (LASTING.test(line)) lasting.push(await millrace.begin(words, { env }));
-        else {
-          const { code, stderr } = await millrace.run(words, { env });
-          assert.equal(code, 0, `millrace ${line}: ${stderr}`);
-        }
-        ran += 1;
-      }
-      for (const command of lasting) {
-        const { code, stderr } = await command.interrupt();
-        assert.equal(code, 0, `${heading}: ${stderr}`);
-      }
-    }
-    assert.ok(ran > 90, `${ran} commands`);
+    const blocks = pages().flatMap(blocksOf);
+    assert.ok(blocks.flat().length > 110, `${blocks.flat().length} commands`);
+    for (const block of blocks) await runBlock(block);
   },
 );

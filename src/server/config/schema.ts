@@ -335,7 +335,12 @@ export const topLevel = section<OptionsDraft>([
   ['ocsp ocsp_cache', unsupported()],
   ...operatorRows,
   ['auth_callout proxies proxy_protocol', unsupported()],
-  ['mqtt', unsupported('remove it, and connect MQTT devices through a bridge that is a NATS client')],
+  [
+    'mqtt',
+    unsupported(
+      'remove it, and link a nats-server as a leaf node, with mqtt { js_domain } naming the jetstream.domain of this server',
+    ),
+  ],
   ['leaf leafnodes', leafNodesOption],
   ['gateway', nested(gateway, (draft: OptionsDraft, position) => Object.assign(draft.gateway, { position }))],
   [
