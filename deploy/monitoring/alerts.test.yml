@@ -183,6 +183,36 @@ tests:
             exp_annotations:
               summary: 'Clients of consumer C of S get 50 messages again and again'
               runbook_url: docs/operations.md#messages-are-redelivered
+  - name: MillraceDeadLettersFailing
+    interval: 1m
+    input_series:
+      - {
+          series: 'millrace_consumer_dead_letters_failing{instance="n1", account="A", stream="S", consumer="C"}',
+          values: '1x10',
+        }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MillraceDeadLettersFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
+            exp_annotations:
+              summary: 'No stream stores the dead letters of consumer C of S'
+              runbook_url: docs/operations.md#dead-letters-are-not-stored
+  - name: MillraceOrderWindowAlmostFull
+    interval: 1m
+    input_series:
+      - {
+          series: 'millrace_consumer_order_window_ratio{instance="n1", account="A", stream="S", consumer="C"}',
+          values: '0.95x10',
+        }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MillraceOrderWindowAlmostFull
+        exp_alerts:
+          - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
+            exp_annotations:
+              summary: 'The order window of consumer C of S is 95% full'
+              runbook_url: docs/operations.md#an-order-window-is-full
   - name: MillraceMirrorFailing
     interval: 1m
     input_series:

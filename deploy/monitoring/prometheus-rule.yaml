@@ -120,6 +120,22 @@ spec:
           annotations:
             summary: Clients of consumer {{ $labels.consumer }} of {{ $labels.stream }} get {{ $value }} messages again and again
             runbook_url: docs/operations.md#messages-are-redelivered
+        - alert: MillraceDeadLettersFailing
+          expr: max by (account, stream, consumer) (millrace_consumer_dead_letters_failing) == 1
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: No stream stores the dead letters of consumer {{ $labels.consumer }} of {{ $labels.stream }}
+            runbook_url: docs/operations.md#dead-letters-are-not-stored
+        - alert: MillraceOrderWindowAlmostFull
+          expr: max by (account, stream, consumer) (millrace_consumer_order_window_ratio) > 0.9
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The order window of consumer {{ $labels.consumer }} of {{ $labels.stream }} is {{ $value | humanizePercentage }} full
+            runbook_url: docs/operations.md#an-order-window-is-full
         - alert: MillraceMirrorFailing
           expr: max by (account, stream, origin) (millrace_stream_origin_failing) == 1
           for: 5m

@@ -91,6 +91,20 @@ test('alerts of a single server: room, limits, consumers, mirrors and logins', a
     }
     await mustFire(prometheus, 'MillraceConsumerRedelivers');
 
+    // All messages have one key. Its first one has no stream for its dead letter, so the others fill the window.
+    const metadata = { 'millrace.order_by': 'subject', 'millrace.order_window': '5', 'millrace.dead_letter': 'dead' };
+    await jsm.consumers.add('FULL', { durable_name: 'queue', ack_policy: AckPolicy.Explicit, metadata });
+    const jobs = await (
+      await js.consumers.get('FULL', 'queue')
+    ).consume({
+      callback: (job) => {
+        job.term();
+      },
+    });
+    await mustFire(prometheus, 'MillraceDeadLettersFailing');
+    await mustFire(prometheus, 'MillraceOrderWindowAlmostFull');
+    await jobs.close();
+
     await jsm.streams.add({ name: 'COPY', mirror: { name: 'MISSING' } });
     await mustFire(prometheus, 'MillraceMirrorFailing');
 

@@ -283,6 +283,7 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
     metaLeader: () => ({ name: 'n1' }),
     metaRole: () => 'leader',
     apiCalls: () => ({ total: 7, errors: 1 }),
+    linearizableGets: () => ({ confirmed: 5, refused: 1, questions: 2 }),
     *streams() {
       for (const stream of given?.() ?? twoStreams()) {
         shown.set(stream.id, stream);

@@ -10,6 +10,12 @@ import { consumerLoad, loads, readiness, replicaLoad, sources, streamLoad, withM
 
 const AWKWARD = 'a "b"\\\nc€';
 
+const JOBS = {
+  delayed: 2,
+  order: { passedOver: 8, blockedKeys: 3, windowShare: 0.8, fullestKey: { key: AWKWARD, count: 6 } },
+  deadLetters: { waiting: 4, sent: 5, failed: 7, isFailing: true },
+};
+
 async function scrape(from = sources()): Promise<Exposed & { readonly text: string }> {
   let text = '';
   await withMonitoring(from, async (get) => {
@@ -48,7 +54,9 @@ const everything = sources({
             { kind: 'source', name: 'A', lag: 2, silentMs: 10, error: undefined },
             { kind: 'source', name: 'A', lag: 7, silentMs: undefined, error: 'stream not found' },
           ],
-          consumers: () => [consumerLoad(AWKWARD, { pending: 9, ackPending: 4, redelivered: 3, waiting: 2 })],
+          consumers: () => [
+            consumerLoad(AWKWARD, { pending: 9, ackPending: 4, redelivered: 3, waiting: 2, jobs: JOBS }),
+          ],
         }),
       }),
     ],
@@ -155,6 +163,31 @@ test('a consumer is stuck while messages wait and nothing is delivered or acknow
   assert.equal(await stuckSeconds(150, { pending: 0, deliveredSeq: 2, ackPending: 1 }), 0);
 });
 
+test('a job queue has series for its features, and the key that fills its window is named', async () => {
+  const exposed = await scrape(everything);
+  assert.equal(valueOf(exposed, 'millrace_consumer_fullest_key_messages', { key: AWKWARD }), 6);
+  assert.equal(valueOf(exposed, 'millrace_consumer_order_window_ratio'), 0.8);
+  assert.equal(valueOf(exposed, 'millrace_consumer_dead_messages'), 4);
+  assert.equal(valueOf(exposed, 'millrace_consumer_dead_letters_failing'), 1);
+  const replica = replicaLoad({ consumers: () => [consumerLoad('PLAIN')] });
+  const { text } = await scrape(sources({ loads: loads({ streams: () => [streamLoad('S', { replica })] }) }));
+  assert.doesNotMatch(text, /millrace_consumer_(dead|delayed|order|passed|blocked|fullest)/);
+});
+
+test('passing over a message is no progress of a consumer, and delivering it later is', async () => {
+  const surveyor = new Surveyor();
+  const stuckSeconds = async (atSeconds: number, deliveredSeq: number, passedOver: number): Promise<number> => {
+    const jobs = { ...JOBS, order: { ...JOBS.order, passedOver } };
+    const replica = replicaLoad({ consumers: () => [consumerLoad('C', { pending: passedOver, deliveredSeq, jobs })] });
+    const from = loads({ streams: () => [streamLoad('S', { id: 1, replica })] });
+    return (await surveyor.survey(from, atSeconds * 1000)).consumers[0]!.stuckSeconds;
+  };
+  assert.deepEqual(
+    [await stuckSeconds(0, 5, 4), await stuckSeconds(10, 6, 5), await stuckSeconds(20, 6, 4)],
+    [0, 10, 0],
+  );
+});
+
 test('10,000 streams make less than 1 MiB, and those in trouble and the busiest have series', async () => {
   const lastSeqs = new Map([['S7777', 0]]);
   const names = Array.from({ length: 10_000 }, (_, index) => `S${index}`);
@@ -194,7 +227,7 @@ test('long names do not make a scrape large', async () => {
       })),
     *streams() {
       for (let index = 0; index < 2_000; index++) {
-        const consumers = [consumerLoad(long)];
+        const consumers = [consumerLoad(long, { jobs: JOBS })];
         const origins = Array.from({ length: 100 }, (_, lag) => {
           return { kind: 'source' as const, name: `${long}${lag}`, lag, silentMs: 0, error: undefined };
         });

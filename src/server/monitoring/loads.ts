@@ -27,6 +27,8 @@ export interface LoadSources {
   /** Leader of the meta group. Undefined on a standalone server. */
   metaLeader(): { readonly name: string | undefined } | undefined;
   apiCalls(): { readonly total: number; readonly errors: number };
+  /** Counts since the start: direct gets that waited for the leader's index, and the questions for it. */
+  linearizableGets(): { readonly confirmed: number; readonly refused: number; readonly questions: number };
   /** This server's role in the meta group. */
   metaRole(): ReplicaRole | undefined;
   /** All streams of the cluster, by account and name. */
@@ -138,4 +140,34 @@ export interface ConsumerLoad {
   readonly maxAckPending: number;
   readonly deliveredSeq: number;
   readonly ackFloorSeq: number;
+  /** Undefined: the consumer has no job settings. */
+  readonly jobs?: JobLoad | undefined;
+}
+
+export interface JobLoad {
+  /** Messages that wait after a nak with a delay. */
+  readonly delayed: number;
+  /** Undefined: the consumer keeps no order by key. */
+  readonly order: OrderLoad | undefined;
+  /** Undefined: the consumer sends no dead letters. */
+  readonly deadLetters: DeadLetterLoad | undefined;
+}
+
+export interface OrderLoad {
+  /** Messages that wait for their key, and the number of these keys. */
+  readonly passedOver: number;
+  readonly blockedKeys: number;
+  /** Share of the window that passed-over messages take. */
+  readonly windowShare: number;
+  /** The key for which most messages wait. Undefined while the window has much room. */
+  readonly fullestKey: { readonly key: string; readonly count: number } | undefined;
+}
+
+export interface DeadLetterLoad {
+  /** Dead messages whose copy is not stored yet. */
+  readonly waiting: number;
+  /** Stored copies and failed attempts, since this server leads the consumer. */
+  readonly sent: number;
+  readonly failed: number;
+  readonly isFailing: boolean;
 }

@@ -7,6 +7,7 @@ import type { GroupId, GroupStatus, Role } from '../../raft/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
 import { contactProblem, replicaProblem } from './group-contact.ts';
+import { jobLoad } from './job-load.ts';
 import type {
   ConsumerLoad,
   FollowerLoad,
@@ -80,6 +81,8 @@ export function createLoadSources(parts: NodeParts): LoadSources {
       return role && ROLES[role];
     },
     apiCalls: () => running()?.service.api.totals() ?? { total: 0, errors: 0 },
+    linearizableGets: () =>
+      running()?.service.backend.confirmations.counts ?? { confirmed: 0, refused: 0, questions: 0 },
     streams: () => streamLoads(running(), () => parts.runtime.wallUs()),
     stream: (id) => {
       const jetStream = running();
@@ -201,5 +204,6 @@ function consumerLoad(info: ConsumerInfo, nowUs: number): ConsumerLoad {
     maxAckPending: config.maxAckPending,
     deliveredSeq: info.delivered.streamSeq,
     ackFloorSeq: info.ackFloor.streamSeq,
+    jobs: jobLoad(info),
   };
 }

@@ -49,9 +49,9 @@ export class Watch {
    * acknowledgement.
    */
   stuckSeconds(track: Track, load: ConsumerLoad): number {
-    const { pending, isPaused, deliveredSeq, ackFloorSeq, ackPending } = load;
-    // Grows with each new delivery and with each new acknowledgement.
-    const progress = 2 * deliveredSeq + ackFloorSeq - ackPending;
+    const { pending, isPaused, deliveredSeq, ackFloorSeq, ackPending, jobs } = load;
+    // Grows with each new delivery and with each new acknowledgement. Passing over a message is neither.
+    const progress = 2 * (deliveredSeq - (jobs?.order?.passedOver ?? 0)) + ackFloorSeq - ackPending;
     if (pending === 0 || isPaused) track.stuckSinceMs = undefined;
     else if (track.stuckSinceMs === undefined || track.progress !== progress) track.stuckSinceMs = this.#nowMs;
     track.progress = progress;

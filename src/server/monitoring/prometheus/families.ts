@@ -4,6 +4,7 @@
 import { CLUSTER_FAMILIES } from './cluster-families.ts';
 import { CONSUMER_FAMILIES } from './consumer-families.ts';
 import type { Family } from './family.ts';
+import { JOB_FAMILIES } from './job-families.ts';
 import { RUNTIME_FAMILIES } from './runtime-families.ts';
 import { SERVER_FAMILIES } from './server-families.ts';
 import { STORAGE_FAMILIES } from './storage-families.ts';
@@ -15,5 +16,6 @@ export const FAMILIES: readonly Family[] = [
   ...STORAGE_FAMILIES,
   ...STREAM_FAMILIES,
   ...CONSUMER_FAMILIES,
+  ...JOB_FAMILIES,
   ...RUNTIME_FAMILIES,
 ];

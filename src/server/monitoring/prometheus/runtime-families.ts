@@ -1,6 +1,6 @@
 /** Owns the metrics that the server measures while it runs: disk, Raft and the event loop. */
 import type { LatencyHistogram, ServerMetrics } from '../metrics.ts';
-import { single, type Family } from './family.ts';
+import { byWord, single, type Family } from './family.ts';
 
 function histogram(name: string, help: string, source: (metrics: ServerMetrics) => LatencyHistogram): Family {
   return {
@@ -68,6 +68,20 @@ export const RUNTIME_FAMILIES: readonly Family[] = [
     'millrace_api_errors_total',
     'JetStream API requests answered with an error.',
     ({ sources }) => sources.loads.apiCalls().errors,
+  ),
+  byWord('counter', 'millrace_linearizable_gets_total', {
+    help: "Direct gets that waited at a replica on this server for the leader's confirmation; refused ones got 503.",
+    label: 'outcome',
+    values: ({ sources }) => {
+      const { confirmed, refused } = sources.loads.linearizableGets();
+      return { confirmed, refused };
+    },
+  }),
+  single(
+    'counter',
+    'millrace_read_index_requests_total',
+    'Questions to the leader of a stream; one serves all linearizable gets that wait.',
+    ({ sources }) => sources.loads.linearizableGets().questions,
   ),
   histogram(
     'millrace_fsync_duration_seconds',

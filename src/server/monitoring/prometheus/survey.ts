@@ -21,6 +21,8 @@ const MAX_LEADERLESS_BYTES = 50 * 1024;
 const SERIES_BYTES = 56;
 const SERIES_PER_STREAM = 5;
 const SERIES_PER_CONSUMER = 5;
+const SERIES_FOR_ORDER = 3;
+const SERIES_FOR_DEAD_LETTERS = 4;
 /** If less than this is left, the search for more series that fit ends. */
 const SMALL_REST_BYTES = 2 * 1024;
 const MAX_ORIGINS = 20;
@@ -133,7 +135,7 @@ export class Surveyor {
     const shownConsumers = choose(consumers, MAX_CONSUMERS, MAX_CONSUMER_BYTES, ({ item }) => {
       const { stream, load, stuckSeconds } = item;
       const labels = `${streamLabels(stream)},${labelText([['consumer', load.name]])}`;
-      return { row: { labels, load, stuckSeconds }, bytes: seriesBytes(labels, SERIES_PER_CONSUMER) };
+      return { row: { labels, load, stuckSeconds }, bytes: consumerBytes(labels, load) };
     });
     totals.streamsWithoutSeries = streams.length - shownStreams.length;
     totals.consumersWithoutSeries = consumers.length - shownConsumers.length;
@@ -161,7 +163,7 @@ export class Surveyor {
     const track = this.#watch.consumer(of, load);
     const stuckSeconds = this.#watch.stuckSeconds(track, load);
     const waitsForAcks = load.maxAckPending > 0 && load.ackPending >= load.maxAckPending;
-    const weight = weightOf(track, stuckSeconds >= STUCK_AFTER_S || waitsForAcks);
+    const weight = weightOf(track, stuckSeconds >= STUCK_AFTER_S || waitsForAcks || isTroubledQueue(load));
     return { item: { stream, load, stuckSeconds }, track, weight, size: load.pending };
   }
 }
@@ -191,6 +193,10 @@ export function worstOrigins(origins: readonly OriginLoad[]): readonly OriginLoa
 
 export function isTroubled({ isOffline, keepsUp }: ReplicaLoad['followers'][number]): boolean {
   return isOffline || !keepsUp;
+}
+
+function isTroubledQueue({ jobs }: ConsumerLoad): boolean {
+  return jobs?.order?.fullestKey !== undefined || jobs?.deadLetters?.isFailing === true;
 }
 
 function isUnhealthy({ isHere, replica }: StreamLoad): boolean {
@@ -234,6 +240,14 @@ function streamLabels({ account, name }: StreamLoad): string {
 
 function seriesBytes(labels: string, count: number): number {
   return (Buffer.byteLength(labels) + SERIES_BYTES) * count;
+}
+
+function consumerBytes(labels: string, { jobs }: ConsumerLoad): number {
+  if (jobs === undefined) return seriesBytes(labels, SERIES_PER_CONSUMER);
+  const { order, deadLetters } = jobs;
+  const ofJobs = 1 + (order ? SERIES_FOR_ORDER : 0) + (deadLetters ? SERIES_FOR_DEAD_LETTERS : 0);
+  const ofKey = order?.fullestKey ? seriesBytes(`${labels},${labelText([['key', order.fullestKey.key]])}`, 1) : 0;
+  return seriesBytes(labels, SERIES_PER_CONSUMER + ofJobs) + ofKey;
 }
 
 function streamBytes(labels: string, replica: ReplicaLoad): number {
