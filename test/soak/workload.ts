@@ -19,7 +19,16 @@ const STREAMS: Readonly<Record<string, object>> = {
   CAPPED: { max_bytes: 64 * 1024, compression: 's2', allow_atomic: true },
   MEMORY: { storage: 'memory', max_msgs: 200 },
   JOBS: { retention: 'workqueue' },
-  BUCKET: { max_msgs_per_subject: 2, allow_direct: true, allow_msg_ttl: true, allow_rollup_hdrs: true },
+  BUCKET: {
+    max_msgs_per_subject: 2,
+    allow_direct: true,
+    allow_msg_ttl: true,
+    allow_rollup_hdrs: true,
+    metadata: { 'millrace.reads': 'linearizable' },
+  },
+  // Jobs whose key waits may come faster than they go, so the oldest ones are removed.
+  KEYED: { retention: 'workqueue', max_msgs: 500 },
+  DEAD: { max_msgs: 200, duplicate_window: SECOND_NS, metadata: { 'millrace.accept_dead_letters': 'true' } },
   COUNTERS: { allow_msg_counter: true, max_msgs_per_subject: 1 },
   TIMERS: { allow_msg_schedules: true, max_msgs_per_subject: 1 },
   MIRROR: { subjects: [], mirror: { name: 'CAPPED' }, max_msgs: 200 },
@@ -29,6 +38,16 @@ const READERS: Readonly<Record<string, object>> = {
   KEPT: {},
   JOBS: {},
   CAPPED: { max_deliver: 1, ack_wait: SECOND_NS / 10 },
+  KEYED: {
+    max_deliver: 3,
+    metadata: {
+      'millrace.order_by': 'subject',
+      'millrace.dead_letter': 'DEAD',
+      'millrace.nak_delay': '10ms,50ms',
+      'millrace.max_delayed': '100',
+      'millrace.release_after_disconnect': '50ms',
+    },
+  },
 };
 
 type Publish = readonly [subject: string, headers?: Readonly<Record<string, string>>];
@@ -69,6 +88,8 @@ export class Workload {
     const parts = [
       this.#publish(() => [`KEPT.${some(50)}`]).then(() => this.#read(this.#connection, 'KEPT', 'reader', '+ACK')),
       this.#publish(() => [`JOBS.${unique()}`]).then(() => this.#work()),
+      this.#publish(() => [`KEYED.${this.#rounds}.${some(3)}`]).then(() => this.#workByKey()),
+      this.#get(`BUCKET.key.${some(KEYS)}`),
       this.#publish(() => [`CAPPED.${some(20)}`]).then(() => this.#read(this.#connection, 'CAPPED', 'reader')),
       this.#publish(() => [`EXPIRING.${'x'.repeat(some(30))}${unique()}`, { 'Nats-Msg-Id': `id-${unique()}` }]),
       this.#publish(() => [`MEMORY.${unique()}`]),
@@ -97,6 +118,17 @@ export class Workload {
   async #work(): Promise<void> {
     if (this.#random.chance(0.2)) await this.#read(this.#connection, 'JOBS', 'reader', '-NAK');
     await this.#read(this.#connection, 'JOBS', 'reader', '+ACK');
+  }
+
+  /** Keys never return after their round. Some jobs fail, and some become dead letters. */
+  async #workByKey(): Promise<void> {
+    for (const answer of [this.#random.pick(['-NAK', '+TERM', '+ACK']), '+ACK', '+ACK']) {
+      await this.#read(this.#connection, 'KEYED', 'reader', answer);
+    }
+  }
+
+  async #get(key: string): Promise<void> {
+    await this.#connection.request(`$JS.API.DIRECT.GET.BUCKET.${key}`, '', { timeout: TIMEOUT_MS });
   }
 
   /** Pulls what is there, up to 50 messages, and answers each. */
@@ -133,7 +165,7 @@ export class Workload {
     return this.#request('CAPPED.second', 'two', { ...member(2), 'Nats-Batch-Commit': '1' });
   }
 
-  /** A client connects, watches the bucket, and leaves its subscription and its consumer behind. */
+  /** A client connects, watches the bucket, and leaves its subscription, its consumer and perhaps jobs behind. */
   async #visit(name: string): Promise<void> {
     const visitor = await connect({ servers: this.#url, name, reconnect: false });
     try {
@@ -141,6 +173,7 @@ export class Workload {
       const watcher = { deliver_policy: 'last_per_subject', filter_subject: 'BUCKET.key.*', ack_policy: 'none' };
       await this.#addConsumer('BUCKET', name, { ...watcher, inactive_threshold: SECOND_NS });
       await this.#read(visitor, 'BUCKET', name);
+      if (this.#random.chance(0.3)) await this.#read(visitor, 'KEYED', 'reader');
       if (this.#random.chance(0.1))
         await this.#api('STREAM.PURGE.BUCKET', { filter: `BUCKET.key.${this.#serial % KEYS}` });
     } finally {

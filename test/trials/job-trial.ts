@@ -146,7 +146,9 @@ class JobTrial {
     const { servers, processes, manager } = this.#parts;
     const finished = await this.#finished(finishedJobs);
     if (finished < finishedJobs) throw new Error(`the workers stand still after ${finished} jobs`);
-    console.log(`${finished} jobs finished; killing ${victim === 'workers' ? victim : `the leader of ${victim}`}`);
+    console.log(
+      `${Math.round(process.uptime())} s: ${finished} jobs finished; killing ${victim === 'workers' ? victim : `the leader of ${victim}`}`,
+    );
     if (victim === 'workers') {
       const workers = this.#random.pick(processes);
       await workers.kill();

@@ -10,7 +10,7 @@ import { waitFor } from '../harness/wait-for.ts';
 import { CONSUMER, JOB_STREAM, machineMs, type Job, type JournalLine } from './jobs.ts';
 
 const WORK_MS = 5;
-const PULL_MS = 1000;
+const PULL_MS = 2000;
 const RETRY_MS = 50;
 
 const [path, count, ...servers] = process.argv.slice(2);
@@ -35,11 +35,9 @@ async function work(worker: number): Promise<never> {
   const options = { servers, maxReconnectAttempts: -1, reconnectTimeWait: RETRY_MS, waitOnFirstConnect: true };
   const js = jetstream(await connect(options));
   const consumer = await waitFor('the consumer', () => js.consumers.get(JOB_STREAM, CONSUMER));
-  for (;;) {
-    // A pull fails if the leader changes.
-    const message = await consumer.next({ expires: PULL_MS }).catch(() => delay(RETRY_MS, null));
-    if (message !== null) await handle(worker, message);
-  }
+  for await (const message of await consumer.consume({ max_messages: 1, expires: PULL_MS }))
+    await handle(worker, message);
+  throw new Error('the client has stopped consuming');
 }
 
 process.on('disconnect', () => process.exit());

@@ -1,0 +1,117 @@
+/** Tests which reads share a question to the leader, and how long and how many of them wait. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeId } from '../../src/base/brand.ts';
+import type { GroupId, LogIndex } from '../../src/raft/index.ts';
+import { LeaderRoute, PATIENCE_MS } from '../../src/server/jetstream/leader-route.ts';
+import { MAX_WAITING_BYTES, ReadConfirmations } from '../../src/server/jetstream/requests/read-confirmations.ts';
+import { AppliedWaiters } from '../../src/stream/applied-waiters.ts';
+import type { StreamInstance } from '../../src/stream/index.ts';
+import { Random } from '../sim/random.ts';
+import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
+
+const GROUP = 7 as GroupId;
+
+/** A follower whose leader answers when the test says so. */
+class Follower {
+  readonly time = new VirtualTime();
+  readonly outcomes: string[] = [];
+  readonly questions: ((answer: Buffer) => void)[] = [];
+  leader: NodeId | undefined = 'n2' as NodeId;
+  hasReplica = true;
+  readonly #runtime = new SimulatedRuntime(this.time, new Random(1));
+  readonly #waiters = new AppliedWaiters(this.#runtime);
+  readonly #replica: Partial<StreamInstance> = {
+    whenApplied: (index, timeoutMs) => this.#waiters.wait(index, timeoutMs),
+  };
+  readonly #confirmations = new ReadConfirmations({
+    cluster: { serve: () => undefined, request: () => new Promise((resolve) => this.questions.push(resolve)) },
+    route: new LeaderRoute(
+      { node: 'n1' as NodeId, leaderOf: () => this.leader, isUp: () => true, onLeaderChange: () => undefined },
+      this.#runtime,
+    ),
+    runtime: this.#runtime,
+    replica: () => (this.hasReplica ? (this.#replica as StreamInstance) : undefined),
+  });
+
+  read(name: string, bytes = 0): void {
+    this.#confirmations.add(GROUP, { bytes, settle: (outcome) => this.outcomes.push(`${name} ${outcome}`) });
+  }
+
+  answer(question: number, index: number): Promise<void> {
+    const answer = Buffer.alloc(8);
+    answer.writeDoubleBE(index);
+    return this.#turn(() => this.questions[question]?.(answer));
+  }
+
+  apply(index: number): Promise<void> {
+    return this.#turn(() => {
+      this.#waiters.applied(index as LogIndex);
+    });
+  }
+
+  #turn(task: () => void): Promise<void> {
+    this.time.schedule(0, task);
+    return this.time.run(0);
+  }
+}
+
+test('waiting reads share one question, and reads that arrive after it share the next', async () => {
+  const follower = new Follower();
+  for (const name of ['a', 'b']) follower.read(name);
+  await follower.time.run(1);
+  for (const name of ['c', 'd']) follower.read(name);
+  await follower.answer(0, 5);
+  assert.deepEqual(follower.outcomes, [], 'the replica lacks entry 5');
+  await follower.apply(5);
+  assert.deepEqual(follower.outcomes, ['a confirmed', 'b confirmed']);
+  await follower.answer(1, 5);
+  assert.deepEqual(follower.outcomes.slice(2), ['c confirmed', 'd confirmed']);
+  await follower.time.run(2 * PATIENCE_MS);
+  assert.equal(follower.questions.length, 2);
+});
+
+test('a question without an answer is repeated, and its late answer only serves the reads before it', async () => {
+  const follower = new Follower();
+  follower.read('early');
+  await follower.time.run(1);
+  follower.read('late');
+  await follower.time.runUntil(() => follower.questions.length === 2, PATIENCE_MS);
+  await follower.answer(0, 0);
+  assert.deepEqual(follower.outcomes, ['early confirmed']);
+  await follower.answer(1, 0);
+  assert.deepEqual(follower.outcomes, ['early confirmed', 'late confirmed']);
+});
+
+test('without a leader each read is refused after its own time, and a new leader serves the others', async () => {
+  const follower = new Follower();
+  follower.leader = undefined;
+  follower.read('old');
+  await follower.time.run(PATIENCE_MS / 2);
+  follower.read('young');
+  await follower.time.run(PATIENCE_MS / 2);
+  assert.deepEqual(follower.outcomes, ['old refused']);
+  follower.leader = 'n3' as NodeId;
+  await follower.time.runUntil(() => follower.questions.length > 0, PATIENCE_MS);
+  await follower.answer(0, 0);
+  assert.deepEqual(follower.outcomes, ['old refused', 'young confirmed']);
+});
+
+test('a read beyond the limit of memory is refused at once, and answered reads free their room', async () => {
+  const follower = new Follower();
+  for (const name of ['a', 'b']) follower.read(name, MAX_WAITING_BYTES / 2);
+  assert.deepEqual(follower.outcomes, ['b refused']);
+  await follower.answer(0, 0);
+  follower.read('c', MAX_WAITING_BYTES / 2);
+  await follower.answer(1, 0);
+  assert.deepEqual(follower.outcomes, ['b refused', 'a confirmed', 'c confirmed']);
+});
+
+test('a replica that leaves the node while a read waits does not answer it', async () => {
+  const follower = new Follower();
+  follower.read('a');
+  await follower.answer(0, 5);
+  follower.hasReplica = false;
+  await follower.apply(5);
+  assert.deepEqual(follower.outcomes, ['a noReplica']);
+});
