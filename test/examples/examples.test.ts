@@ -24,6 +24,17 @@ const SHOWN: Readonly<Record<string, readonly (string | RegExp)[]>> = {
     'shop.currency is gone',
   ],
   'request-reply.ts': ['{"article":"bread","price":50}', '{"article":"cheese","price":60}', 'nobody tells the weather'],
+  'order-by-key.ts': [
+    "anna's payment failed, so her other steps wait",
+    'anna: pay, pack, ship',
+    'ben: pay, pack, ship',
+  ],
+  'dead-letters.ts': [
+    'mail.ben: "full mailbox", max_deliver at attempt 3',
+    'mail.nobody: "wrong address", term at attempt 1',
+  ],
+  'retries.ts': ['a worker dies in attempt 1', /^attempt 2 comes after \d+ ms$/, /^attempt 3 comes after \d+ ms$/],
+  'linearizable-reads.ts': ['features in force: reads', /^wrote 9, and read 9 through /],
 };
 
 let servers: Servers;

@@ -1,0 +1,49 @@
+/**
+ * Dead letters: the server copies a job that can't be done to another stream, with the reason.
+ *
+ *     npx tsx examples/dead-letters.ts
+ *     bin/millrace consumer redrive MAIL senders     # sends the dead letters back
+ */
+import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';
+import { connect } from '@nats-io/transport-node';
+
+const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
+const manager = await jetstreamManager(connection);
+
+// Only a stream that opts in receives dead letters.
+const { state } = await manager.streams.add({
+  name: 'UNDELIVERABLE',
+  subjects: ['undeliverable.>'],
+  metadata: { 'millrace.accept_dead_letters': 'true' },
+});
+await manager.streams.add({ name: 'MAIL', subjects: ['mail.*'], retention: RetentionPolicy.Workqueue });
+await manager.consumers.add('MAIL', {
+  durable_name: 'senders',
+  ack_policy: AckPolicy.Explicit,
+  max_deliver: 3,
+  // The copy of `mail.ben` has the subject `undeliverable.mail.ben`.
+  metadata: { 'millrace.dead_letter': 'undeliverable' },
+});
+
+const js = jetstream(connection);
+await js.publish('mail.anna', 'welcome');
+await js.publish('mail.ben', 'full mailbox');
+await js.publish('mail.nobody', 'wrong address');
+
+const senders = await js.consumers.get('MAIL', 'senders');
+const jobs = await senders.consume({
+  callback: (job) => {
+    if (job.subject === 'mail.anna') job.ack();
+    else if (job.subject === 'mail.ben')
+      job.nak(); // may work next time
+    else job.term(); // will never work
+  },
+});
+
+const reader = await js.consumers.get('UNDELIVERABLE', { opt_start_seq: state.last_seq + 1 });
+for await (const letter of await reader.fetch({ max_messages: 2 })) {
+  const header = (name: string): string | undefined => letter.headers?.get(`Millrace-Dead-${name}`);
+  console.log(`${header('Subject')}: "${letter.string()}", ${header('Reason')} at attempt ${header('Deliveries')}`);
+}
+await jobs.close();
+await connection.close();

@@ -1,0 +1,50 @@
+/**
+ * Order by key: several workers share the steps of all orders. The steps of one order run one after the other, and an
+ * order that fails holds up no other one.
+ *
+ *     npx tsx examples/order-by-key.ts
+ */
+import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';
+import { connect } from '@nats-io/transport-node';
+
+const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
+const manager = await jetstreamManager(connection);
+
+await manager.streams.add({ name: 'STEPS', subjects: ['steps.*.*'], retention: RetentionPolicy.Workqueue });
+const { config } = await manager.consumers.add('STEPS', {
+  durable_name: 'workers',
+  ack_policy: AckPolicy.Explicit,
+  // The key is the second token of `steps.<order>.<step>`.
+  metadata: { 'millrace.order_by': 'tokens:2' },
+});
+// Other servers store the setting and ignore it.
+if (config.metadata?.['_millrace.active']?.includes('order_by') !== true) throw new Error('the server keeps no order');
+
+const js = jetstream(connection);
+const orders = { anna: [] as string[], ben: [] as string[] };
+const steps = ['pay', 'pack', 'ship'];
+for (const order of Object.keys(orders)) for (const step of steps) await js.publish(`steps.${order}.${step}`);
+
+let open = Object.keys(orders).length * steps.length;
+
+async function work(): Promise<void> {
+  const consumer = await js.consumers.get('STEPS', 'workers');
+  while (open > 0) {
+    const job = await consumer.next({ expires: 1000 });
+    if (job === null) continue;
+    const [, order, step] = job.subject.split('.') as [string, keyof typeof orders, string];
+    if (job.subject === 'steps.anna.pay' && job.info.deliveryCount === 1) {
+      console.log("anna's payment failed, so her other steps wait");
+      job.nak(200);
+      continue;
+    }
+    orders[order].push(step);
+    open -= 1;
+    // The acknowledgement frees the key for the next step.
+    await job.ackAck();
+  }
+}
+
+await Promise.all([work(), work(), work()]);
+for (const [order, done] of Object.entries(orders)) console.log(`${order}: ${done.join(', ')}`);
+await connection.close();
