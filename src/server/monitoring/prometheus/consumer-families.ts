@@ -24,7 +24,7 @@ export const CONSUMER_FAMILIES: readonly Family[] = [
   single(
     'gauge',
     'millrace_consumers_stuck',
-    'Consumers with undelivered messages that have made no progress for a minute.',
+    'Consumers with unprocessed messages that have made no progress for a minute.',
     ({ survey }) => survey.totals.stuckConsumers,
   ),
   perConsumer('millrace_consumer_pending_messages', 'Messages not delivered yet.', ({ load }) => load.pending),
