@@ -1,0 +1,107 @@
+/**
+ * `npm run bench:workload`: latencies and costs of an application's load (application-load.ts), on fresh clusters in
+ * alternation. The counts for each message are steady where times are not. bench/README.md has the options.
+ */
+import { readFile } from 'node:fs/promises';
+import { parseArgs } from 'node:util';
+import { startServers, type ServerOptions, type ServerProcess } from '../test/harness/server-process.ts';
+import { ApplicationLoad, type LoadPlan } from './application-load.ts';
+import { median } from './contest.ts';
+
+const { values } = parseArgs({
+  options: {
+    rates: { type: 'string', default: '200,1000,4000' },
+    streams: { type: 'string', default: '10' },
+    nodes: { type: 'string', default: '3' },
+    warm: { type: 'string', default: '20' },
+    seconds: { type: 'string', default: '10' },
+  },
+});
+const { PEER, BASE, ALWAYS = '1', RUNS = '5' } = process.env;
+
+const COLUMNS = ['ack p50', 'ack p99', 'deliv p50', 'deliv p99', 'cores', 'MiB', 'µs/msg', 'writes/msg', 'syncs/msg'];
+
+type Contestant = readonly [label: string, options: Omit<ServerOptions, 'nodes'>];
+
+function contestants(): Contestant[] {
+  const all: Contestant[] = [['millrace', {}]];
+  if (BASE !== undefined) all.push(['base', { binary: BASE }]);
+  if (PEER !== undefined) all.push(['peer', { binary: PEER }]);
+  if (PEER !== undefined && ALWAYS !== '0') all.push(['always', { binary: PEER, jetstream: 'sync_interval: always' }]);
+  return all;
+}
+
+async function sumOf(nodes: readonly ServerProcess[], of: (node: ServerProcess) => Promise<number>): Promise<number> {
+  return (await Promise.all(nodes.map(of))).reduce((sum, each) => sum + each);
+}
+
+async function writeCalls({ pid }: ServerProcess): Promise<number> {
+  return Number(/syscw: (\d+)/.exec(await readFile(`/proc/${pid}/io`, 'utf8'))?.[1]);
+}
+
+/** NaN for the reference server, which has no such metric. */
+async function syncs({ monitorPort }: ServerProcess): Promise<number> {
+  const metrics = await (await fetch(`http://127.0.0.1:${monitorPort}/metrics`)).text();
+  return Number(/^millrace_fsync_duration_seconds_count\S* (\d+)/m.exec(metrics)?.[1]);
+}
+
+/** Returns the 50th and the 99th percentile. */
+function spread(latencies: number[]): number[] {
+  latencies.sort((a, b) => a - b);
+  return [0.5, 0.99].map((share) => latencies[Math.floor(latencies.length * share)]!);
+}
+
+/** Returns a value for each of `COLUMNS`. */
+async function measure([, options]: Contestant, plan: LoadPlan): Promise<number[]> {
+  const servers = await startServers({ ...options, nodes: Number(values.nodes) });
+  const { nodes } = servers;
+  const cpuSeconds = (): Promise<number> => sumOf(nodes, (node) => node.cpuSeconds());
+  try {
+    const load = await ApplicationLoad.prepare(servers, plan);
+    await load.run(Number(values.warm));
+    const before = {
+      syncs: await sumOf(nodes, syncs),
+      writes: await sumOf(nodes, writeCalls),
+      cpu: await cpuSeconds(),
+    };
+    const startMs = performance.now();
+    const { acks, deliveries } = await load.run(Number(values.seconds));
+    const cpu = (await cpuSeconds()) - before.cpu;
+    const cores = (cpu * 1000) / (performance.now() - startMs);
+    const mib = (await sumOf(nodes, (node) => node.residentBytes())) / nodes.length / 2 ** 20;
+    const costs = [
+      cpu * 1e6,
+      (await sumOf(nodes, writeCalls)) - before.writes,
+      (await sumOf(nodes, syncs)) - before.syncs,
+    ];
+    load.close();
+    return [...spread(acks), ...spread(deliveries), cores, mib, ...costs.map((cost) => cost / acks.length)];
+  } finally {
+    await servers.stop('SIGKILL');
+  }
+}
+
+function row(label: string, cells: readonly string[]): string {
+  return label.padEnd(26) + cells.map((cell) => cell.padStart(11)).join('');
+}
+
+function shown(value: number): string {
+  return Number.isNaN(value) ? '' : value.toFixed(value < 10 ? 2 : value < 100 ? 1 : 0);
+}
+
+for (const rate of values.rates.split(',').map(Number)) {
+  const plan = { rate, streams: Number(values.streams) };
+  const all = contestants().map((contestant) => ({ contestant, runs: [] as number[][] }));
+  for (let round = 0; round < Number(RUNS); round++) {
+    for (const { contestant, runs } of all) runs.push(await measure(contestant, plan));
+  }
+  console.log(row(`${rate}/s, ${plan.streams} streams`, COLUMNS));
+  for (const { contestant, runs } of all) {
+    console.log(
+      row(
+        contestant[0],
+        COLUMNS.map((_, column) => shown(median(runs.map((run) => run[column]!)))),
+      ),
+    );
+  }
+}
