@@ -1,6 +1,9 @@
 /**
  * Owns the frames that wait to be sent on one stream. It combines frames into packets, and holds back what the stream
  * can't accept yet.
+ *
+ * gRPC writes one packet after the other, and each takes a turn of the event loop. So while a packet is being written,
+ * frames gather for the next one: a busy node that made a packet of each would queue them faster than they leave.
  */
 import type { Runtime } from '../base/runtime.ts';
 import { encodePacket } from './wire.ts';
@@ -53,7 +56,7 @@ export class Outbox {
     this.#kinds.push(kind);
     this.#bodies.push(body);
     this.#queuedBytes += bytes;
-    if (!this.#flushDue && this.#writingBytes < WRITE_AHEAD_BYTES) {
+    if (!this.#flushDue && this.#mayWrite) {
       this.#flushDue = true;
       this.#runtime.soon(this.#flush);
     }
@@ -68,7 +71,7 @@ export class Outbox {
 
   /** Sends the queued frames now, without waiting for the end of the turn. */
   flushNow(): void {
-    this.#flush();
+    while (this.#head < this.#bodies.length && this.#writingBytes < WRITE_AHEAD_BYTES) this.#writeNext();
   }
 
   close(): void {
@@ -79,16 +82,22 @@ export class Outbox {
     this.#queuedBytes = 0;
   }
 
+  get #mayWrite(): boolean {
+    return this.#writingBytes === 0 || (this.#queuedBytes >= PACKET_BYTES && this.#writingBytes < WRITE_AHEAD_BYTES);
+  }
+
   readonly #flush = (): void => {
     this.#flushDue = false;
-    while (this.#head < this.#bodies.length && this.#writingBytes < WRITE_AHEAD_BYTES) {
-      let end = this.#head;
-      let bytes = 0;
-      do bytes += this.#bodies[end++]!.length;
-      while (end < this.#bodies.length && bytes + this.#bodies[end]!.length <= PACKET_BYTES);
-      this.#writePacket(end);
-    }
+    while (this.#head < this.#bodies.length && this.#mayWrite) this.#writeNext();
   };
+
+  #writeNext(): void {
+    let end = this.#head;
+    let bytes = 0;
+    do bytes += this.#bodies[end++]!.length;
+    while (end < this.#bodies.length && bytes + this.#bodies[end]!.length <= PACKET_BYTES);
+    this.#writePacket(end);
+  }
 
   /** Writes the frames `[#head, end)` as one packet. */
   #writePacket(end: number): void {
