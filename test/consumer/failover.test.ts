@@ -312,8 +312,24 @@ test('the times of the last delivery and ack outlast a change of leader and a re
   group.failOver({ lose: false, to: 1 });
   assert.deepEqual(times(), [true, false]);
   group.ack(sent!.reply);
-  await group.run(20);
+  await group.run(150);
   await group.restart(2);
   group.failOver({ lose: false, to: 2 });
   assert.deepEqual(times(), [true, true]);
+});
+
+test('a plain ack is recorded within 150 ms, and a confirmed ack at once together with the plain ones before it', async () => {
+  const group = await groupWith({}, 3, { replicas: 3 });
+  group.pull({ batch: 3 });
+  const [first, second, third] = await group.run(20);
+  group.ack(first!.reply);
+  await group.run(150 + 10);
+  group.failOver({ lose: true });
+  assert.equal(group.info().ackFloor.streamSeq, 1);
+  await group.run(20);
+  group.ack(second!.reply);
+  group.ack(third!.reply, '+ACK', 'answer');
+  await group.run(10);
+  group.failOver({ lose: true });
+  assert.equal(group.info().ackFloor.streamSeq, 3);
 });

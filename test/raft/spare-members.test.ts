@@ -46,11 +46,11 @@ test('a leader of five sends each entry at once to two members', () => {
   assert.deepEqual(inFlight(cluster), ['n2: b', 'n3: b']);
 });
 
-test('a leader with few entries sends each of them to all members', () => {
+test('a leader with few entries holds them back as well, because other groups of its node share the frame', () => {
   const cluster = busyGroup();
   cluster.advance(DEFAULT_LIMITS.holdMs);
   cluster.proposeToHold('n1', 'b');
-  assert.deepEqual(inFlight(cluster), ['n2: b', 'n3: b']);
+  assert.deepEqual(inFlight(cluster), ['n2: b']);
 });
 
 test('the spare member makes the commit if the needed one stalls, and gets the next entries at once', () => {

@@ -2,13 +2,15 @@
 import type { Advisory } from '../advisories.ts';
 import type { DeliveryTarget } from '../types.ts';
 
-/**
- * Times within which progress is recorded. Ordinary progress waits a little, so that more of it fits into one entry. If
- * it is lost, messages are redelivered.
- */
+/** Recording delay for progress that a client may soon depend on. More of it fits into one entry after a short wait. */
 export const RECORD_MS = 4;
-/** Recording delay for deliveries without acks, where frequent entries would slow down a replay. */
+/** Recording delay for many deliveries without acks, where frequent entries would slow down a replay. */
 export const RECORD_UNACKED_MS = 20;
+/**
+ * Recording delay for deliveries and plain acks, which no client waits for. If they are lost, messages are redelivered.
+ * From this delay on, the recorder may wait up to 100 ms longer, to save the entry a sync of its own.
+ */
+export const RECORD_LAZILY_MS = 50;
 /**
  * Recording delay for ended pull requests. If the record is lost, the next leader notifies clients that no longer wait.
  */

@@ -5,7 +5,8 @@
  */
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import { RECORD_MS } from '../core/effects.ts';
+import { atMoment, nextMoment } from '../../base/shared-moments.ts';
+import { RECORD_LAZILY_MS, RECORD_MS } from '../core/effects.ts';
 import { ByteWriter } from '../state/compact-bytes.ts';
 import { PROGRESS_VERSION, SWEEP_ID, type ProgressLog } from '../state/progress-log.ts';
 
@@ -14,6 +15,8 @@ import { PROGRESS_VERSION, SWEEP_ID, type ProgressLog } from '../state/progress-
  * both.
  */
 const RIDE_ALONG_MS = 2;
+/** Progress that no client waits for, and that no entry of messages took along, is recorded at multiples of this. */
+const MOMENT_MS = 100;
 /** Progress beyond this size goes into the next entry. */
 const MAX_ENTRY_BYTES = 512 * 1024;
 
@@ -65,6 +68,8 @@ export class ProgressRecorder implements ProgressSink {
   #waitersInFlight: Waiter[] = [];
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
+  /** The earliest time requested for the progress in `#dirty`. The timer may be later. */
+  #dueMs = Infinity;
   #urgent = false;
   #urgentInFlight = false;
   #closed = false;
@@ -178,11 +183,8 @@ export class ProgressRecorder implements ProgressSink {
 
   /** An entry of messages is about to be proposed: progress that is due soon is proposed with it. */
   rideAlong(): void {
-    if (this.#busy || this.#timerAtMs - this.#nowMs() > RIDE_ALONG_MS) return;
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    this.#timerAtMs = Infinity;
-    this.#flush();
+    if (this.#busy || this.#dueMs === Infinity) return;
+    if (this.#dueMs - this.#runtime.monotonicMs() <= RIDE_ALONG_MS) this.#flush();
   }
 
   canProposeAgain(): void {
@@ -197,15 +199,17 @@ export class ProgressRecorder implements ProgressSink {
   }
 
   #flushAfter(delayMs: number): void {
-    const atMs = this.#nowMs() + delayMs;
-    if (this.#urgent || this.#closed || atMs >= this.#timerAtMs) return;
+    if (this.#urgent || this.#closed) return;
+    const runtime = this.#runtime;
+    const dueMs = runtime.monotonicMs() + delayMs;
+    this.#dueMs = Math.min(this.#dueMs, dueMs);
+    if (dueMs >= this.#timerAtMs) return;
+    const isLazy = delayMs >= RECORD_LAZILY_MS;
+    const atMs = isLazy ? nextMoment(runtime, MOMENT_MS, delayMs) : dueMs;
+    if (atMs >= this.#timerAtMs) return;
     this.#timer?.cancel();
     this.#timerAtMs = atMs;
-    this.#timer = this.#runtime.after(delayMs, () => {
-      this.#timer = undefined;
-      this.#timerAtMs = Infinity;
-      this.#flush();
-    });
+    this.#timer = isLazy ? atMoment(runtime, atMs, this.#flush) : runtime.after(delayMs, this.#flush);
   }
 
   /** Proposes an entry at the end of this turn of the event loop, so that it contains all acks of the turn. */
@@ -213,12 +217,13 @@ export class ProgressRecorder implements ProgressSink {
     if (this.#urgent) return;
     this.#urgent = true;
     if (this.#busy) return;
-    this.#runtime.defer(() => {
-      this.#flush();
-    });
+    this.#runtime.defer(this.#flush);
   }
 
-  #flush(): void {
+  readonly #flush = (): void => {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#timerAtMs = this.#dueMs = Infinity;
     if (this.#busy || this.#closed) return;
     this.#urgentInFlight = this.#urgent;
     this.#urgent = false;
@@ -230,7 +235,7 @@ export class ProgressRecorder implements ProgressSink {
     }
     this.#busy = true;
     this.#send(body);
-  }
+  };
 
   #build(): Buffer | undefined {
     const writer = this.#writer;

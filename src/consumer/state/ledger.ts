@@ -4,7 +4,7 @@
  * here as well, because they end together with their message.
  */
 import type { TimestampUs } from '../../base/brand.ts';
-import { RECORD_MS, RECORD_UNACKED_MS, type Effects } from '../core/effects.ts';
+import { RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, type Effects } from '../core/effects.ts';
 import type { Surroundings } from '../core/surroundings.ts';
 import { HeldDeliveries } from '../delivery/held-deliveries.ts';
 import { RedeliveryQueue } from '../delivery/redelivery.ts';
@@ -15,6 +15,8 @@ import { isConfirmedByFlow, UnconfirmedDeliveries } from './unconfirmed-deliveri
 
 /** If a delivery was held longer than this, the later start of its ack wait is recorded. */
 const NOTED_HOLD_MS = 20;
+/** This many deliveries and acks are recorded soon, so that applying their entry takes little time. */
+const MANY_STEPS = 512;
 /** Added to every deadline: a timer may fire up to a millisecond early, but a redelivery must never be early. */
 export const SLACK_MS = 1;
 
@@ -33,6 +35,8 @@ export class Ledger {
   onEnded: ((seq: number) => void) | undefined;
   /** Called for each message that is marked dead. */
   onDead: ((seq: number) => void) | undefined;
+  /** Deliveries and acks in `log`. */
+  #steps = 0;
   readonly #unconfirmed: UnconfirmedDeliveries | undefined;
   readonly #stream: Surroundings['stream'];
   readonly #effects: Effects;
@@ -74,7 +78,7 @@ export class Ledger {
 
   /** Notes a first delivery. `messageUs`: when the message was stored. */
   deliver(seq: number, nowMs: number, messageUs: TimestampUs): void {
-    const known = !this.log.empty;
+    const known = this.#countStep();
     this.state.deliver(seq, nowMs, messageUs);
     if (this.#unconfirmed !== undefined) {
       this.#unconfirmed.add(seq, nowMs);
@@ -99,7 +103,7 @@ export class Ledger {
 
   /** Notes a further attempt for `seq`, which must be at the head of the redelivery queue. */
   redeliver(seq: number, attempts: number, nowMs: number): void {
-    const known = !this.log.empty;
+    const known = this.#countStep();
     this.redelivery.take(seq);
     this.state.redeliver(seq, nowMs);
     this.log.redeliver(seq, nowMs);
@@ -109,10 +113,10 @@ export class Ledger {
   /** Notes that message `seq` is done. Returns false if it was done before. */
   finish(seq: number): boolean {
     if (!this.state.finish(seq)) return false;
-    const known = !this.log.empty;
+    const known = this.#countStep();
     this.log.finish(seq);
     this.redelivery.delete(seq);
-    if (!known) this.#noted();
+    if (!known) this.#notedPlainStep();
     this.onEnded?.(seq);
     return true;
   }
@@ -122,7 +126,7 @@ export class Ledger {
     this.redelivery.deleteThrough(seq, this.state.pending);
     this.state.finishThrough(consumerSeq, seq);
     this.log.finishThrough(consumerSeq, seq);
-    this.#noted();
+    this.#notedPlainStep();
   }
 
   /** Notes that message `seq` used up its delivery attempts, and reports it. */
@@ -242,7 +246,7 @@ export class Ledger {
 
   /** `known`: earlier changes already wait to be recorded, and this one is recorded with them. */
   #delivered(attempts: number, nowMs: number, known: boolean): void {
-    if (!known) this.#noted();
+    if (!known) this.#notedPlainStep();
     if (this.state.config.ackPolicy !== 'none') this.#expectAck(nowMs + this.ackWaitMs(attempts));
   }
 
@@ -252,10 +256,25 @@ export class Ledger {
     if (this.ackSearch !== undefined) this.ackSearch.nextMs = Math.min(this.ackSearch.nextMs, deadlineMs + SLACK_MS);
   }
 
-  /** A change was noted. If delivery removes messages from the stream, it should be recorded soon. */
+  /** Counts a step that is about to be noted. Returns true if it will be recorded in time with earlier ones. */
+  #countStep(): boolean {
+    const isFirst = this.log.empty;
+    this.#steps = isFirst ? 1 : this.#steps + 1;
+    return !isFirst && this.#steps !== MANY_STEPS;
+  }
+
+  /** A change was noted. */
   #noted(): void {
-    const isUrgent = this.state.config.ackPolicy !== 'none' || !this.#staysStored();
-    this.#effects.record(isUrgent ? RECORD_MS : RECORD_UNACKED_MS);
+    const isReplay = this.state.config.ackPolicy === 'none' && this.#staysStored();
+    this.#effects.record(isReplay ? RECORD_UNACKED_MS : RECORD_MS);
+  }
+
+  /** A delivery or an ack was noted. Its record matters soon if it removes a message, frees a key, or ends a window. */
+  #notedPlainStep(): void {
+    const { jobs, ackPolicy } = this.state.config;
+    const isAwaited = !this.#staysStored() || jobs !== undefined || ackPolicy === 'flow_control';
+    if (isAwaited || this.#steps >= MANY_STEPS) this.#noted();
+    else this.#effects.record(RECORD_LAZILY_MS);
   }
 
   /** True if delivered messages stay in the stream. */

@@ -48,7 +48,7 @@ export class Effects {
   /** Remove the stored mark that this replica is repairing. */
   repaired = false;
   restartElectionTimer = false;
-  /** Step `holdTimeout` after this delay. */
+  /** Step `holdTimeout` within this time. */
   holdTimerMs: number | undefined;
   /** Role, leader, membership, readiness, repairing or hibernation changed. */
   statusChanged = false;

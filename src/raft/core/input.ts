@@ -148,7 +148,7 @@ export interface CoreLimits {
   readonly windowBytes: number;
   /** A learner that lacks at most this many entries may become a voter. */
   readonly catchUpEntries: number;
-  /** Entries for a spare member are held until its previous ones were sent this long ago, or up to this many bytes. */
+  /** Entries for a spare member are held for this long at most, and up to this many bytes. */
   readonly holdMs: number;
   readonly maxHeldBytes: number;
 }

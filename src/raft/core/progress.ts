@@ -58,8 +58,6 @@ export class Progress {
   ignoreRoundsBefore = 0;
   /** True if the latest commit was made without this member. */
   isSpare = false;
-  /** When the member was last sent entries. */
-  sentAt = Number.NEGATIVE_INFINITY;
   /** Bytes of new entries that the leader holds back, to send them together. */
   heldBytes = 0;
 

@@ -3,9 +3,9 @@
  * requests to load old entries or send a checkpoint.
  *
  * A commit needs only a majority, and a small entry costs a member as much as a large one: a message, a sync and a
- * reply. So a member without which the latest commit was made is *spare*, and gets entries at most once per `holdMs`.
- * If a needed member stalls or fails, the spare one makes the commit after that time, and the two change places. A
- * group with fewer entries than one per `holdMs` holds nothing back.
+ * reply. So a member without which the latest commit was made is *spare*, and gets entries once per `holdMs`, at a
+ * moment that all groups of the node share. If a needed member stalls or fails, the spare one makes the commit after
+ * that time, and the two change places.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { AppendEntries } from '../messages.ts';
@@ -50,16 +50,15 @@ export class Replicator {
 
   /** Sends the entries that were just appended for `records`, or holds them back from spare members. */
   replicateOrHold(records: readonly Buffer[], effects: Effects): void {
-    const { log, limits, now } = this.#member;
+    const { log, limits } = this.#member;
     let bytes = 0;
     for (const record of records) bytes += record.length;
     for (const [node, progress] of this.#peers) {
-      const remainingMs = progress.sentAt + limits.holdMs - now;
       const lacksNoOthers = progress.heldBytes > 0 || progress.nextIndex + records.length > log.lastIndex;
-      const isWorthHolding = remainingMs > 0 && progress.heldBytes + bytes <= limits.maxHeldBytes;
+      const isWorthHolding = progress.heldBytes + bytes <= limits.maxHeldBytes;
       if (progress.isSpare && progress.state.kind === 'replicate' && lacksNoOthers && isWorthHolding) {
         progress.heldBytes += bytes;
-        if (!this.#holdTimerRuns) effects.holdTimerMs = remainingMs;
+        if (!this.#holdTimerRuns) effects.holdTimerMs = limits.holdMs;
         this.#holdTimerRuns = true;
       } else {
         this.replicate(node, progress, effects);
@@ -150,7 +149,6 @@ export class Replicator {
     if (entries.length === 0) return;
     let bytes = 0;
     for (const entry of entries) bytes += entry.record.length;
-    progress.sentAt = this.#member.now;
     progress.sent(entries[entries.length - 1]!.index, bytes);
   }
 

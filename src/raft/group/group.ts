@@ -6,6 +6,7 @@ import { clearArray } from '../../base/collections.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { isCorruption } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
+import { atMoment, nextMoment } from '../../base/shared-moments.ts';
 import type { Action, Actions } from './actions.ts';
 import { Applier } from './applier.ts';
 import { GroupCheckpoints } from './checkpoints/group-checkpoints.ts';
@@ -362,9 +363,10 @@ export class Group implements HandledGroup, UpkeptGroup {
     }
   }
 
-  #startHoldTimer(delayMs: number): void {
+  #startHoldTimer(withinMs: number): void {
+    const { runtime } = this.#host;
     this.#effects.holdTimerMs = undefined;
-    this.#host.runtime.after(delayMs, () => {
+    atMoment(runtime, nextMoment(runtime, withinMs), () => {
       this.step({ kind: 'holdTimeout' });
     });
   }
