@@ -146,6 +146,8 @@ export const TRAFFIC = {
   relayedAcks: 5,
   /** A client waits for the leader of a stream. */
   awaitedStream: 6,
+  /** An operator chooses the next leader of a stream. */
+  chosenLeader: 7,
 } as const;
 export type TrafficKind = (typeof TRAFFIC)[keyof typeof TRAFFIC];
 

@@ -366,6 +366,10 @@ class StreamConsumers implements ConsumerSet {
     return this.#registry.concernedBy(subject);
   }
 
+  get deliveriesInTerm(): number {
+    return this.#term?.deliveries ?? 0;
+  }
+
   consumerCount(): number {
     return this.#registry.size;
   }

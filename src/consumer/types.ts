@@ -320,6 +320,8 @@ export interface ConsumerSet extends StreamExtension {
    */
   settled(work: ConsumerWork): Promise<void> | undefined;
 
+  /** Messages that all consumers have delivered since this node became the leader; 0 on a follower. */
+  readonly deliveriesInTerm: number;
   /** True if this node leads the stream and isn't handing over leadership: clients' messages should be handled here. */
   readonly serving: boolean;
   /**

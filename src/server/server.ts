@@ -344,7 +344,10 @@ export class Server {
         services.answerOwn(subject, respond);
       },
       systemAccount: this.#state.options.security.systemAccount,
-      running: () => this.#node && { cluster: this.#node.cluster, rescue: this.#node.service.rescue },
+      running: () => {
+        const node = this.#node;
+        return node && { cluster: node.cluster, rescue: node.service.rescue, balancer: node.service.balancer };
+      },
       drain: () => {
         if (!this.#state.lameDuck) void this.lameDuck().then(this.#parts.drained);
       },
@@ -409,6 +412,7 @@ export class Server {
   }
 
   async #transferLeaderships(): Promise<void> {
+    this.#node?.service.balancer.declineLeaderships();
     const groups = [...(this.#cluster?.host.groups() ?? [])].filter(({ status }) => status.role === 'leader');
     await Promise.all(groups.map((group) => group.transferLeadership()));
   }
@@ -429,6 +433,7 @@ export class Server {
     await this.#frontEnd.closeOnceAnswered();
     this.#webSocket?.close();
     await node?.service.publishesAnswered();
+    await node?.service.acksRecorded();
     await this.#routing.router.lateReplies?.settled();
     this.#leafNodes?.close();
     if (node !== undefined) {

@@ -239,6 +239,10 @@ export class FakeNode implements ApiBackend {
     return Promise.resolve(true);
   }
 
+  operatorChoosesLeader(): void {
+    // No leader moves by itself here.
+  }
+
   announce(account: string, stream: string, action: string): void {
     this.#cluster.announced.push(`${account} ${stream} ${action}`);
   }

@@ -72,6 +72,7 @@ test('all options of a JetStream cluster node are read', () => {
     sync: 'always',
     strict: false,
     uniqueTag: undefined,
+    balanceLeaders: true,
     encryption: undefined,
     limits: {
       maxAckPending: 10,

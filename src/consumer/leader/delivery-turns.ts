@@ -36,6 +36,8 @@ export interface Delivering {
 export type Leadership = Pick<ExtensionHost, 'hasLeaderLease' | 'readBarrier'>;
 
 export class DeliveryTurns {
+  /** Messages delivered in all turns so far. */
+  delivered = 0;
   readonly #runtime: Runtime;
   readonly #leadership: Leadership;
   #ring: Delivering[] = [];
@@ -145,6 +147,7 @@ export class DeliveryTurns {
       bytes -= SLICE_BYTES - budget.bytes;
       if (more) this.#again(consumer);
     }
+    this.delivered += TURN_MESSAGES - messages;
     if (at < ring.length) this.#ring = [...ring.slice(at), ...this.#ring];
     if (this.#ring.length > 0) this.#schedule();
   }

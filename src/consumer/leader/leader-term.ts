@@ -171,6 +171,10 @@ export class LeaderTerm {
     return work === 'deliveries' ? this.recorder.isAwaited : !this.recorder.isIdle;
   }
 
+  get deliveries(): number {
+    return this.#turns.delivered;
+  }
+
   /** Finds replicated and direct consumers. */
   find(name: string): Consumer | undefined {
     const member = this.#services.registry.get(name) ?? this.#direct.get(name);

@@ -15,7 +15,7 @@ import type {
   StreamAssignment,
 } from '../../cluster/index.ts';
 import type { ConsumerSet } from '../../consumer/index.ts';
-import type { GroupId, LogIndex } from '../../raft/index.ts';
+import type { GroupId, LogIndex, Term } from '../../raft/index.ts';
 import type { OriginInfo } from '../../sourcing/index.ts';
 import type { StreamInstance } from '../../stream/index.ts';
 import type { AccountJetStreamOptions } from '../config/index.ts';
@@ -185,6 +185,9 @@ export interface ApiBackend {
    * as `restoring`, and is deleted if the restore fails. Only for the leader of the meta group.
    */
   receiveArchive(assignment: StreamAssignment, restore: RestoreRequest): string;
+
+  /** This node leads the stream in `term`, and steps down on request. The load of nodes must not undo that. */
+  operatorChoosesLeader(assignment: StreamAssignment, term: Term): void;
 
   /** Publishes an advisory that a stream was created, changed or deleted. */
   announce(account: string, stream: string, action: StreamAction): void;

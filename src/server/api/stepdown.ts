@@ -58,6 +58,7 @@ function stepDownStream(call: StreamCall): Answer {
   const successor = chooseSuccessor(call, call.assignment.members);
   if (!successor.ok) return failure(successor.error);
   if (call.assignment.members.length === 1) return success({ success: true });
+  call.backend.operatorChoosesLeader(call.assignment, call.stream.status.term);
   return begin(() => call.stream.transferLeadership(successor.node));
 }
 

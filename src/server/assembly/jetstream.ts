@@ -68,6 +68,7 @@ export function createJetStream(
     accounts,
     importsApi,
     strict,
+    balancesLeaders: () => parts.state.options.jetStream?.balanceLeaders ?? false,
     serverLimits: {
       // Getters, because a reload may change these limits.
       get maxDuplicateWindowMs() {

@@ -172,6 +172,7 @@ function jetStream(draft: OptionsDraft, problems: Problems): JetStreamOptions | 
     sync: given.sync ?? 'always',
     strict: given.strict ?? true,
     uniqueTag: given.uniqueTag,
+    balanceLeaders: given.balanceLeaders ?? true,
     encryption: encryption(draft, problems),
     limits: {
       maxAckPending: given.maxAckPending ?? 0,

@@ -81,6 +81,7 @@ export type JetStreamDraft = Draft<{
   sync: 'always' | number;
   strict: boolean;
   uniqueTag: string;
+  balanceLeaders: boolean;
   encryptionKey: string;
   previousEncryptionKey: string;
   cipher: CipherName;

@@ -452,6 +452,8 @@ export interface JetStreamOptions {
   readonly strict: boolean;
   /** Prefix of a server tag. The replicas of a stream must be on servers with different values of this tag. */
   readonly uniqueTag: string | undefined;
+  /** Whether this server gives and takes leaderships of streams, to even out the load. */
+  readonly balanceLeaders: boolean;
   /** Undefined: stored data is not encrypted. */
   readonly encryption: EncryptionOptions | undefined;
   readonly limits: JetStreamLimits;

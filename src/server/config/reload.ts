@@ -71,6 +71,7 @@ const RULES: readonly ReloadRule[] = [
   fixed('SyncInterval', (options) => options.jetStream?.sync),
   fixed('JetStreamStrict', (options) => options.jetStream?.strict),
   fixed('JetStreamUniqueTag', (options) => options.jetStream?.uniqueTag),
+  live('JetStream balance_leaders', (options) => options.jetStream?.balanceLeaders),
   fixed('JetStreamKey', ({ jetStream }) => jetStream?.encryption && { passphrase: jetStream.encryption.passphrase }),
   fixed('JetStreamCipher', (options) => options.jetStream?.encryption?.cipher),
   // Only a start needs this key. It may be removed from the configuration after that.

@@ -71,6 +71,7 @@ const jetStream = section<JetStreamDraft>([
   ['domain', set('domain', domain)],
   ['sync_interval sync', set('sync', syncInterval)],
   ['strict', set('strict', flag)],
+  ['balance_leaders', set('balanceLeaders', flag)],
   ['unique_tag', set('uniqueTag', text)],
   ['limits', nested(jetStreamLimits, (draft) => draft)],
   ['max_outstanding_catchup max_buffered_msgs max_buffered_size request_queue_limit info_queue_limit', inert()],

@@ -32,6 +32,8 @@ import { ConsumerGateway } from './consume/consumer-gateway.ts';
 import { DeadLetterRoute } from './consume/dead-letter-route.ts';
 import { DomainGateway, domainPrefix } from './requests/domain-gateway.ts';
 import { LeaderRoute, PATIENCE_MS } from './leader-route.ts';
+import { LeaderBalancer } from './upkeep/leader-balancer.ts';
+import { RemoteGets } from './requests/remote-gets.ts';
 import { LocalStreams } from './local-streams.ts';
 import { NodeBackend } from './requests/node-backend.ts';
 import { IdleCollector, processorMs } from './upkeep/idle-collector.ts';
@@ -73,6 +75,8 @@ export interface JetStreamServiceOptions {
   /** See `ApiBackend.strict`. */
   readonly strict: boolean;
   readonly serverLimits: ServerLimits;
+  /** Whether leaders of streams are spread over the nodes by load. */
+  readonly balancesLeaders: () => boolean;
   /** False: `maxFileBytes` is what was free on the disk at the start. */
   readonly hasFileLimit: boolean;
   /** Whether the disk is almost full. */
@@ -90,6 +94,7 @@ export class JetStreamService {
   /** Rebuilds the cluster if too many nodes are lost permanently. */
   readonly rescue: ClusterRescue;
   readonly memory: MemoryGuard;
+  readonly balancer: LeaderBalancer;
   readonly #idleCollector: IdleCollector;
   readonly #route: LeaderRoute;
   readonly #captures: StreamCaptures;
@@ -200,7 +205,10 @@ export class JetStreamService {
       pressureOf: (member) => pressure.ofNode(member),
       lend: (bytes, task) => this.memory.lend(bytes, task),
     };
-    this.backend = new NodeBackend({ ...options, memory, route, streams: this.streams, advisories, told });
+    const { streams } = this;
+    const balancer = new LeaderBalancer({ cluster, streams, runtime, logger, isEnabled: options.balancesLeaders });
+    this.balancer = balancer;
+    this.backend = new NodeBackend({ ...options, memory, route, streams, advisories, told, balancer });
     this.api = new Api(this.backend, logger);
     this.backend.serve(this.api);
     this.rescue = new ClusterRescue({
@@ -258,6 +266,7 @@ export class JetStreamService {
       consumers,
       captures: this.#captures,
       told,
+      remoteGets: new RemoteGets({ cluster, backend: this.backend, router, runtime }),
     });
   }
 
@@ -307,6 +316,11 @@ export class JetStreamService {
     timer?.cancel();
   }
 
+  /** Resolves once the acks that arrived for streams led here are recorded, or a time limit has passed. */
+  async acksRecorded(): Promise<void> {
+    await Promise.all([...this.streams.all()].flatMap(({ consumers }) => consumers.settled('progress') ?? []));
+  }
+
   /**
    * Tells the clients of consumers that no other node will take over. Call this while the node is still their leader.
    */
@@ -316,6 +330,7 @@ export class JetStreamService {
 
   stop(): void {
     this.#rehoming.stop();
+    this.balancer.stop();
     this.#space.stop();
     this.memory.stop();
     this.#idleCollector.stop();
@@ -365,6 +380,7 @@ export class JetStreamService {
     this.streams.start();
     this.#captures.start();
     this.#rehoming.start();
+    if (this.#options.cluster.clustered) this.balancer.start();
     this.#space.start();
     this.memory.start();
     this.#idleCollector.start();

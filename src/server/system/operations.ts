@@ -7,6 +7,7 @@ import type { ClusterNode } from '../../cluster/index.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { META_GROUP, type GroupHandle, type LogIndex } from '../../raft/index.ts';
 import type { ClusterRescue } from '../jetstream/upkeep/cluster-rescue.ts';
+import type { LeaderBalancer } from '../jetstream/upkeep/leader-balancer.ts';
 import { BadRequest, list, text } from './request.ts';
 
 /** The most groups in one answer. */
@@ -17,20 +18,26 @@ const CHECKED_BYTES = 64 * 1024 * 1024;
 type Body = Readonly<Record<string, unknown>>;
 type Respond = (body: Body) => object | Promise<object>;
 
+interface RunningNode {
+  readonly cluster: ClusterNode;
+  readonly rescue: ClusterRescue;
+  readonly balancer: LeaderBalancer;
+}
+
 export interface OperationsOptions {
   readonly prefix: string;
   /** Answers requests on `subject` with the result of `respond`, or with its error. */
   readonly answer: (subject: string, respond: Respond) => void;
   readonly systemAccount: string;
   /** Undefined if this server stores nothing. */
-  readonly running: () => { readonly cluster: ClusterNode; readonly rescue: ClusterRescue } | undefined;
+  readonly running: () => RunningNode | undefined;
   /** Disconnects clients gradually, then stops the server. */
   readonly drain: () => void;
 }
 
 export function serveOperations(options: OperationsOptions): void {
   const { prefix, answer, running, drain } = options;
-  const needed = (): NonNullable<ReturnType<typeof running>> => {
+  const needed = (): RunningNode => {
     const found = running();
     if (found === undefined) throw new BadRequest('this server stores nothing');
     return found;
@@ -39,7 +46,7 @@ export function serveOperations(options: OperationsOptions): void {
     drain();
     return { draining: true };
   });
-  answer(`${prefix}.STEPDOWN`, () => stepDown(needed().cluster));
+  answer(`${prefix}.STEPDOWN`, () => stepDown(needed()));
   answer(`${prefix}.DIGESTS`, (body) => digests(needed().cluster, options.systemAccount, body));
   answer(`${prefix}.CHECK`, (body) => checkRecords(needed().cluster, body));
   answer(`${prefix}.RESCUE`, async (body) => {
@@ -55,7 +62,8 @@ export function serveOperations(options: OperationsOptions): void {
 }
 
 /** Transfers the leadership of every group that has other members. */
-async function stepDown({ host }: ClusterNode): Promise<object> {
+async function stepDown({ cluster: { host }, balancer }: RunningNode): Promise<object> {
+  balancer.declineLeaderships();
   const led = [...host.groups()].filter(({ status }) => status.role === 'leader' && status.voters.length > 1);
   const moved = await Promise.all(led.map((group) => group.transferLeadership()));
   return { led: led.length, moved: moved.filter(Boolean).length };

@@ -15,6 +15,7 @@ import { PATIENCE_MS, type LeaderRoute } from '../leader-route.ts';
 import { DirectGetGateway } from './direct-get-gateway.ts';
 import type { NodeBackend } from './node-backend.ts';
 import { API_SERVICE } from './node-backend.ts';
+import type { RemoteGets } from './remote-gets.ts';
 import type { StreamCaptures } from '../publish/stream-captures.ts';
 import type { ToldProgress } from './told-progress.ts';
 
@@ -54,6 +55,7 @@ export class ApiGateway implements ServiceHandler {
     readonly consumers: ConsumerGateway;
     readonly captures: StreamCaptures;
     readonly told: ToldProgress;
+    readonly remoteGets: RemoteGets;
   }) {
     this.#api = options.api;
     this.#cluster = options.cluster;
@@ -67,6 +69,7 @@ export class ApiGateway implements ServiceHandler {
     this.#directGets = new DirectGetGateway({
       backend: options.backend,
       router: options.router,
+      remote: options.remoteGets,
       callApi: (request, publisher) => this.#start(request, publisher),
     });
   }

@@ -12,7 +12,7 @@ import type {
   PlacementWish,
   StreamAssignment,
 } from '../../../cluster/index.ts';
-import { META_GROUP, type GroupId, type LogIndex } from '../../../raft/index.ts';
+import { META_GROUP, type GroupId, type LogIndex, type Term } from '../../../raft/index.ts';
 import type { StreamInstance } from '../../../stream/index.ts';
 import type {
   AccountLimits,
@@ -47,6 +47,7 @@ import type { LeaderRoute } from '../leader-route.ts';
 import { newestRulesAreKnown } from '../apply-rules.ts';
 import type { LocalStream as OpenStream, LocalStreams } from '../local-streams.ts';
 import { ReadConfirmations } from './read-confirmations.ts';
+import type { LeaderBalancer } from '../upkeep/leader-balancer.ts';
 import type { ToldProgress } from './told-progress.ts';
 import { VisibleCatalogue } from './visible-catalogue.ts';
 
@@ -75,6 +76,7 @@ export interface NodeBackendOptions {
   readonly streams: LocalStreams;
   readonly advisories: Advisories;
   readonly told: ToldProgress;
+  readonly balancer: LeaderBalancer;
   readonly runtime: Runtime;
   readonly router: Router;
   readonly logger: Logger;
@@ -106,6 +108,7 @@ export class NodeBackend implements ApiBackend {
   readonly #streams: LocalStreams;
   readonly #advisories: Advisories;
   readonly #told: ToldProgress;
+  readonly #balancer: LeaderBalancer;
   #api: Api | undefined;
 
   constructor(options: NodeBackendOptions) {
@@ -122,6 +125,7 @@ export class NodeBackend implements ApiBackend {
     this.#streams = options.streams;
     this.#advisories = options.advisories;
     this.#told = options.told;
+    this.#balancer = options.balancer;
     this.catalogue = new VisibleCatalogue(options.cluster.catalogue);
     this.#mirrors = new DirectMirrors({ ...options, catalogue: this.catalogue });
     this.confirmations = new ReadConfirmations({
@@ -224,6 +228,10 @@ export class NodeBackend implements ApiBackend {
 
   transferMetaLeadership(to?: NodeId): Promise<boolean> {
     return this.#cluster.host.group(META_GROUP)?.transferLeadership(to) ?? Promise.resolve(false);
+  }
+
+  operatorChoosesLeader(assignment: StreamAssignment, term: Term): void {
+    this.#balancer.operatorChooses(assignment, term);
   }
 
   announce(account: string, stream: string, action: StreamAction): void {
