@@ -19,7 +19,7 @@ import { withReadableSource } from '../../base/header-block.ts';
 import { emptyStoredMessage, type StoredMessage } from '../../stream/index.ts';
 import type { AckSampling } from '../acks/ack-sampling.ts';
 import { AckReplyWriter } from '../acks/ack-subject.ts';
-import { copyOf } from '../delivery/held-deliveries.ts';
+import { viewToKeep } from '../delivery/held-deliveries.ts';
 import { headersOnly, wholeMessage, withHeader, type MessageParts } from '../delivery/message-parts.ts';
 import type { MessageSource } from '../delivery/message-source.ts';
 import { Pacing } from '../delivery/pacing.ts';
@@ -270,8 +270,8 @@ export class Dispatcher {
       this.#prepare(message, request, replyBytes);
       return 'send';
     }
-    const copy = ledger.state.config.ackPolicy === 'none' ? copyOf(message) : undefined;
-    ledger.held.hold({ seq, consumerSeq, attempts: attempt, left, request, copy });
+    const kept = ledger.state.config.ackPolicy === 'none' ? viewToKeep(message) : undefined;
+    ledger.held.hold({ seq, consumerSeq, attempts: attempt, left, request, kept });
     this.#effects.record(0);
     this.#charge(message);
     return 'held';
@@ -349,15 +349,15 @@ export class Dispatcher {
   nextRecorded(): boolean {
     const { held, state } = this.#ledger;
     for (let next = held.recorded; next !== undefined; next = held.recorded) {
-      const { seq, request, copy } = next;
+      const { seq, request, kept } = next;
       // An ack of an earlier attempt may have arrived while this one waited.
-      if (copy !== undefined || state.pending.has(seq)) {
+      if (kept !== undefined || state.pending.has(seq)) {
         const step =
-          copy === undefined ? this.#surroundings.stream.read(seq as Seq, this.#view, this.#onReady) : 'message';
+          kept === undefined ? this.#surroundings.stream.read(seq as Seq, this.#view, this.#onReady) : 'message';
         if (step === 'wait') return false;
         if (step === 'message' && (request ?? this.push) !== undefined) {
           const { attempts, consumerSeq, left } = next;
-          const message = copy ?? this.#view;
+          const message = kept ?? this.#view;
           const replyBytes = this.#reply.write(attempts, seq, consumerSeq, message.timestampUs, left);
           this.#prepare(message, request, replyBytes);
           return true;

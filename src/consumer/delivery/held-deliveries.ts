@@ -7,10 +7,10 @@ import type { StoredMessage } from '../../stream/index.ts';
 import type { Effects } from '../core/effects.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
 
-/** Deliveries stop while the copies of one consumer's held messages have this many bytes. */
-const MAX_COPIED_BYTES = 1024 * 1024;
-/** The memory that a copy needs in addition to its message. */
-const COPY_OVERHEAD_BYTES = 256;
+/** Deliveries stop while the held messages of one consumer keep this many bytes in memory. */
+const MAX_KEPT_BYTES = 2 * 1024 * 1024;
+/** The memory that a held message needs in addition to its record. */
+const OVERHEAD_BYTES = 256;
 
 export interface HeldDelivery {
   readonly seq: number;
@@ -21,26 +21,18 @@ export interface HeldDelivery {
   /** The pull request that gets the message; undefined for push consumers. */
   readonly request: WaitingPull | undefined;
   /** The message, if the consumer has no acks: recording its delivery may remove it from the stream. */
-  readonly copy: StoredMessage | undefined;
+  readonly kept: StoredMessage | undefined;
 }
 
-/** Copies a message that a cursor or a read has put into a reused object. */
-export function copyOf(message: StoredMessage): StoredMessage {
+/** Copies the reused view of a cursor or a read. The bytes of a record never change, so they are shared. */
+export function viewToKeep(message: StoredMessage): StoredMessage {
   const { buffer, start, subjectStart, headersStart, payloadStart, end, seq, timestampUs } = message;
-  return {
-    buffer: Buffer.from(buffer.subarray(start, end)),
-    start: 0,
-    subjectStart: subjectStart - start,
-    headersStart: headersStart - start,
-    payloadStart: payloadStart - start,
-    end: end - start,
-    seq,
-    timestampUs,
-  };
+  return { buffer, start, subjectStart, headersStart, payloadStart, end, seq, timestampUs };
 }
 
-function copiedBytes({ copy }: HeldDelivery): number {
-  return copy === undefined ? 0 : copy.end + COPY_OVERHEAD_BYTES;
+/** The memory that a held message keeps in addition to that of its neighbour in the queue. */
+function keptBytes(kept: StoredMessage, neighbour: HeldDelivery | undefined): number {
+  return OVERHEAD_BYTES + (kept.buffer === neighbour?.kept?.buffer ? 0 : kept.buffer.length);
 }
 
 export class HeldDeliveries {
@@ -50,8 +42,9 @@ export class HeldDeliveries {
   #recorded: HeldDelivery[] = [];
   /** Position in `#recorded` of the next delivery to send. */
   #next = 0;
+  /** Sequences of the deliveries that will wait for an ack. */
   readonly #seqs = new Set<number>();
-  #copiedBytes = 0;
+  #keptBytes = 0;
 
   get isEmpty(): boolean {
     return this.#waiting.length + this.#recorded.length === 0;
@@ -59,7 +52,7 @@ export class HeldDeliveries {
 
   /** True if no further delivery may be held before some are sent. */
   get isFull(): boolean {
-    return this.#copiedBytes >= MAX_COPIED_BYTES;
+    return this.#keptBytes >= MAX_KEPT_BYTES;
   }
 
   /** True if an attempt of message `seq` waits here: its ack wait has not begun. */
@@ -73,8 +66,8 @@ export class HeldDeliveries {
   }
 
   hold(held: HeldDelivery): void {
-    this.#seqs.add(held.seq);
-    this.#copiedBytes += copiedBytes(held);
+    if (held.kept === undefined) this.#seqs.add(held.seq);
+    else this.#keptBytes += keptBytes(held.kept, this.#waiting.at(-1) ?? this.#recorded.at(-1));
     if (held.request !== undefined) held.request.held++;
     this.#waiting.push(held);
   }
@@ -93,10 +86,8 @@ export class HeldDeliveries {
   /** The delivery that `recorded` returned was sent, or is no longer needed. */
   done(): void {
     const held = this.#recorded[this.#next++];
-    if (held !== undefined) {
-      this.#seqs.delete(held.seq);
-      this.#copiedBytes -= copiedBytes(held);
-    }
+    if (held?.kept !== undefined) this.#keptBytes -= keptBytes(held.kept, this.recorded ?? this.#waiting[0]);
+    else if (held !== undefined) this.#seqs.delete(held.seq);
     if (this.#next < this.#recorded.length) return;
     this.#recorded = [];
     this.#next = 0;
@@ -113,7 +104,7 @@ export class HeldDeliveries {
     this.#recorded = [];
     this.#next = 0;
     this.#seqs.clear();
-    this.#copiedBytes = 0;
+    this.#keptBytes = 0;
     this.#inEntry = 0;
   }
 }
