@@ -72,12 +72,12 @@ export class TestCluster {
       readonly zone?: string;
       readonly previous?: TestNode;
       readonly logger?: Logger;
+      readonly runtime?: SystemRuntime;
       readonly prepare?: (cluster: ClusterNode) => void;
     } = {},
   ): Promise<TestNode> {
     const name = nodeId(`n${number}`);
-    const runtime = new SystemRuntime();
-    const { logger = silentLogger } = options;
+    const { logger = silentLogger, runtime = new SystemRuntime() } = options;
     const listen = { host: '127.0.0.1', port: this.ports[number - 1]! };
     const links = await createLinks({ node: name, clusterName: 'test', listen, runtime, logger });
     const host = this.raft.host(name);

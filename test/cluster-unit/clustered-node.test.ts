@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SystemRuntime } from '../../src/base/runtime.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
 import { TRAFFIC, type CatalogueChange, type ClusterNode } from '../../src/cluster/index.ts';
@@ -11,6 +12,13 @@ const n1 = nodeId('n1');
 const n2 = nodeId('n2');
 const n3 = nodeId('n3');
 const n4 = nodeId('n4');
+
+/** With this clock the grace period never ends, however long a busy machine takes to connect all nodes. */
+class StoppedClock extends SystemRuntime {
+  override monotonicMs(): number {
+    return 0;
+  }
+}
 
 async function startThree(cluster: TestCluster): Promise<void> {
   await Promise.all([1, 2, 3].map((number) => cluster.start(number)));
@@ -28,7 +36,8 @@ const create = (name: string, replicas: number): CatalogueChange => ({
 
 test('three nodes with routes to all of them form one meta group at once, led by the proposer', () =>
   TestCluster.run(3, async (cluster) => {
-    await startThree(cluster);
+    await Promise.all([1, 2, 3].map((number) => cluster.start(number, { runtime: new StoppedClock() })));
+    await cluster.untilFormed(['n1', 'n2', 'n3']);
     const openings = cluster.raft.opened.map(({ options }) => options.bootstrap);
     assert.equal(openings.length, 3);
     for (const bootstrap of openings) assert.deepEqual(bootstrap, openings[0]);
