@@ -1,16 +1,18 @@
 /** Owns `consumer redrive`: chooses dead letters of a consumer, and has them sent back to its stream. */
-import type { ConsumerInfo, StreamInfo } from '@nats-io/jetstream';
-import { DEAD_CONSUMER, DEAD_REASON, DEAD_SEQUENCE, DEAD_STREAM } from '../../base/dead-letter-headers.ts';
+import type { ConsumerInfo, JetStreamClient, StreamInfo } from '@nats-io/jetstream';
+import { fromByteString } from '../../base/byte-string.ts';
+import { DEAD_REASON, DEAD_SEQUENCE } from '../../base/dead-letter-headers.ts';
 import { isSubjectSubset } from '../../base/subjects.ts';
+import { RedriveError, Redriver, type DeadLetter, type RedriveClient } from '../../redrive/index.ts';
 import { command } from '../command.ts';
 import type { ApiClient } from '../connection/index.ts';
-import { ToolError, UsageError } from '../failure.ts';
+import { describe, ToolError, UsageError } from '../failure.ts';
+import { AT_ONCE, singleMessage } from '../import/single-messages.ts';
 import { checkSubject, choice, count, flag, list, text, time, type Input } from '../parameters/index.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { settingInForce } from '../streams/settings.ts';
 import { formatCountOf } from '../units.ts';
 import { NAME, STREAM } from './configure.ts';
-import { deadLettersIn, Redriver, type DeadLetter } from './redriver.ts';
 
 const PARAMETERS = {
   stream: STREAM,
@@ -40,14 +42,15 @@ export const REDRIVE = command({
     const isChosen = chooser(input);
     const api = await context.api();
     const source = await streamInfo(api, input.stream);
-    const redriver = new Redriver({ api, client: await context.jetstream(), source, subject: input.to });
+    const redriver = new Redriver(await redriveClient(api, await context.jetstream()), source, input.to);
     const progress = context.progress({ label: 'Redriving', total: undefined, unit: 'messages' });
     const { count: most = Infinity, dryRun } = input;
     let redriven = 0;
     for (const holder of await holders(api, input)) {
-      for await (const letters of deadLettersIn(api, holder)) {
+      const { config, state } = holder;
+      for await (const letters of redriver.deadLetters(config.name, state.first_seq, state.last_seq)) {
         const chosen = letters.filter(isChosen).slice(0, most - redriven);
-        if (!dryRun) await redriver.sendBack(holder, chosen);
+        if (!dryRun) await redriver.sendBack(holder, chosen).catch(explain);
         redriven += chosen.length;
         progress.add(chosen.length);
         if (redriven === most) break;
@@ -67,13 +70,37 @@ function chooser(input: RedriveInput): (letter: DeadLetter) => boolean {
   const malformed = sequence?.find((seq) => !/^[1-9]\d*$/.test(seq));
   if (malformed !== undefined) throw new UsageError(`--sequence: "${malformed}" is not a sequence`);
   const sinceUs = since === undefined ? 0 : Date.parse(since) * 1000;
-  return ({ headers, originalSubject, timestampUs }) =>
-    headers.get(DEAD_STREAM) === stream &&
-    headers.get(DEAD_CONSUMER) === consumer &&
-    isSubjectSubset(originalSubject, subject) &&
-    (sequence?.includes(headers.get(DEAD_SEQUENCE)) ?? true) &&
-    (reason === undefined || headers.get(DEAD_REASON) === reason) &&
-    timestampUs >= sinceUs;
+  return (letter) =>
+    letter.isFrom({ stream, consumer }) &&
+    isSubjectSubset(letter.originalSubject, subject) &&
+    (sequence?.includes(letter.header(DEAD_SEQUENCE)) ?? true) &&
+    (reason === undefined || letter.header(DEAD_REASON) === reason) &&
+    letter.message.timestampUs >= sinceUs;
+}
+
+async function redriveClient(api: ApiClient, jetstream: JetStreamClient): Promise<RedriveClient> {
+  const library = await import('@nats-io/transport-node');
+  return {
+    atOnce: AT_ONCE,
+    get: (stream, query) => singleMessage(api, stream, query),
+    request: (operation, body) => api.request(operation, body),
+    publish: (subject, pairs, payload) => {
+      const headers = library.headers();
+      for (const [name, value] of pairs) headers.append(name, fromByteString(value));
+      return jetstream.publish(subject, payload, { headers });
+    },
+  };
+}
+
+/** Throws a failure of the redrive again, with what the user can do about it. */
+function explain(error: unknown): never {
+  if (!(error instanceof RedriveError)) throw error;
+  const remedy = {
+    unsafe: '',
+    foreignSubject: '; see --to',
+    interrupted: `: ${describe(error.cause)}; run the command again to continue`,
+  }[error.kind];
+  throw new ToolError(error.message + remedy, { cause: error });
 }
 
 /** Returns the streams that hold the consumer's dead letters. @throws {ToolError} */

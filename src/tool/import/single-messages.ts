@@ -1,42 +1,29 @@
 /** Owns reading messages one by one. This works with all servers and all kinds of streams, and needs no consumer. */
 import type { ArchivedMessage } from '../../archive/index.ts';
+import { messageRange, type MessageQuery } from '../../base/message-range.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { apiCode, MESSAGE_NOT_FOUND } from '../failure.ts';
 import type { StoredMessage } from '../streams/stored-message.ts';
 
 /** Number of concurrent requests. */
-const AT_ONCE = 256;
+export const AT_ONCE = 256;
 const NONE = Buffer.alloc(0);
 
 /** Yields the existing messages from `first` to `last` in order. */
-export async function* singleMessages(
+export function singleMessages(
   api: ApiClient,
   stream: string,
   first: number,
   last: number,
 ): AsyncGenerator<readonly ArchivedMessage[]> {
-  for (let at = first; at <= last; at += AT_ONCE) {
-    const count = Math.min(AT_ONCE, last - at + 1);
-    const found = await Promise.all(
-      Array.from({ length: count }, (_, i) => singleMessage(api, stream, { seq: at + i })),
-    );
-    const messages = found.filter((message) => message !== undefined);
-    if (messages.length > 0) {
-      yield messages;
-      continue;
-    }
-    // Skips a wide gap with a single request.
-    const next = await singleMessage(api, stream, { seq: at, next_by_subj: '>' });
-    if (next === undefined) return;
-    at = next.seq - AT_ONCE;
-  }
+  return messageRange((query) => singleMessage(api, stream, query), { first, last, atOnce: AT_ONCE });
 }
 
 /** Undefined if the message does not exist. */
 export async function singleMessage(
   api: ApiClient,
   stream: string,
-  query: { readonly seq: number; readonly next_by_subj?: string } | { readonly start_time: string },
+  query: MessageQuery,
 ): Promise<ArchivedMessage | undefined> {
   try {
     const { message } = await api.request<StoredMessage>(`STREAM.MSG.GET.${stream}`, query);
