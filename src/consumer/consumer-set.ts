@@ -27,6 +27,8 @@ import type {
   ArchivedConsumer,
   ConsumerConfig,
   ConsumerInfo,
+  ConsumerInspection,
+  ConsumerProgress,
   ConsumerResult,
   ConsumerSet,
   ConsumerWork,
@@ -190,6 +192,16 @@ class StreamConsumers implements ConsumerSet {
 
   *led(): Iterable<ConsumerInfo> {
     for (const consumer of this.#term?.replicated() ?? []) yield consumer.info();
+  }
+
+  *progress(name?: string): Iterable<ConsumerProgress> {
+    for (const consumer of name === undefined ? (this.#term?.replicated() ?? []) : [this.#term?.find(name)]) {
+      if (consumer !== undefined && consumer.prepared === undefined) yield consumer.progress();
+    }
+  }
+
+  inspect(name: string, limit: number): ConsumerInspection | undefined {
+    return this.#term?.find(name)?.inspect(limit);
   }
 
   othersThan(name: string): ConsumerConfig[] {

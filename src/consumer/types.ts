@@ -135,6 +135,32 @@ export interface JobsInfo {
   readonly windowFull: boolean;
 }
 
+/** The few figures of a consumer that are read every few seconds. */
+export interface ConsumerProgress {
+  readonly name: string;
+  /** All deliveries so far, including repeated ones. */
+  readonly deliveries: number;
+  readonly numPending: number;
+  readonly numAckPending: number;
+  /** Time of the latest delivery, or of the consumer's creation. */
+  readonly activeUs: TimestampUs;
+}
+
+/** The messages, requests and keys for which a consumer waits. Each list has only its first elements. */
+export interface ConsumerInspection {
+  /** Oldest first. `dueInMs`: time until the ack wait or the delay ends; undefined if it never does. */
+  readonly outstanding: readonly {
+    readonly seq: number;
+    readonly deliveries: number;
+    readonly storedUs: TimestampUs;
+    readonly dueInMs: number | undefined;
+  }[];
+  /** In the order in which they are served. */
+  readonly pulls: readonly { readonly inbox: string; readonly wanted: number }[];
+  /** The keys for which most messages wait. `holderSeq` is 0 if the next message waits only for a worker. */
+  readonly blockedKeys: readonly { readonly key: string; readonly waiting: number; readonly holderSeq: number }[];
+}
+
 export type DeadReason = 'max_deliver' | 'term';
 
 /** A message that waits until a stream has stored its dead letter. */
@@ -305,6 +331,10 @@ export interface ConsumerSet extends StreamExtension {
   info(name: string): ConsumerInfo | undefined;
   /** Returns all consumers that this node leads, in any order, except direct ones. */
   led(): Iterable<ConsumerInfo>;
+  /** Returns the progress of the consumers in `led`, or of the one named. Unlike `info`, it ends no pull request. */
+  progress(name?: string): Iterable<ConsumerProgress>;
+  /** Returns lists of at most `limit` elements. Undefined: this node leads no such consumer. */
+  inspect(name: string, limit: number): ConsumerInspection | undefined;
   /** Configuration and progress as a backup stores them. */
   archived(name: string): ArchivedConsumer | undefined;
   /** Creates a consumer that continues from an archived one. @throws {UnavailableError} */

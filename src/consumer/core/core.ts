@@ -30,11 +30,19 @@ import { LEADERSHIP_CHANGE } from '../pull/status-messages.ts';
 import { recordInboxes } from '../pull/waiting-inboxes.ts';
 import { Ledger } from '../state/ledger.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
-import type { ConsumerConfig, ConsumerInfo, DeadMessage, DeliveryTarget } from '../types.ts';
+import type {
+  ConsumerConfig,
+  ConsumerInfo,
+  ConsumerInspection,
+  ConsumerProgress,
+  DeadMessage,
+  DeliveryTarget,
+} from '../types.ts';
 import { adviseLost, DeadMarks, unmarkDead } from './dead-marks.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { RECORD_ENDED_PULLS_MS, RECORD_MS, type Effects } from './effects.ts';
 import { Inactivity } from './inactivity.ts';
+import { inspect } from './inspection.ts';
 import { Pause } from './pause.ts';
 import type { Surroundings } from './surroundings.ts';
 
@@ -308,6 +316,22 @@ export class ConsumerCore {
       ackedUs: this.#acks.lastUs,
       lanes: this.dispatcher.order?.summary(),
     });
+  }
+
+  progress(): ConsumerProgress {
+    const { state } = this.ledger;
+    return {
+      name: state.name,
+      deliveries: state.deliveredConsumerSeq,
+      numPending: this.#source.numPending() + state.numDeferred,
+      numAckPending: state.pending.size,
+      activeUs: this.dispatcher.lastUs ?? (state.lastDeliveryUs || state.createdUs),
+    };
+  }
+
+  inspect(limit: number): ConsumerInspection {
+    const parts = { ledger: this.ledger, pulls: this.#pulls, order: this.dispatcher.order };
+    return inspect(this.#surroundings, parts, limit);
   }
 
   // ---- dead letters ---------------------------------------------------------------------------------------------

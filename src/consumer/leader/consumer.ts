@@ -13,7 +13,14 @@ import type { Surroundings } from '../core/surroundings.ts';
 import type { DeadLetterOwner, DeadLetterSender } from '../dead/dead-letter-sender.ts';
 import type { ProgressLog } from '../state/progress-log.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
-import type { ConsumerConfig, ConsumerInfo, DeliveryTarget, Outlet } from '../types.ts';
+import type {
+  ConsumerConfig,
+  ConsumerInfo,
+  ConsumerInspection,
+  ConsumerProgress,
+  DeliveryTarget,
+  Outlet,
+} from '../types.ts';
 import type { DeadlineQueue, Due } from './deadline-queue.ts';
 import type { Delivering, DeliveryBudget, DeliveryTurns } from './delivery-turns.ts';
 import type { ProgressSink, Recorded } from './progress-recorder.ts';
@@ -192,6 +199,14 @@ export class Consumer implements Delivering, Due, Recorded {
     const info = this.#core.info();
     this.#carryOut();
     return this.#deadLetters === undefined ? info : { ...info, deadLetters: this.#deadLetters.counts };
+  }
+
+  progress(): ConsumerProgress {
+    return this.#core.progress();
+  }
+
+  inspect(limit: number): ConsumerInspection {
+    return this.#core.inspect(limit);
   }
 
   // ---- the stream -----------------------------------------------------------------------------------------------

@@ -1,6 +1,6 @@
 /**
  * Owns which messages hold each key, and which wait for it. A key has a lane only while a message holds it or waits for
- * it. Every operation but `summary` takes constant time, however many messages wait.
+ * it. Every operation but `summary` and `blocked` takes constant time, however many messages wait.
  */
 import { RedeliveryQueue } from '../delivery/redelivery.ts';
 
@@ -28,6 +28,13 @@ export interface LanesSummary {
   readonly blocked: number;
   /** The key for which most messages wait, and their number. */
   readonly fullest: { readonly key: string; readonly count: number } | undefined;
+}
+
+export interface BlockedKey {
+  readonly key: string;
+  readonly waiting: number;
+  /** The message that holds the key; 0 if none does. */
+  readonly holderSeq: number;
 }
 
 export class KeyLanes {
@@ -95,6 +102,19 @@ export class KeyLanes {
       if (lane.waiting > (fullest?.waiting ?? 0)) fullest = lane;
     }
     return { blocked, fullest: fullest && { key: fullest.key, count: fullest.waiting } };
+  }
+
+  /** Returns the `limit` keys for which most messages wait, fullest first. */
+  blocked(limit: number): BlockedKey[] {
+    const fullest: Lane[] = [];
+    for (const lane of this.#lanes.values()) {
+      if (lane.waiting <= (fullest[limit - 1]?.waiting ?? 0)) continue;
+      fullest.splice(fullest.findLastIndex(({ waiting }) => waiting >= lane.waiting) + 1, 0, lane);
+      if (fullest.length > limit) fullest.pop();
+    }
+    const holders = new Map(fullest.map((lane) => [lane, 0]));
+    for (const { seq, lane, holds } of this.#places.values()) if (holds && holders.has(lane)) holders.set(lane, seq);
+    return Array.from(holders, ([{ key, waiting }, holderSeq]) => ({ key, waiting, holderSeq }));
   }
 
   #laneOf(key: string): Lane {

@@ -15,7 +15,7 @@ import type { Effects } from '../core/effects.ts';
 import type { Surroundings } from '../core/surroundings.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { OrderKey } from '../types.ts';
-import { KeyLanes, type LanesSummary } from './key-lanes.ts';
+import { KeyLanes, type BlockedKey, type LanesSummary } from './key-lanes.ts';
 import { messageKey, type KeyParts } from './message-key.ts';
 
 /** Keys looked up in one turn. */
@@ -69,6 +69,10 @@ export class KeyOrder {
 
   summary(): LanesSummary {
     return this.#lanes.summary();
+  }
+
+  blockedKeys(limit: number): BlockedKey[] {
+    return this.#lanes.blocked(limit);
   }
 
   // ---- deliveries -----------------------------------------------------------------------------------------------

@@ -79,6 +79,11 @@ export class PullQueue {
     for (const request of this.#requests) yield request.target.subject;
   }
 
+  /** Returns the `limit` requests that are served next. */
+  first(limit: number): readonly Readonly<WaitingPull>[] {
+    return this.#requests.slice(0, limit);
+  }
+
   /** Adds a request whose client receives at `target`. */
   add(target: DeliveryTarget, body: PullRequestBody, nowMs: number): void {
     const expiresAtMs = body.expiresMs === 0 ? Infinity : nowMs + body.expiresMs;
