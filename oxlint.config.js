@@ -2,11 +2,12 @@ import { RULES_FOR_ALL, RULES_FOR_JAVASCRIPT, RULES_FOR_TYPESCRIPT } from './scr
 
 /**
  * Which folders of src/ a folder may import. `server` may import all of them, and nobody imports `server`. `tool`, the
- * commands for people, is a client: of the others it knows only the form of backups.
+ * commands for people, is a client: of the others it knows only the form of backups, and how dead letters go back.
  */
 const MAY_IMPORT = {
   base: [],
   archive: ['base'],
+  redrive: ['base'],
   raft: ['base'],
   cluster: ['base', 'raft'],
   stream: ['base', 'raft'],
@@ -86,14 +87,6 @@ function restrictImports(folder, patterns) {
 
 const FROM_SERVER = importDirection('server', Object.keys(MAY_IMPORT));
 
-/** What pages of the console use of browsers. */
-const BROWSER = Object.fromEntries(
-  [
-    ...['addEventListener', 'atob', 'btoa', 'clearTimeout', 'document', 'fetch', 'location', 'setTimeout'],
-    ...['FormData', 'TextDecoder', 'TextEncoder', 'URLSearchParams'],
-  ].map((name) => [name, 'readonly']),
-);
-
 /** Keeps the deciding code in `files` pure. It repeats `patterns`, because a later list of imports replaces an earlier one. */
 function pureCore(files, patterns) {
   const platform = { regex: '^node:', message: 'The core touches nothing of the platform.' };
@@ -120,7 +113,6 @@ export default {
     { files: ['**/*.ts'], rules: RULES_FOR_TYPESCRIPT },
     { files: ['**/*.{js,cjs}'], rules: RULES_FOR_JAVASCRIPT },
     { files: ['bin/*.js', '**/*.cjs'], env: { node: true }, rules: { 'typescript/no-require-imports': 'off' } },
-    { files: ['src/server/monitoring/console/assets/*.js'], globals: BROWSER },
     ...Object.entries(MAY_IMPORT).map(([folder, allowed]) => restrictImports(folder, importDirection(folder, allowed))),
     ...RAFT_FOLDERS.map((folder) =>
       restrictImports(`raft/${folder}`, [
@@ -128,7 +120,7 @@ export default {
         ...importDirectionInRaft(folder),
       ]),
     ),
-    restrictImports('tool', importDirection('tool', ['base', 'archive'])),
+    restrictImports('tool', importDirection('tool', ['base', 'archive', 'redrive'])),
     restrictImports('server', FROM_SERVER),
     ...Object.entries(SERVER_MAY_IMPORT).map(([folder, allowed]) =>
       restrictImports(`server/${folder}`, [...FROM_SERVER, ...importDirectionInServer(folder, allowed)]),

@@ -12,6 +12,7 @@ import { BANNER, checkOrder, toCommonJs } from './common-js.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const output = join(root, 'dist');
+const CONSOLE_PAGE = 'src/server/monitoring/console/page';
 
 /** Packages with native code. They are installed beside the bundle. */
 const NATIVE = ['level', '@node-rs/crc32', 'snappy'];
@@ -120,13 +121,24 @@ function write(name: string, content: string): void {
   written.add(path);
 }
 
-// The console's files are served to browsers unchanged.
-const pages = join(root, 'src', 'server', 'monitoring', 'console', 'assets');
-mkdirSync(join(output, 'console'), { recursive: true });
-for (const name of readdirSync(pages)) write(`console/${name}`, readFileSync(join(pages, name), 'utf8'));
+// The console's page is a program of its own, for browsers.
+const page = await build({
+  absWorkingDir: root,
+  entryPoints: ['main.ts', 'console.css', 'console.html', 'icon.svg'].map((name) => `${CONSOLE_PAGE}/${name}`),
+  outdir: join(output, 'console'),
+  loader: { '.html': 'copy', '.svg': 'copy' },
+  bundle: true,
+  minify: true,
+  format: 'esm',
+  target: 'es2022',
+  legalComments: 'none',
+  metafile: true,
+  logLevel: 'warning',
+});
+for (const path of Object.keys(page.metafile.outputs)) written.add(resolve(root, path));
 
 write('package.json', '{ "type": "commonjs" }\n');
-write('LICENSES.txt', bundledLicenses(root, Object.keys(metafile.inputs)));
+write('LICENSES.txt', bundledLicenses(root, Object.keys({ ...metafile.inputs, ...page.metafile.inputs })));
 // The executable prints these without starting Node.js.
 mkdirSync(join(output, 'version'), { recursive: true });
 for (const program of ['millrace', 'nats-server']) write(`version/${program}`, `${versionLine(program)}\n`);

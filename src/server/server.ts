@@ -136,7 +136,7 @@ export class Server {
       sources: this.#sources,
       authenticator: this.#logins.authenticator,
       refusals: this.#frontEnd.refusals,
-      cluster: () => this.#cluster,
+      jetStream: () => this.#node,
     });
     this.#header = new ServerHeader(this.#sources);
     this.#events = new SystemEvents({
@@ -277,6 +277,7 @@ export class Server {
   async #startMonitoring(endpoints: MonitoringEndpoints, started: Promise<void>): Promise<void> {
     const { monitoring } = this.#state.options;
     if (monitoring === undefined) return;
+    this.#console.start();
     const HttpServer = await loadMonitoringServer();
     const { basePath, secure, host } = monitoring;
     const terms = { basePath, handshakes: this.#tls.monitoring, console: this.#console, started };
@@ -427,6 +428,7 @@ export class Server {
     await this.#transferLeaderships();
     this.#events.stop();
     this.#routeWatch?.stop();
+    this.#console.stop();
     this.#logins.operator?.stop();
     await node?.service.publishesAnswered();
     node?.service.stop();

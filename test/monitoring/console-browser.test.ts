@@ -1,11 +1,13 @@
 /** The web console in a browser, with a real server. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { AckPolicy, connect } from 'nats';
-import type { Browser, Page } from 'playwright-core';
+import { text } from 'node:stream/consumers';
+import { after, test } from 'node:test';
+import { AckPolicy, connect, nanos, type NatsConnection } from 'nats';
+import type { Browser, Locator, Page } from 'playwright-core';
 import { launchBrowser, needsChromium } from '../harness/browser.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
+import { waitFor } from '../harness/wait-for.ts';
 
 const PATIENCE_MS = 60_000;
 const CONFIG = `
@@ -15,123 +17,288 @@ authorization { users: [ { user: ops, password: secret }, { user: reader, passwo
 /** If the page treated this as HTML, its title would change. */
 const HOSTILE = `<img src=x onerror="document.title='run'"><script>document.title='run'</script>`;
 
-async function fillServer(servers: Servers): Promise<void> {
-  const connection = await connect({ servers: servers.urls, user: 'ops', pass: 'secret', name: HOSTILE });
+const POISON = `{"id":12345678901234567890,"to":${JSON.stringify(HOSTILE)}}`;
+const HOUR_NS = nanos(3_600_000);
+
+interface Stage {
+  readonly client: NatsConnection;
+  readonly page: Page;
+  readonly address: string;
+}
+
+let servers: Servers | undefined;
+let browser: Browser | undefined;
+let client: NatsConnection | undefined;
+after(async () => {
+  await browser?.close();
+  await client?.close();
+  await servers?.stop('SIGKILL');
+});
+
+/** Runs `body` with a new page. The tests share the server and the browser, which are slow to start. */
+async function withPage(body: (stage: Stage) => Promise<void>): Promise<void> {
+  servers ??= await startServers({ nodes: 1, config: CONFIG });
+  client ??= await connect({ servers: servers.urls, user: 'ops', pass: 'secret', name: HOSTILE });
+  browser ??= await launchBrowser();
+  const page = await browser.newPage();
+  page.setDefaultTimeout(PATIENCE_MS);
+  const complaints: string[] = [];
+  page.on('pageerror', (error) => complaints.push(String(error)));
+  // The browser also logs requests that the server refuses.
+  page.on('console', (message) => {
+    if (message.type() === 'error' && !message.text().includes('responded with a status'))
+      complaints.push(message.text());
+  });
+  try {
+    await body({ client, page, address: `http://127.0.0.1:${servers.first.monitorPort}/console` });
+    assert.deepEqual(complaints, []);
+    assert.match(await page.title(), /Millrace$/);
+  } finally {
+    await page.close();
+  }
+}
+
+function button(within: Page | Locator, name: string): Locator {
+  return within.getByRole('button', { name, exact: true });
+}
+
+function follow(page: Page, name: string): Promise<void> {
+  return page.getByRole('link', { name, exact: true }).first().click();
+}
+
+/** Fills the fields of the open dialog, and submits it. */
+async function answer(page: Page, confirm: string, fields: Readonly<Record<string, string>> = {}): Promise<void> {
+  const dialog = page.getByRole('dialog');
+  for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label, { exact: true }).fill(value);
+  await button(dialog, confirm).click();
+}
+
+async function logIn(page: Page, user: string): Promise<void> {
+  await button(page, 'Log in').click();
+  await answer(page, 'Log in', { User: user, Password: 'secret' });
+  await button(page, 'Log out').waitFor();
+}
+
+/** Waits until the figure with this title has this value. */
+function shows(within: Page | Locator, title: string, value: string): Promise<void> {
+  return within.locator(`dt:text-is("${title}") + dd:text-is("${value}")`).waitFor();
+}
+
+async function fillServer(connection: NatsConnection): Promise<void> {
   const jsm = await connection.jetstreamManager(PATIENT);
   const js = connection.jetstream(PATIENT);
   await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] });
   await jsm.consumers.add('ORDERS', { durable_name: 'billing', ack_policy: AckPolicy.Explicit });
-  for (let i = 1; i <= 3; i++) await js.publish('orders.new', i === 2 ? HOSTILE : `order ${i}`);
+  for (const data of ['order 1', HOSTILE, Buffer.from('Café', 'latin1')]) await js.publish('orders.new', data);
   const bucket = await js.views.kv('settings', { history: 3 });
   await bucket.put('theme', 'light');
   await bucket.put('theme', 'dark');
   await bucket.put('language', 'en');
-  await connection.close();
+  const store = await js.views.os('files');
+  await store.putBlob({ name: 'notes.txt', options: { max_chunk_size: 4 } }, Buffer.from('ten bytes.'));
 }
 
-async function logIn(page: Page, user: string): Promise<void> {
-  await page.getByLabel('User').fill(user);
-  await page.getByLabel('Password').fill('secret');
-  await page.getByLabel('Password').press('Enter');
-}
-
-async function useConsole(page: Page, address: string): Promise<void> {
-  await page.goto(address);
+async function readAsReader(page: Page): Promise<void> {
   const card = page.getByRole('region', { name: 'Server n1' });
-  await card.getByText('healthy').waitFor();
-  assert.equal(await card.getByText('Streams led').locator('xpath=following-sibling::dd[1]').textContent(), '2 of 2');
+  await card.getByText('healthy', { exact: true }).waitFor();
+  await shows(card, 'Streams led', '3 of 3');
 
   // Uses only the keyboard: the first tab stop skips the navigation, and the third one opens the streams.
-  await page.keyboard.press('Tab');
-  await page.keyboard.press('Tab');
-  await page.keyboard.press('Tab');
-  await page.keyboard.press('Enter');
+  for (const key of ['Tab', 'Tab', 'Tab', 'Enter']) await page.keyboard.press(key);
   await page.getByRole('searchbox', { name: 'Search' }).fill('orders');
   await page.getByText('1 of 1,').waitFor();
-  await page.getByRole('link', { name: 'ORDERS' }).click();
+  await follow(page, 'ORDERS');
   await page.getByRole('row', { name: /billing/ }).waitFor();
 
-  await page.getByRole('link', { name: 'Look into messages' }).click();
-  await page.getByRole('button', { name: 'Show', exact: true }).click();
+  await follow(page, 'Messages');
   await logIn(page, 'reader');
+  await page.locator('details:first-child', { hasText: /^3 .*hex 43 61 66 e9/ }).waitFor();
   const second = page.locator('details', { hasText: /^2 / });
   await second.locator('summary').click();
   assert.equal(await second.getByLabel('Data').textContent(), HOSTILE);
-  await second.getByRole('button', { name: 'Delete …' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+  await button(second, 'Delete …').click();
+  await answer(page, 'Delete');
   await page.getByText('The user may not publish to $JS.API.STREAM.MSG.DELETE.ORDERS').waitFor();
-  await page.getByRole('button', { name: 'Log out' }).click();
-
-  await page.getByRole('link', { name: 'Key-value' }).click();
-  await page.getByRole('link', { name: 'settings' }).click();
-  await page.getByRole('button', { name: 'Show', exact: true }).click();
-  await logIn(page, 'ops');
-  await page.locator('details', { hasText: 'language' }).waitFor();
-  const theme = page.locator('details', { hasText: 'theme' });
-  assert.equal(await theme.count(), 1);
-  assert.equal(await theme.getByLabel('Data').textContent(), 'dark');
-
-  await page.getByRole('link', { name: 'Consumers' }).click();
-  await page
-    .getByRole('row', { name: /billing/ })
-    .getByRole('button', { name: 'Pause …' })
-    .click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Pause' }).click();
-  await page.getByText('billing is paused').waitFor();
-  await page
-    .getByRole('row', { name: /billing/ })
-    .getByRole('button', { name: 'Resume' })
-    .waitFor();
-
-  await page.getByRole('link', { name: 'Streams' }).click();
-  await page.getByRole('link', { name: 'ORDERS' }).click();
-  await page.getByRole('button', { name: 'Purge …' }).click();
-  await page.getByLabel('Name of the stream').fill('ORDERS');
-  await page.getByRole('dialog').getByRole('button', { name: 'Delete messages' }).click();
-  await page.getByText('Messages are deleted').waitFor();
-  await page
-    .getByText('Messages', { exact: true })
-    .locator('xpath=following-sibling::dd[1]', { hasText: /^0$/ })
-    .waitFor();
+  await answer(page, 'Cancel');
+  await button(page, 'Log out').click();
+  await second.waitFor({ state: 'detached' });
 }
 
-async function checkLooks(browser: Browser, address: string): Promise<void> {
-  const colours = new Set<string>();
+async function changeMessages(page: Page): Promise<void> {
+  await button(page, 'Publish …').click();
+  await answer(page, 'Publish', { Subject: 'orders.paid', Payload: 'paid' });
+  await page.locator('details:first-child', { hasText: /^4 orders.paid/ }).waitFor();
+  await page.getByLabel('Subject', { exact: true }).fill('*.new');
+  await page.getByLabel('Up to time').fill('2200-01-01T00:00');
+  await button(page, 'Search').click();
+  await page.locator('details:first-child', { hasText: /^3 / }).waitFor();
+  await page.getByLabel('Up to time').fill('2001-01-01T00:00');
+  await button(page, 'Search').click();
+  await page.getByText('No messages found.').waitFor();
+
+  await follow(page, 'Key-value');
+  await follow(page, 'settings');
+  await page.locator('details', { hasText: 'language' }).waitFor();
+  assert.deepEqual(await page.locator('details', { hasText: 'theme' }).locator('code').allTextContents(), ['dark']);
+  await button(page, 'Put a key …').click();
+  await answer(page, 'Put', { Key: 'theme', Value: 'blue' });
+  await page.locator('details:first-child', { hasText: /theme.*blue/ }).waitFor();
+
+  await follow(page, 'Objects');
+  await follow(page, 'files');
+  await page.getByText('notes.txt').click();
+  const [saved] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()]);
+  assert.equal(await text(await saved.createReadStream()), 'ten bytes.');
+}
+
+async function changeStreams(page: Page): Promise<void> {
+  await follow(page, 'Consumers');
+  const billing = page.getByRole('row', { name: /billing/ });
+  await button(billing, 'Pause …').click();
+  await answer(page, 'Pause');
+  await page.getByText('billing is paused').waitFor();
+  await button(billing, 'Resume').waitFor();
+
+  await follow(page, 'ORDERS');
+  await page.getByRole('row', { name: 'orders.new 3' }).waitFor();
+  await button(page, 'Edit …').click();
+  await answer(page, 'Save', { 'Maximum age': '7d' });
+  await shows(page, 'max_age', '7d');
+  await button(page, 'Purge …').click();
+  await answer(page, 'Delete messages', { 'Name of the stream': 'ORDERS' });
+  await page.getByText('Messages are deleted').waitFor();
+  await shows(page, 'Messages', '0');
+  await button(page, 'New consumer …').click();
+  await answer(page, 'Create', { Name: 'a_consumer_with_a_long_name', 'Filter subject': 'orders.*' });
+  await follow(page, 'a_consumer_with_a_long_name');
+  await shows(page, 'filter_subject', 'orders.*');
+  await button(page, 'Edit …').click();
+  await answer(page, 'Save', { 'Ack wait': '5m' });
+  await shows(page, 'ack_wait', '5m');
+
+  await follow(page, 'Streams');
+  await button(page, 'New stream …').click();
+  await answer(page, 'Create', { Name: 'RETURNS', Subjects: 'orders.returned' });
+  await page
+    .getByRole('alert')
+    .getByText(/overlap/)
+    .waitFor();
+  await answer(page, 'Create', { Subjects: 'returns.>' });
+  await page.getByRole('row', { name: /RETURNS/ }).waitFor();
+}
+
+async function checkLooks(page: Page, address: string): Promise<void> {
+  await page.setViewportSize({ width: 360, height: 740 });
+  for (const name of ['cluster', 'streams', 'streams/$G/ORDERS', 'connections', 'buckets', 'consumers']) {
+    const former = await page.locator('main > div').elementHandle();
+    await page.goto(`${address}#/${name}`);
+    await former.waitForElementState('hidden');
+    await page.locator('td.state .chip').first().waitFor();
+    const widest = await page.evaluate(
+      `Math.max(document.documentElement.scrollWidth, ...[...document.querySelectorAll('td')].map((cell) => cell.getBoundingClientRect().right))`,
+    );
+    assert.ok(Number(widest) <= 360, `${name} is wider than a phone`);
+  }
+  assert.equal(await page.evaluate(`document.querySelector('a[href$="long_name"]').getClientRects().length`), 1);
+  const colours = new Set<unknown>();
   for (const colorScheme of ['light', 'dark'] as const) {
-    const phone = await browser.newPage({ viewport: { width: 360, height: 740 }, colorScheme });
-    for (const name of ['cluster', 'streams', 'consumers', 'connections', 'buckets']) {
-      await phone.goto(`${address}#/${name}`);
-      await phone.locator('main h2').first().waitFor();
-      const isWide = await phone.evaluate('document.documentElement.scrollWidth > innerWidth');
-      assert.equal(isWide, false, `${name} is wider than a phone`);
-    }
-    colours.add(await phone.evaluate('getComputedStyle(document.body).backgroundColor'));
-    await phone.close();
+    await page.emulateMedia({ colorScheme });
+    colours.add(await page.evaluate('getComputedStyle(document.body).backgroundColor'));
   }
   assert.equal(colours.size, 2);
 }
 
-test('users see the cluster, and act within their permissions', { skip: needsChromium }, async () => {
-  const servers = await startServers({ nodes: 1, config: CONFIG });
-  let browser: Browser | undefined;
-  try {
-    await fillServer(servers);
-    browser = await launchBrowser();
-    const page = await browser.newPage();
-    page.setDefaultTimeout(PATIENCE_MS);
-    const complaints: string[] = [];
-    page.on('pageerror', (error) => complaints.push(String(error)));
-    // The browser also logs requests that the server refuses.
-    page.on('console', (message) => {
-      if (message.type() === 'error' && !message.text().includes('status of 403')) complaints.push(message.text());
-    });
-    const address = `http://127.0.0.1:${servers.first.monitorPort}/console`;
-    await useConsole(page, address);
-    assert.deepEqual(complaints, []);
-    assert.match(await page.title(), /Millrace$/);
-    await checkLooks(browser, address);
-  } finally {
-    await browser?.close();
-    await servers.stop('SIGKILL');
+test('users see the cluster, and act within their permissions', { skip: needsChromium }, () =>
+  withPage(async ({ client: connection, page, address }) => {
+    await fillServer(connection);
+    await page.goto(address);
+    await readAsReader(page);
+    await logIn(page, 'ops');
+    await changeMessages(page);
+    await changeStreams(page);
+    await checkLooks(page, address);
+  }),
+);
+
+/**
+ * Starts a worker that terminates two jobs and can't process a third, which blocks its key. Resolves with the list of
+ * jobs that it receives afterwards.
+ */
+async function getStuck(connection: NatsConnection): Promise<readonly string[]> {
+  const jsm = await connection.jetstreamManager(PATIENT);
+  await jsm.streams.add({ name: 'JOBS', subjects: ['jobs.>'] });
+  await jsm.streams.add({ name: 'DEAD', subjects: ['dead.>'], metadata: { 'millrace.accept_dead_letters': 'true' } });
+  const metadata = { 'millrace.order_by': 'subject', 'millrace.dead_letter': 'dead' };
+  await jsm.consumers.add('JOBS', {
+    durable_name: 'mailer',
+    ack_policy: AckPolicy.Explicit,
+    ack_wait: HOUR_NS,
+    metadata,
+  });
+  for (const [key, data] of [
+    ['us', 'first'],
+    ['us', 'second'],
+    ['eu', POISON],
+    ['eu', 'a'],
+    ['eu', 'b'],
+    ['eu', 'c'],
+  ]) {
+    await connection.jetstream(PATIENT).publish(`jobs.${key!}`, data);
   }
-});
+  const replies = new Map([
+    ['first', ['+TERM']],
+    ['second', ['+TERM']],
+    [POISON, ['-NAK', `-NAK {"delay":${HOUR_NS}}`]],
+  ]);
+  const received: string[] = [];
+  connection.subscribe('_INBOX.worker', {
+    callback: (_, message) => {
+      const reply = replies.get(message.string())?.shift();
+      if (reply === undefined) received.push(message.string());
+      message.respond(reply ?? '+ACK');
+    },
+  });
+  connection.publish('$JS.API.CONSUMER.MSG.NEXT.JOBS.mailer', '{"batch":100}', { reply: '_INBOX.worker' });
+  await waitFor('two dead letters', async () => (await jsm.streams.info('DEAD')).state.messages === 2);
+  await waitFor('the second refusal', () => replies.get(POISON)?.length === 0);
+  return received;
+}
+
+test(
+  'a user finds why a consumer is stuck, reads the poison message and sends the dead letters back',
+  { skip: needsChromium },
+  () =>
+    withPage(async ({ client: connection, page, address }) => {
+      const received = await getStuck(connection);
+      const part = (name: string): Locator => page.getByRole('region', { name, exact: true });
+      await page.goto(address);
+      await page
+        .getByRole('row', { name: /mailer.*keys blocked/ })
+        .getByRole('link', { name: 'mailer' })
+        .click();
+      await page.getByText('Messages wait until an earlier message with their key is acknowledged.').waitFor();
+      await page.getByRole('figure', { name: 'Backlog', exact: true }).getByText('Unprocessed 3').waitFor();
+      await part('Waiting workers').getByRole('link', { name: HOSTILE }).waitFor();
+
+      await logIn(page, 'ops');
+      await part('Blocked keys').getByRole('row', { name: 'jobs.eu message 3 3' }).waitFor();
+      const oldest = part('Oldest unacknowledged message');
+      await oldest.getByText('Message 3 was delivered 2 times').waitFor();
+      assert.equal(
+        await oldest.getByLabel('Data').textContent(),
+        `{\n  "id": 12345678901234567890,\n  "to": ${JSON.stringify(HOSTILE)}\n}`,
+      );
+
+      const dead = part('Dead letters');
+      await dead.locator('details:first-child', { hasText: /jobs.us.*term.*second/ }).waitFor();
+      await button(dead, 'Send all back …').click();
+      await answer(page, 'Send back');
+      await page.getByText('Sent 2 dead letters back to JOBS').waitFor();
+      await dead.getByText('No dead letters.').waitFor();
+      await waitFor('the jobs that were sent back', () => received.length >= 2);
+      assert.deepEqual(received, ['first', 'second']);
+
+      await follow(page, HOSTILE);
+      await page.getByRole('row', { name: /_INBOX\.worker/ }).waitFor();
+    }),
+);

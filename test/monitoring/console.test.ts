@@ -6,8 +6,11 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import type { Authenticator, Identity } from '../../src/server/client/login/connection-auth.ts';
 import type { ConsoleOptions } from '../../src/server/config/index.ts';
 import { ConsoleEntry, MonitoringEndpoints, type MonitoringSources } from '../../src/server/monitoring/index.ts';
+import { ACTIONS } from '../../src/server/monitoring/console/actions/index.ts';
 import type { ConsolePeers } from '../../src/server/monitoring/console/gathering.ts';
+import type { MessagePage } from '../../src/server/monitoring/console/shapes.ts';
 import { MonitoringServer } from '../../src/server/monitoring/http.ts';
+import type { LedStreams } from '../../src/server/monitoring/led-streams.ts';
 import { ServerMetrics } from '../../src/server/monitoring/metrics.ts';
 import type { ReceivedMessage, Router } from '../../src/server/router/types.ts';
 import { consumerLoad, loads, replicaLoad, sources, streamLoad } from './fixture.ts';
@@ -15,6 +18,7 @@ import { consumerLoad, loads, replicaLoad, sources, streamLoad } from './fixture
 type Rows = readonly Readonly<Record<string, unknown>>[];
 
 const ALONE: ConsolePeers = { nodes: () => [], ask: () => Promise.reject(new Error('nobody')) };
+const NOTHING_LED: LedStreams = { all: () => [], find: () => undefined };
 const OPS: Identity = {
   account: 'A',
   isSystemAccount: false,
@@ -79,6 +83,7 @@ async function withConsole(setup: Setup, body: (page: Page) => Promise<void>, ba
   const entry = new ConsoleEntry({
     sources: from,
     options: () => ({ enabled: true, messages: false, actions: false, ...options }),
+    led: NOTHING_LED,
     peers,
     router,
     authenticator,
@@ -105,6 +110,7 @@ async function withConsole(setup: Setup, body: (page: Page) => Promise<void>, ba
       entry,
     });
   } finally {
+    entry.stop();
     await server.close();
     metrics.close();
   }
@@ -128,10 +134,9 @@ test('the page loads all its files, and its security policy allows no others', (
       const text = await response.text();
       assert.doesNotMatch(text, /innerHTML|outerHTML|insertAdjacentHTML|document\.write|\son\w+="|style="/, path);
       for (const [, file] of text.matchAll(/(?:src|href)="(console\/[^"]+)"/g)) await visit(`/${file}`);
-      for (const [, file] of text.matchAll(/from '\.\/([^']+)'/g)) await visit(`/console/${file}`);
     };
     await visit('/console');
-    assert.ok(seen.has('/console/cluster.js') && seen.has('/console/console.css'));
+    assert.ok(seen.has('/console/main.js') && seen.has('/console/console.css'));
     assert.equal((await get('/console/nothing.js')).status, 404);
   }));
 
@@ -176,6 +181,7 @@ test('the server searches, sorts and limits lists', async () => {
       assert.equal((await names('streams?limit=100000')).length, 200);
       assert.deepEqual(await names('connections?search=nobody'), []);
       assert.equal((await get('/console/data/secrets')).status, 404);
+      assert.equal((await get('/console/data/blockedKeys')).status, 404);
     },
   );
 });
@@ -215,7 +221,7 @@ test('each server reports the streams that it leads, and the asked one fills in 
 
 test('reading messages and changing streams must be enabled in the configuration', () =>
   withConsole({ options: { messages: false } }, async ({ act }) => {
-    for (const name of ['login', 'messages', 'purgeStream']) {
+    for (const name of Object.keys(ACTIONS)) {
       const response = await act(name, { stream: 'S' });
       assert.equal(response.status, 403);
       assert.match(await response.text(), /Switched off/);
@@ -228,7 +234,9 @@ test('reading messages needs a login, and changes their own permission', () =>
     const wrong = await act('login', {}, { Authorization: `Basic ${Buffer.from('ops:no').toString('base64')}` });
     assert.deepEqual([wrong.status, refused()], [401, 1]);
     assert.equal((await act('login', {}, { Authorization: '' })).status, 401);
-    assert.equal((await act('stepDownStream', { stream: 'S' })).status, 403);
+    for (const name of ['stepDownStream', 'publish', 'putKey', 'redrive', 'saveStream', 'saveConsumer']) {
+      assert.equal((await act(name, { stream: 'S' })).status, 403, name);
+    }
   }));
 
 test('requests of other sites are refused, even if the user is logged in', () =>
@@ -280,7 +288,7 @@ test('an action on a stream of another account is refused, and never reaches the
   const browser = { Origin: 'http://console.example' };
   const input = { stream: 'S', bucket: 'B', consumer: 'C', seq: 1 };
   return withConsole({ options: { messages: true, actions: true }, router }, async ({ act }) => {
-    for (const name of ['messages', 'keys', 'deleteMessage', 'purgeStream', 'stepDownStream', 'pauseConsumer']) {
+    for (const name of Object.keys(ACTIONS).filter((each) => each !== 'login' && each !== 'stepDownMeta')) {
       const foreign = await act(name, { ...input, account: 'B' }, browser);
       assert.equal(foreign.status, 403, name);
       assert.deepEqual(await foreign.json(), { error: 'You are logged in to A, but this stream belongs to B' });
@@ -310,14 +318,68 @@ test('the page of a stream asks for it by account and exact name', () => {
   );
 });
 
-test('a payload is shown as text only if all its bytes are text, except where it was cut', () =>
-  withConsole({}, async ({ get }) => {
-    const source = await (await get('/console/format.js')).text();
-    const { readable } = (await import(`data:text/javascript,${encodeURIComponent(source)}`)) as {
-      readonly readable: (base64: string, isCut: boolean) => string;
-    };
-    assert.equal(readable(btoa('Caf\xc3\xa9'), false), 'Café');
-    assert.equal(readable(btoa('Caf\xe9'), false), '43 61 66 e9');
-    assert.equal(readable(btoa('\xff\xfe'), false), 'ff fe');
-    assert.equal(readable(btoa('Caf\xc3'), true), 'Caf');
-  }));
+test('the first view of consumers has those in trouble first, each with its cause', () => {
+  const longAgo = { deliveredUs: 0, ackedUs: 0 };
+  const consumers = () => [
+    consumerLoad('a-idle', longAgo),
+    consumerLoad('b-busy', { pending: 9, ackPending: 1, deliveries: 5 }),
+    consumerLoad('c-retrying', { ackPending: 1, redelivered: 1, deliveries: 2 }),
+    consumerLoad('d-deserted', { pending: 9, deliveries: 5, ...longAgo }),
+    consumerLoad('e-poisoned', { pending: 9, ackPending: 1, redelivered: 1, isAtAckLimit: true, ackedUs: 0 }),
+  ];
+  const from = sources({ loads: loads({ streams: () => [streamLoad('S', { replica: replicaLoad({ consumers }) })] }) });
+  return withConsole({ from }, async ({ get }) => {
+    const rows = await rowsOf(await get('/console/data/consumers'));
+    assert.deepEqual(
+      rows.map(({ name, condition }) => [name, (condition as { readonly label: string }).label]),
+      [
+        ['d-deserted', 'no worker'],
+        ['e-poisoned', 'ack limit reached'],
+        ['c-retrying', 'redelivering'],
+        ['a-idle', 'up to date'],
+        ['b-busy', 'working'],
+      ],
+    );
+  });
+});
+
+test('messages come newest first in pages, with few requests however wide the gaps are', () => {
+  const seqs = [1, 2, 700, 701, 5e6, ...Array.from({ length: 40 }, (_, i) => 9e9 + i), 9e9 + 1000];
+  let requests = 0;
+  const router = apiRouter((_, body) => {
+    const { seq: from } = body as { readonly seq?: number };
+    const seq = from === undefined ? seqs.at(-1) : seqs.find((each) => each >= from);
+    requests++;
+    return { message: { seq, subject: 'a', time: '2026-01-02T03:04:05Z' } };
+  });
+  return withConsole({ options: { messages: true }, router }, async ({ act }) => {
+    const found: number[] = [];
+    for (let upTo: number | undefined = 0; upTo !== undefined;) {
+      const page = (await (await act('latestMessages', { stream: 'S', upTo, count: 25 })).json()) as MessagePage;
+      found.push(...page.messages.map(({ seq }) => seq));
+      upTo = page.next;
+    }
+    assert.deepEqual(found, seqs.toReversed());
+    assert.ok(requests < 4 * seqs.length, `${requests} requests`);
+  });
+});
+
+test('a publish is refused before it is sent if its subject, headers or data are wrong', () => {
+  const asked: string[] = [];
+  const router = apiRouter((subject) => {
+    asked.push(subject);
+    return { config: { subjects: ['orders.>'] } };
+  });
+  return withConsole({ options: { messages: true, actions: true }, router }, async ({ act }) => {
+    for (const [input, problem] of [
+      [{ subject: 'other' }, /S does not store other\. Its subjects: orders\.>/],
+      [{ subject: 'orders.*' }, /without wildcards/],
+      [{ subject: 'orders.a', headers: 'no colon' }, /Name: value/],
+      [{ subject: 'orders.a', headers: 'A: b\rC: d' }, /Name: value/],
+      [{ subject: 'orders.a', data: '%%' }, /base64/],
+    ] as const) {
+      assert.match(await (await act('publish', { stream: 'S', ...input })).text(), problem);
+    }
+    assert.deepEqual(asked, ['$JS.API.STREAM.INFO.S']);
+  });
+});

@@ -7,7 +7,7 @@ import type { ClusterNode } from '../../cluster/index.ts';
 import type { Authenticator } from '../client/login/connection-auth.ts';
 import type { RefusalCounts } from '../client/refusal-counts.ts';
 import type { ServerLogger } from '../logging/log.ts';
-import { ConsoleEntry, type MonitoringSources } from '../monitoring/index.ts';
+import { ConsoleEntry, createLedStreams, type MonitoringSources, type RunningJetStream } from '../monitoring/index.ts';
 import type { SubjectRouter } from '../router/index.ts';
 import type { ServerState } from './server-state.ts';
 
@@ -24,19 +24,21 @@ export function createConsole(
     readonly sources: MonitoringSources;
     readonly authenticator: Authenticator;
     readonly refusals: RefusalCounts;
-    /** Returns the cluster. Undefined: there is none, or the server has not joined it yet. */
-    readonly cluster: () => ClusterNode | undefined;
+    /** Undefined until the node has started. */
+    readonly jetStream: () => RunningJetStream | undefined;
   },
 ): ConsoleEntry {
-  const { sources, refusals, cluster } = parts;
+  const { sources, refusals, jetStream } = parts;
   return new ConsoleEntry({
     ...parts,
+    led: createLedStreams(jetStream),
     options: () => state.options.monitoring?.console ?? SWITCHED_OFF,
     loginRefused: () => refusals.logins.credentials++,
     peers: {
       nodes: () => sources.loads.nodes(),
       ask: (node, body) =>
-        cluster()?.request(node as NodeId, SERVICE, body, PATIENCE_MS) ?? Promise.reject(new Error('no cluster')),
+        jetStream()?.cluster.request(node as NodeId, SERVICE, body, PATIENCE_MS) ??
+        Promise.reject(new Error('no cluster')),
     },
   });
 }

@@ -1,13 +1,30 @@
-/** Owns access to the web console, which the first request loads. */
+/** Owns access to the web console, which the first request loads, and the history that is recorded for it meanwhile. */
 import type { Console, ConsoleParts, ConsoleRequest } from './console/index.ts';
 import type { Answer } from './endpoints.ts';
+import { History } from './history/index.ts';
 
 export class ConsoleEntry {
   readonly #parts: ConsoleParts;
+  readonly #history: History;
   #console: Promise<Console> | undefined;
 
   constructor(parts: ConsoleParts) {
+    const { sources, options } = parts;
     this.#parts = parts;
+    this.#history = new History({
+      ...parts,
+      traffic: () => sources.traffic(),
+      isWanted: () => options().enabled || this.#console !== undefined,
+    });
+  }
+
+  /** Begins to record the history. */
+  start(): void {
+    this.#history.start();
+  }
+
+  stop(): void {
+    this.#history.stop();
   }
 
   /** Answers a request. Undefined: the path does not belong to the console, or the console is off. */
@@ -19,11 +36,15 @@ export class ConsoleEntry {
 
   /** Answers another server that collects a view of the whole cluster. */
   async answerPeer(body: Buffer): Promise<Buffer> {
+    // A server without a monitoring port records from the first request of another one.
+    this.start();
     return (await this.#load()).answerPeer(body);
   }
 
   #load(): Promise<Console> {
-    this.#console ??= import('./console/index.ts').then(({ Console: Loaded }) => new Loaded(this.#parts));
+    this.#console ??= import('./console/index.ts').then(
+      ({ Console: Loaded }) => new Loaded(this.#parts, this.#history),
+    );
     return this.#console;
   }
 }

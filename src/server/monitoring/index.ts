@@ -2,12 +2,14 @@
 import type { MonitoringServer } from './http.ts';
 
 export { ConsoleEntry } from './console-entry.ts';
+export { createLedStreams } from './node-led-streams.ts';
 export { MonitoringEndpoints, type Answer } from './endpoints.ts';
 export type { ConnectionFacts, SubscriptionFacts } from './connection-facts.ts';
 export { accountTitle } from './account-titles.ts';
 export { accountStatistics } from './accounts.ts';
 export { formatTime, formatUptime, unlessEmpty } from './format.ts';
 export { BadParameter } from './query.ts';
+export type { RunningJetStream } from './node-parts.ts';
 export type { MonitoringServer } from './http.ts';
 
 /** Loads the HTTP server. Servers without monitoring over HTTP do not need it. */

@@ -130,6 +130,15 @@ export interface ConsumerLoad {
   readonly name: string;
   readonly isPaused: boolean;
   readonly isPush: boolean;
+  /** Whether a client subscribes to the deliveries of a push consumer. */
+  readonly isBound: boolean;
+  /** Whether `maxAckPending` allows no further delivery. */
+  readonly isAtAckLimit: boolean;
+  /** All deliveries so far, including repeated ones. */
+  readonly deliveries: number;
+  /** Times of the latest delivery and ack. Before the first one: the time of the consumer's creation. */
+  readonly deliveredUs: number;
+  readonly ackedUs: number;
   /** Messages not delivered yet. */
   readonly pending: number;
   /** Messages delivered but not acknowledged. */

@@ -193,10 +193,16 @@ function originLoads({ instance, sourcing }: LocalStream): readonly OriginLoad[]
 
 function consumerLoad(info: ConsumerInfo, nowUs: number): ConsumerLoad {
   const { config } = info;
+  const exempt = Math.min(info.jobs?.numDelayed ?? 0, config.jobs?.maxDelayed ?? 0);
   return {
     name: info.name,
     isPaused: (config.pauseUntilUs ?? 0) > nowUs,
     isPush: config.deliverSubject !== '',
+    isBound: info.pushBound,
+    isAtAckLimit: config.maxAckPending > 0 && info.numAckPending - exempt >= config.maxAckPending,
+    deliveries: info.delivered.consumerSeq,
+    deliveredUs: info.delivered.lastActiveUs ?? info.createdUs,
+    ackedUs: info.ackFloor.lastActiveUs ?? info.createdUs,
     pending: info.numPending,
     ackPending: info.numAckPending,
     redelivered: info.numRedelivered,

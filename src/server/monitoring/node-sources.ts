@@ -2,25 +2,16 @@
  * Owns collecting the facts about this node for monitoring, on request, from the front end, the cluster and JetStream.
  */
 import { API_LEVEL } from '../../base/api-level.ts';
-import { formatRfc3339 } from '../../base/rfc3339.ts';
-import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
-import { jobSettingsOf } from '../../consumer/index.ts';
+import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP, type GroupStatus } from '../../raft/index.ts';
-import {
-  consumerClusterJson,
-  consumerGroupName,
-  consumerInfoJson,
-  dynamicMetadata,
-  peerId,
-  streamInfoJson,
-} from '../api/index.ts';
+import { consumerGroupName, peerId } from '../api/index.ts';
 import type { ClusterOptions, ServerOptions } from '../config/index.ts';
 import { GLOBAL_ACCOUNT } from '../config/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
-import type { JetStreamService } from '../jetstream/jetstream-service.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
 import { connectionFacts, connectionSubscriptions, openConnection } from './connection-facts.ts';
 import { contactProblem, HEALTHY_LAG, replicaProblem } from './group-contact.ts';
+import { consumerDocument, streamDocument } from './info-documents.ts';
 import { createLoadSources } from './node-loads.ts';
 import type { NodeParts, RunningJetStream } from './node-parts.ts';
 import type {
@@ -331,8 +322,8 @@ function replicaFacts(cluster: ClusterNode, status: GroupStatus, node: string): 
   };
 }
 
-function streamFacts({ service, cluster }: RunningJetStream, local: LocalStream): StreamFacts {
-  const { assignment, instance, consumers, sourcing, leaderSinceUs } = local;
+function streamFacts(running: RunningJetStream, local: LocalStream): StreamFacts {
+  const { assignment, instance, consumers } = local;
   const state = instance.state();
   return {
     account: assignment.account,
@@ -346,17 +337,13 @@ function streamFacts({ service, cluster }: RunningJetStream, local: LocalStream)
     firstSeq: state.firstSeq,
     lastSeq: state.lastSeq,
     consumerCount: consumers.consumerCount(),
-    info: () => ({
-      ...streamInfoJson(
-        service.backend,
-        assignment,
-        { stream: instance, consumers, origins: () => sourcing.info(), leaderSinceUs },
-        {},
-      ),
-      name: assignment.name,
-      created: formatRfc3339(assignment.createdUs),
-    }),
-    consumers: () => consumerJson(service, cluster, assignment, local),
+    info: () => streamDocument(running, local),
+    *consumers() {
+      for (const name of consumers.names()) {
+        const info = consumers.info(name);
+        if (info !== undefined) yield consumerDocument(running, local, info);
+      }
+    },
     *consumerGroups() {
       for (const name of consumers.names()) {
         const info = consumers.info(name);
@@ -364,29 +351,6 @@ function streamFacts({ service, cluster }: RunningJetStream, local: LocalStream)
       }
     },
   };
-}
-
-function* consumerJson(
-  service: JetStreamService,
-  cluster: ClusterNode,
-  assignment: StreamAssignment,
-  { instance, consumers, leaderSinceUs }: LocalStream,
-) {
-  const view = { status: instance.status, leaderSinceUs };
-  for (const name of consumers.names()) {
-    const info = consumers.info(name);
-    if (info === undefined) continue;
-    yield {
-      ...consumerInfoJson(info, {
-        stream: assignment.name,
-        metadata: dynamicMetadata(jobSettingsOf(info.config), service.backend.serverVersion),
-        cluster: cluster.clustered
-          ? consumerClusterJson({ backend: service.backend, assignment, view }, info)
-          : undefined,
-        nowUs: service.backend.runtime.wallUs(),
-      }),
-    };
-  }
 }
 
 const RAFT_ROLES = {

@@ -29,20 +29,23 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 };
 const PAGE = 'console.html';
 
-/** The folder next to this file, or its place in the bundle, whose files are one folder below the top. */
-const beside = join(import.meta.dirname, 'assets');
-const directory = existsSync(beside) ? beside : join(import.meta.dirname, '..', 'console');
+/** The build writes the page to dist/console. This file is in dist/shared, or a source file that a test has loaded. */
+const DIRECTORY = existsSync(join(import.meta.dirname, 'page'))
+  ? join(import.meta.dirname, '..', '..', '..', '..', 'dist', 'console')
+  : join(import.meta.dirname, '..', 'console');
+
 /** Files by path. The page's links are relative, so that they work after a base path. */
-const assets = new Map(
-  readdirSync(directory).map((file) => [file === PAGE ? '/console' : `/console/${file}`, assetOf(file)]),
-);
+let assets: ReadonlyMap<string, Answer> | undefined;
+
+export function findAsset(path: string): Answer | undefined {
+  assets ??= new Map(
+    readdirSync(DIRECTORY).map((file) => [file === PAGE ? '/console' : `/console/${file}`, assetOf(file)]),
+  );
+  return assets.get(path);
+}
 
 function assetOf(file: string): Answer {
   const contentType = CONTENT_TYPES[extname(file)] ?? 'application/octet-stream';
-  const body = readFileSync(join(directory, file), 'utf8');
+  const body = readFileSync(join(DIRECTORY, file), 'utf8');
   return { status: 200, contentType, body, headers: { ...PAGE_HEADERS, 'Cache-Control': 'no-cache' } };
-}
-
-export function findAsset(path: string): Answer | undefined {
-  return assets.get(path);
 }

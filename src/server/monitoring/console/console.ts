@@ -3,11 +3,14 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Logger } from '../../../base/logger.ts';
 import type { ConsoleOptions } from '../../config/index.ts';
 import type { Answer } from '../endpoints.ts';
+import type { History } from '../history/index.ts';
+import type { LedStreams } from '../led-streams.ts';
 import type { MonitoringSources } from '../sources.ts';
-import { ACTIONS, type Input } from './actions.ts';
+import { ACTIONS, withoutContent, type Input } from './actions/index.ts';
 import { findAsset, PAGE_HEADERS } from './assets.ts';
 import { ConsoleError } from './console-error.ts';
 import { Gathering, type ConsolePeers } from './gathering.ts';
+import { parseObject } from './json-object.ts';
 import { UserSession, type SessionParts } from './user-session.ts';
 import { viewRequest } from './view-request.ts';
 import { Views } from './views.ts';
@@ -29,6 +32,7 @@ export interface ConsoleRequest {
 
 export interface ConsoleParts extends SessionParts {
   readonly sources: MonitoringSources;
+  readonly led: LedStreams;
   readonly peers: ConsolePeers;
   readonly logger: Logger;
   readonly options: () => ConsoleOptions;
@@ -40,10 +44,11 @@ export class Console {
   readonly #parts: ConsoleParts;
   readonly #gathering: Gathering;
 
-  constructor(parts: ConsoleParts) {
+  constructor(parts: ConsoleParts, history: History) {
     this.#parts = parts;
-    const { sources, peers } = parts;
-    this.#gathering = new Gathering({ self: sources.identity.serverName, views: new Views(sources), peers });
+    const { sources, led, peers } = parts;
+    const views = new Views({ sources, led, history });
+    this.#gathering = new Gathering({ self: sources.identity.serverName, views, peers });
   }
 
   /** Answers a request. Undefined: there is no such page. */
@@ -52,7 +57,8 @@ export class Console {
     if (path.startsWith(DO)) return this.#do(path.slice(DO.length), request);
     if (!path.startsWith(DATA)) return findAsset(path);
     const view = viewRequest(path.slice(DATA.length), (name) => request.parameters.get(name));
-    if (view === undefined) return undefined;
+    // Keys are parts of messages, so only an action shows them.
+    if (view === undefined || view.view === 'blockedKeys') return undefined;
     const { messages, actions } = this.#parts.options();
     const { clusterName } = this.#parts.sources.jetStream()?.meta ?? { clusterName: undefined };
     return json(200, { ...(await this.#gathering.view(view)), clusterName, may: { messages, actions } });
@@ -72,7 +78,7 @@ export class Console {
   }
 
   async #run(name: string, request: ConsoleRequest): Promise<object> {
-    const { options, logger, loginRefused } = this.#parts;
+    const { options, logger, loginRefused, sources } = this.#parts;
     const action = Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined;
     if (action === undefined) throw new ConsoleError(404, 'There is no such action');
     const { messages, actions } = options();
@@ -90,8 +96,16 @@ export class Console {
     );
     const { account, user } = session.identity;
     if (action.isInAccount) checkAccount(input, account, request);
-    if (action.changes) logger.info({ account, user, address: remoteAddress, action: name, input }, 'console.action');
-    return action.run(session, input);
+    if (action.changes) {
+      logger.info(
+        { account, user, address: remoteAddress, action: name, input: withoutContent(input) },
+        'console.action',
+      );
+    }
+    return action.run(session, input, {
+      gathering: this.#gathering,
+      maxPayloadBytes: sources.options().maxPayloadBytes,
+    });
   }
 }
 
@@ -105,14 +119,10 @@ async function readInput({ method, headers, body }: ConsoleRequest): Promise<Inp
     throw new ConsoleError(400, 'Expected a POST request with JSON from the console itself');
   }
   const text = await body();
-  if (text === undefined) throw new ConsoleError(413, 'The request is too long');
-  try {
-    const input = JSON.parse(text.toString('utf8')) as unknown;
-    if (typeof input === 'object' && input !== null && !Array.isArray(input)) return input as Input;
-  } catch {
-    // Reported below, like other input that is not an object.
-  }
-  throw new ConsoleError(400, 'The request is not a JSON object');
+  if (text === undefined) throw new ConsoleError(413, 'The request is too long: the console takes up to 64 KiB');
+  const input = parseObject(text);
+  if (input === undefined) throw new ConsoleError(400, 'The request is not a JSON object');
+  return input;
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Owns views of the whole cluster: each server is asked for its part, and the parts are combined. */
+import { RANKS } from './conditions.ts';
 import type { Row, ViewPart, ViewRequest } from './view-request.ts';
 import { firstRows, viewRequest } from './view-request.ts';
 import type { Views } from './views.ts';
@@ -65,7 +66,9 @@ export class Gathering {
     const parts = [own, ...answers.filter((part) => part !== undefined)];
     const silent = others.filter(({ name }) => !covered.has(name));
     const absent: Row[] =
-      request.view === 'servers' ? silent.map(({ name, version, isUp }) => ({ name, version, isUp, reasons: [] })) : [];
+      request.view === 'servers'
+        ? silent.map(({ name, version, isUp }) => ({ name, version, isUp, reasons: [], rank: RANKS.bad }))
+        : [];
     return {
       rows: firstRows([...parts.flatMap(({ rows }) => rows), ...absent], request),
       total: parts.reduce((sum, { total }) => sum + total, absent.length),

@@ -1,6 +1,6 @@
 /**
  * Owns what the console does for a user: it logs in like a client, with the credentials that the page sends, and sends
- * requests to the JetStream API in the user's account, within the user's permissions.
+ * messages and API requests in the user's account, within the user's permissions.
  */
 import { byteString } from '../../../base/byte-string.ts';
 import type { Runtime } from '../../../base/runtime.ts';
@@ -9,10 +9,14 @@ import type { Authenticator, Identity } from '../../client/login/connection-auth
 import { DEFAULT_OPTIONS, type Credentials } from '../../protocol/index.ts';
 import type { Router } from '../../router/types.ts';
 import { ConsoleError } from './console-error.ts';
+import { parseObject } from './json-object.ts';
 
 /** Longer than the API's own time limit. */
 const ANSWER_TIMEOUT_MS = 8_000;
 const LOGIN_TIMEOUT_MS = 5_000;
+const API = '$JS.API.';
+const NO_RESPONDERS = 'NATS/1.0 503';
+const NO_ANSWER = 'JetStream does not answer';
 const INBOX = '_INBOX.console.';
 const JWT = /^eyJ[\w-]+\.[\w-]+\.[\w-]+$/;
 
@@ -22,7 +26,16 @@ export interface SessionParts {
   readonly runtime: Runtime;
 }
 
-export type ApiAnswer = Readonly<Record<string, unknown>>;
+export interface Outgoing {
+  readonly subject: string;
+  /** A header block including its blank line. */
+  readonly headers?: Buffer;
+  readonly payload: Buffer;
+}
+
+interface ApiAnswer {
+  readonly error?: { readonly code?: number; readonly err_code?: number; readonly description?: string };
+}
 
 export class UserSession {
   readonly identity: Identity;
@@ -55,45 +68,77 @@ export class UserSession {
   }
 
   /**
-   * Sends a request to the JetStream API. `operation`: for example `STREAM.PURGE.ORDERS`. @throws {ConsoleError} also
-   * if the API answers with an error
+   * Sends a request to the JetStream API. `operation`: for example `STREAM.PURGE.ORDERS`; `T`: the documented type of
+   * the answer. @throws {ConsoleError} also if the API answers with an error
    */
-  async ask(operation: string, body: object = {}): Promise<ApiAnswer> {
-    const subject = `$JS.API.${operation}`;
+  async ask<T extends object = object>(operation: string, body: object = {}): Promise<T> {
+    return (await this.#request(
+      { subject: API + operation, payload: Buffer.from(JSON.stringify(body)) },
+      () => true,
+    )) as T;
+  }
+
+  /** @throws {ConsoleError} if the user may not send this request to the JetStream API */
+  checkMayAsk(operation: string): void {
+    this.#checkMayPublish(API + operation);
+  }
+
+  /** Publishes a message, and resolves with its sequence when a stream has stored it. @throws {ConsoleError} */
+  async store(message: Outgoing): Promise<{ readonly seq: number; readonly isDuplicate: boolean }> {
+    // Subscribers of the subject get the message too, and may answer before the stream does.
+    const ack = await this.#request(message, (answer) => 'stream' in answer || answer.error?.err_code !== undefined);
+    const { seq, duplicate = false } = ack as { readonly seq: number; readonly duplicate?: boolean };
+    return { seq, isDuplicate: duplicate };
+  }
+
+  /** Publishes a message that gets no answer. @throws {ConsoleError} */
+  publish(message: Outgoing): void {
+    this.#checkMayPublish(message.subject);
+    if (!this.#send(message, '')) throw new ConsoleError(503, NO_ANSWER);
+  }
+
+  #checkMayPublish(subject: string): void {
+    if (this.identity.permissions?.mayPublish(byteString(subject)) === false) {
+      throw new ConsoleError(403, `The user may not publish to ${subject}`);
+    }
+  }
+
+  /** Resolves with the first answer that is a JSON object and `isAwaited`. */
+  async #request(message: Outgoing, isAwaited: (answer: ApiAnswer) => boolean): Promise<ApiAnswer> {
     const { account, permissions } = this.identity;
     const { router, runtime } = this.#parts;
     const reply = INBOX + randomToken(() => runtime.random());
-    if (permissions?.mayPublish(byteString(subject)) === false) {
-      throw new ConsoleError(403, `The user may not publish to ${subject}`);
-    }
+    this.#checkMayPublish(message.subject);
     if (permissions?.maySubscribe(reply, undefined) === false) {
       throw new ConsoleError(403, `The user may not subscribe to ${INBOX}>`);
     }
-    const payload = await new Promise<Buffer | undefined>((resolve) => {
-      const finish = (answer: Buffer | undefined): void => {
+    const answer = await new Promise<ApiAnswer | undefined>((resolve) => {
+      const finish = (result: ApiAnswer | undefined): void => {
         unsubscribe();
         timer.cancel();
-        resolve(answer);
+        resolve(result);
       };
       const timer = runtime.after(ANSWER_TIMEOUT_MS, () => {
         finish(undefined);
       });
-      const unsubscribe = router.subscribe(account, reply, (message) => {
-        finish(message.payload);
+      const unsubscribe = router.subscribe(account, reply, ({ headers, payload }) => {
+        const parsed = parseObject(payload);
+        if (parsed !== undefined && isAwaited(parsed)) finish(parsed);
+        else if (headers.toString('latin1').startsWith(NO_RESPONDERS)) finish(undefined);
       });
-      const isTaken = router.publish(account, {
-        subject: byteString(subject),
-        reply,
-        payload: Buffer.from(JSON.stringify(body)),
-      });
-      router.flushSoon();
-      if (!isTaken) finish(undefined);
+      if (!this.#send(message, reply)) finish(undefined);
     });
-    if (payload === undefined || payload.length === 0) throw new ConsoleError(503, 'JetStream does not answer');
-    const answer = JSON.parse(payload.toString('utf8')) as ApiAnswer;
-    const error = answer['error'] as { readonly code?: number; readonly description?: string } | undefined;
-    if (error !== undefined) throw new ConsoleError(error.code ?? 500, error.description ?? 'JetStream refused');
-    return answer;
+    if (answer === undefined) throw new ConsoleError(503, NO_ANSWER);
+    const { error } = answer;
+    if (error === undefined) return answer;
+    throw new ConsoleError(error.code ?? 500, error.description ?? 'JetStream refused', error.err_code);
+  }
+
+  #send(message: Outgoing, reply: string): boolean {
+    const { router } = this.#parts;
+    const isTaken = router.publish(this.identity.account, { ...message, subject: byteString(message.subject), reply });
+    router.flushSoon();
+    return isTaken;
   }
 }
 

@@ -1,7 +1,18 @@
 /** Owns a request for a view of the console, and its form between servers. */
+import type { ViewName } from './shapes.ts';
 
-export const VIEWS = ['servers', 'streams', 'consumers', 'connections'] as const;
-export type ViewName = (typeof VIEWS)[number];
+const VIEWS: readonly ViewName[] = [
+  'servers',
+  'streams',
+  'consumers',
+  'connections',
+  'stream',
+  'consumer',
+  'connection',
+  'subscribers',
+  'blockedKeys',
+  'history',
+];
 
 export interface ViewRequest {
   readonly view: ViewName;
@@ -12,6 +23,12 @@ export interface ViewRequest {
   /** Empty: all accounts. */
   readonly account: string;
   readonly stream: string;
+  readonly consumer: string;
+  /** The server and id of one connection. */
+  readonly node: string;
+  readonly id: string;
+  /** Subjects whose subscribers are asked for, separated by spaces. */
+  readonly subjects: string;
   /** Column to sort by: numbers descending, texts ascending. Empty: rows with problems first, then the busiest. */
   readonly sort: string;
   readonly limit: number;
@@ -30,10 +47,11 @@ export interface ViewPart {
 const DEFAULT_LIMIT = 50;
 const MAX_LIMIT = 200;
 const MAX_TEXT = 300;
+const MAX_SUBJECTS_TEXT = 4000;
 
 /** Reads the parameters of a request. Undefined: there is no such view. */
 export function viewRequest(view: string, parameter: (name: string) => string | null): ViewRequest | undefined {
-  const text = (name: string): string => (parameter(name) ?? '').slice(0, MAX_TEXT);
+  const text = (name: string, most = MAX_TEXT): string => (parameter(name) ?? '').slice(0, most);
   const known = VIEWS.find((name) => name === view);
   if (known === undefined) return undefined;
   const limit = Math.trunc(Number(text('limit'))) || DEFAULT_LIMIT;
@@ -43,6 +61,10 @@ export function viewRequest(view: string, parameter: (name: string) => string | 
     prefix: text('prefix'),
     account: text('account'),
     stream: text('stream'),
+    consumer: text('consumer'),
+    node: text('node'),
+    id: text('id'),
+    subjects: text('subjects', MAX_SUBJECTS_TEXT),
     sort: text('sort'),
     limit: Math.min(Math.max(1, limit), MAX_LIMIT),
   };

@@ -1,16 +1,18 @@
 /** Owns this server's part of the console's views. Only its leader reports on a stream or consumer. */
-import { healthOfNode } from '../healthz.ts';
-import type { ConsumerLoad, ReplicaLoad, StreamLoad } from '../loads.ts';
-import { Slice } from '../slice.ts';
+import { isSubjectSubset } from '../../../base/subjects.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
+import { INTERVAL_MS, type History } from '../history/index.ts';
+import type { LedStreams } from '../led-streams.ts';
+import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { Watch } from '../watch.ts';
-import { firstRows, type Row, type ViewName, type ViewPart, type ViewRequest } from './view-request.ts';
+import { connectionRow, consumerRow, serverRow, streamRow } from './rows.ts';
+import type { ConnectionDetails, HistoryRow, OutstandingMessage } from './shapes.ts';
+import { firstRows, type Row, type ViewPart, type ViewRequest } from './view-request.ts';
 
-const MAX_REASONS = 20;
-/** Added to the rank of rows with problems, so that they come before the busiest ones. */
-const TROUBLE = 1e12;
-const STUCK_AFTER_S = 60;
+/** Length of the lists of a consumer's messages, pull requests and keys. */
+const INSPECTED = 20;
+const MAX_SUBSCRIPTIONS = 200;
 
 /**
  * Servers that report on their own streams, including this one. For streams of other servers, this one reports what it
@@ -20,13 +22,15 @@ type Covered = ReadonlySet<string>;
 
 export class Views {
   readonly #sources: MonitoringSources;
-  readonly #watches: Readonly<Record<'streams' | 'consumers', Watch>> = {
-    streams: new Watch(),
-    consumers: new Watch(),
-  };
+  readonly #led: LedStreams;
+  readonly #history: History;
+  /** Rates, by which the lists of all streams and consumers are sorted. */
+  readonly #watches = { streams: new Watch(), consumers: new Watch() } as const;
 
-  constructor(sources: MonitoringSources) {
-    this.#sources = sources;
+  constructor(parts: { readonly sources: MonitoringSources; readonly led: LedStreams; readonly history: History }) {
+    this.#sources = parts.sources;
+    this.#led = parts.led;
+    this.#history = parts.history;
   }
 
   /**
@@ -34,64 +38,37 @@ export class Views {
    * this one leads.
    */
   async collect(request: ViewRequest, covered?: Covered): Promise<ViewPart> {
-    const rows: Row[] = [];
-    const collectors: Readonly<Record<ViewName, () => Promise<void>>> = {
-      servers: () => this.#servers(rows),
-      streams: () => this.#streams(rows, request, covered),
-      consumers: () => this.#consumers(rows, request),
-      connections: () => this.#connections(rows, request),
-    };
-    await collectors[request.view]();
+    const rows = await this.#rows(request, covered);
     return { rows: firstRows(rows, request), total: rows.length };
   }
 
-  async #servers(rows: Row[]): Promise<void> {
-    const { loads, identity } = this.#sources;
-    const slice = new Slice();
-    const own = healthOfNode(this.#sources.readiness());
-    const reasons = own === undefined ? [] : [own];
-    const counts = { streams: 0, led: 0, leaderless: 0, consumers: 0, fileBytes: 0, memoryBytes: 0 };
-    for (const { account, name, storage, isHere, leader, replica } of loads.streams()) {
-      if (slice.isOver()) await slice.next();
-      if (leader === undefined) counts.leaderless++;
-      if (!isHere) continue;
-      const problem = replica === undefined ? 'still recovering' : replica.problem;
-      if (problem !== undefined && reasons.length < MAX_REASONS) reasons.push(`${account} > ${name}: ${problem}`);
-      if (replica === undefined) continue;
-      counts.streams++;
-      if (replica.role === 'leader') {
-        counts.led++;
-        counts.consumers += replica.consumerCount;
-      }
-      counts[storage === 'file' ? 'fileBytes' : 'memoryBytes'] += replica.bytes;
+  async #rows(request: ViewRequest, covered: Covered | undefined): Promise<readonly Row[]> {
+    switch (request.view) {
+      case 'servers':
+        return [await serverRow(this.#sources)];
+      case 'streams':
+        return this.#streams(request, covered);
+      case 'consumers':
+        return this.#consumers(request);
+      case 'connections':
+        return this.#connections(request);
+      case 'stream':
+        return this.#stream(request);
+      case 'consumer':
+        return this.#consumer(request);
+      case 'connection':
+        return this.#connection(request);
+      case 'subscribers':
+        return this.#subscribers(request);
+      case 'blockedKeys':
+        return this.#inspect(request)?.blockedKeys ?? [];
+      case 'history':
+        return this.#lines(request);
     }
-    const { inClientMsgs, outClientMsgs, inClientBytes, outClientBytes } = this.#sources.traffic();
-    const storage = loads.storage();
-    rows.push({
-      name: identity.serverName,
-      version: loads.version,
-      isUp: true,
-      isMetaLeader: loads.metaLeader()?.name === identity.serverName,
-      reasons,
-      ...counts,
-      fileLimitBytes: storage?.limitBytes.file,
-      memoryLimitBytes: storage?.limitBytes.memory,
-      isFull: storage?.isFull.file === true || storage?.isFull.memory === true,
-      diskFreeBytes: storage?.disk?.freeBytes,
-      diskTotalBytes: storage?.disk?.totalBytes,
-      connections: loads.connectionCount(),
-      inMessages: inClientMsgs,
-      outMessages: outClientMsgs,
-      inBytes: inClientBytes,
-      outBytes: outClientBytes,
-      residentBytes: process.memoryUsage.rss(),
-      uptimeSeconds: Math.floor((this.#sources.nowUs() - identity.startedUs) / 1e6),
-      atMs: Date.now(),
-      rank: 0,
-    });
   }
 
-  async #streams(rows: Row[], request: ViewRequest, covered: Covered | undefined): Promise<void> {
+  async #streams(request: ViewRequest, covered: Covered | undefined): Promise<Row[]> {
+    const rows: Row[] = [];
     const slice = new Slice();
     const watch = this.#watches.streams;
     watch.begin(performance.now());
@@ -105,35 +82,99 @@ export class Views {
       if (isOurs && isAsked && matches(request, account, [name])) rows.push(streamRow(stream, rate));
     }
     watch.end();
+    return rows;
   }
 
-  async #consumers(rows: Row[], request: ViewRequest): Promise<void> {
+  async #consumers(request: ViewRequest): Promise<Row[]> {
+    const rows: Row[] = [];
     const slice = new Slice();
-    const watch = this.#watches.consumers;
-    watch.begin(performance.now());
-    for (const { id, account, name: stream, replica } of this.#sources.loads.streams()) {
-      const ofStream = watch.stream(id, 0);
-      for (const load of replica?.consumers() ?? []) {
+    const nowUs = this.#sources.nowUs();
+    // A watch forgets the consumers that a walk skips, so the page of one stream does without it.
+    const watch = request.stream === '' ? this.#watches.consumers : undefined;
+    watch?.begin(performance.now());
+    for (const stream of this.#sources.loads.streams()) {
+      if (slice.isOver()) await slice.next();
+      if (request.stream !== '' && request.stream !== stream.name) continue;
+      const track = watch?.stream(stream.id, 0);
+      for (const load of stream.replica?.consumers() ?? []) {
         if (slice.isOver()) await slice.next();
-        const track = watch.consumer(ofStream, load);
-        const { rate } = track;
-        const stuckSeconds = watch.stuckSeconds(track, load);
-        if (request.stream !== '' && request.stream !== stream) continue;
-        if (matches(request, account, [load.name, stream]))
-          rows.push(consumerRow({ account, stream }, load, { rate, stuckSeconds }));
+        const rate = (track && watch?.consumer(track, load).rate) ?? 0;
+        const isAsked = request.consumer === '' || request.consumer === load.name;
+        if (isAsked && matches(request, stream.account, [load.name, stream.name])) {
+          rows.push(consumerRow(stream, load, { rate, nowUs }));
+        }
       }
     }
-    watch.end();
+    watch?.end();
+    return rows;
   }
 
-  async #connections(rows: Row[], request: ViewRequest): Promise<void> {
+  #connections(request: ViewRequest): Promise<Row[]> {
+    return this.#eachConnection((connection, node) => {
+      const { name, user, ip, account, lang } = connection;
+      const isAsked = matches(request, account, [name, user, ip, account, lang, node]);
+      return isAsked ? connectionRow(node, connection) : undefined;
+    });
+  }
+
+  #stream({ account, stream }: ViewRequest): Row[] {
+    const info = this.#led.find(account, stream)?.info();
+    return info === undefined ? [] : [{ info }];
+  }
+
+  #consumer(request: ViewRequest): Row[] {
+    const inspection = this.#inspect(request);
+    if (inspection === undefined) return [];
+    const nowUs = this.#sources.nowUs();
+    const outstanding = inspection.outstanding.map(({ storedUs, ...message }): OutstandingMessage => ({
+      ...message,
+      ageSeconds: Math.max(0, (nowUs - storedUs) / 1e6),
+    }));
+    return [{ info: inspection.info, outstanding, pulls: inspection.pulls }];
+  }
+
+  #inspect({ account, stream, consumer }: ViewRequest) {
+    return this.#led.find(account, stream)?.inspect(consumer, INSPECTED);
+  }
+
+  /** Also finds a connection that was closed a short while ago, to show the reason. */
+  async #connection({ node, id }: ViewRequest): Promise<Row[]> {
+    if (node !== this.#sources.identity.serverName) return [];
+    const rowOf = (connection: ConnectionFacts): Row | undefined =>
+      String(connection.cid) === id ? { ...connectionRow(node, connection), ...detailsOf(connection) } : undefined;
+    const open = await this.#eachConnection(rowOf);
+    if (open.length > 0) return open;
+    return this.#sources
+      .closedConnections()
+      .map(rowOf)
+      .filter((row) => row !== undefined);
+  }
+
+  #subscribers(request: ViewRequest): Promise<Row[]> {
+    const asked = request.subjects.split(' ', INSPECTED);
+    return this.#eachConnection((connection, node) => {
+      if (connection.account !== request.account) return undefined;
+      const own = connection.subscriptions();
+      const subjects = asked.filter((each) => own.some(({ subject }) => isSubjectSubset(each, subject)));
+      return subjects.length > 0 ? { ...connectionRow(node, connection), subjects } : undefined;
+    });
+  }
+
+  async #eachConnection(rowOf: (connection: ConnectionFacts, node: string) => Row | undefined): Promise<Row[]> {
+    const rows: Row[] = [];
     const slice = new Slice();
     const node = this.#sources.identity.serverName;
     for (const connection of this.#sources.loads.connections()) {
       if (slice.isOver()) await slice.next();
-      const { name, user, ip, account, lang } = connection;
-      if (matches(request, account, [name, user, ip, account, lang, node])) rows.push(connectionRow(node, connection));
+      const row = rowOf(connection, node);
+      if (row !== undefined) rows.push(row);
     }
+    return rows;
+  }
+
+  #lines({ account, stream, consumer }: ViewRequest): Row[] {
+    const lines = stream === '' ? this.#history.ofNode() : this.#history.of({ account, stream, consumer });
+    return lines.length === 0 ? [] : [{ intervalMs: INTERVAL_MS, lines } satisfies HistoryRow];
   }
 }
 
@@ -142,70 +183,14 @@ function matches({ search, account }: ViewRequest, own: string, texts: readonly 
   return search === '' || texts.some((text) => text.toLowerCase().includes(search));
 }
 
-function streamRow({ account, name, storage, members, leader, replica }: StreamLoad, rate: number): Row {
-  const troubled = replica?.followers.some(({ isOffline, keepsUp }) => isOffline || !keepsUp) === true;
-  const origins = replica?.origins ?? [];
-  const isInTrouble = leader === undefined || troubled || origins.some(({ error }) => error !== undefined);
+function detailsOf({ type, lastActivityUs, closed, subscriptions }: ConnectionFacts): ConnectionDetails {
   return {
-    account,
-    name,
-    storage,
-    leader,
-    replicas: members.map((member) => replicaState(member, leader, replica)),
-    origins,
-    ...(replica && {
-      messages: replica.messages,
-      bytes: replica.bytes,
-      firstSeq: replica.firstSeq,
-      lastSeq: replica.lastSeq,
-      consumers: replica.consumerCount,
-      maxBytes: replica.maxBytes,
-      maxMessages: replica.maxMessages,
-      refusesWhenFull: replica.refusesWhenFull,
-    }),
-    atMs: Date.now(),
-    rank: (isInTrouble ? TROUBLE : 0) + rate,
-  };
-}
-
-function replicaState(name: string, leader: string | undefined, replica: ReplicaLoad | undefined): Row {
-  const follower = replica?.followers.find((candidate) => candidate.name === name);
-  if (name === leader) return { name, state: 'leader', lag: 0 };
-  if (follower === undefined) return { name, state: 'unknown', lag: 0 };
-  const state = follower.keepsUp ? 'current' : 'behind';
-  return { name, state: follower.isOffline ? 'offline' : state, lag: follower.lag };
-}
-
-function consumerRow(
-  of: { readonly account: string; readonly stream: string },
-  load: ConsumerLoad,
-  { rate, stuckSeconds }: { readonly rate: number; readonly stuckSeconds: number },
-): Row {
-  const isInTrouble = stuckSeconds >= STUCK_AFTER_S;
-  return { ...of, ...load, stuckSeconds, atMs: Date.now(), rank: (isInTrouble ? TROUBLE : 0) + rate };
-}
-
-function connectionRow(node: string, connection: ConnectionFacts): Row {
-  const { cid, account, user, name, lang, version, ip, port, startUs, pendingBytes, subscriptionCount } = connection;
-  const { inMsgs, outMsgs, inBytes, outBytes, security, rttUs } = connection;
-  return {
-    node,
-    id: cid,
-    account,
-    user,
-    name,
-    program: `${lang} ${version}`.trim(),
-    address: ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`,
-    isEncrypted: security !== undefined,
-    sinceMs: startUs / 1000,
-    roundTripMs: rttUs === undefined ? undefined : rttUs / 1000,
-    subscriptions: subscriptionCount,
-    pendingBytes,
-    inMessages: inMsgs,
-    outMessages: outMsgs,
-    inBytes,
-    outBytes,
-    atMs: Date.now(),
-    rank: inMsgs + outMsgs,
+    type,
+    activeMs: lastActivityUs / 1000,
+    closed: closed && { atMs: closed.atUs / 1000, reason: closed.reason },
+    busiest: subscriptions()
+      .toSorted((a, b) => b.msgs - a.msgs)
+      .slice(0, MAX_SUBSCRIPTIONS)
+      .map(({ sid, subject, queue, msgs }) => ({ sid, subject, queue, messages: msgs })),
   };
 }

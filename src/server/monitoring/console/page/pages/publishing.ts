@@ -1,0 +1,55 @@
+/** Owns the dialogs that write a message: a publish to a stream, and a value for a key. */
+import type { BucketName, StreamName } from '../parts/addresses.ts';
+import { element, input, labelled } from '../parts/elements.ts';
+import { toBase64 } from '../parts/payload.ts';
+import { askAndAct, request } from '../parts/server.ts';
+
+export function publish(name: StreamName): Promise<void> {
+  const subject = input({ required: true });
+  const headers = element('textarea', { rows: 2, placeholder: 'Name: value', spellcheck: 'false' });
+  const payload = payloadFields('Payload', '');
+  return askAndAct({
+    title: `Publish to ${name.stream} in ${name.account}`,
+    fields: [labelled('Subject', subject), labelled('Headers, one on each line', headers), ...payload.fields],
+    confirm: 'Publish',
+    isWide: true,
+    submit: async () => {
+      const message = { subject: subject.value.trim(), headers: headers.value, data: payload.base64() };
+      const { seq, isDuplicate } = await request('publish', { ...name, ...message });
+      if (seq === undefined) return 'Published. The stream sends no acknowledgements.';
+      return isDuplicate === true ? `Not stored: message ${seq} has the same Nats-Msg-Id` : `Stored as message ${seq}`;
+    },
+  });
+}
+
+/** `entry`: the key and value that the dialog begins with. */
+export function putKey(name: BucketName, entry = { key: '', value: '' }): Promise<void> {
+  const key = input({ required: true, value: entry.key });
+  const value = payloadFields('Value', entry.value);
+  return askAndAct({
+    title: `Put a key into ${name.bucket} in ${name.account}`,
+    fields: [labelled('Key', key), ...value.fields],
+    confirm: 'Put',
+    isWide: true,
+    submit: async () => {
+      const { seq } = await request('putKey', { ...name, key: key.value.trim(), data: value.base64() });
+      return `${key.value} has revision ${seq}`;
+    },
+  });
+}
+
+function payloadFields(title: string, initial: string): { readonly fields: readonly HTMLElement[]; base64(): string } {
+  const text = element('textarea', { rows: 8, spellcheck: 'false' });
+  const form = element('select', {}, element('option', {}, 'text'), element('option', {}, 'hex'));
+  text.value = initial;
+  return {
+    fields: [labelled(title, text), labelled('Written as', form)],
+    base64: () => toBase64(form.value === 'hex' ? fromHex(text.value) : new TextEncoder().encode(text.value)),
+  };
+}
+
+function fromHex(text: string): Uint8Array {
+  const digits = text.replace(/\s/g, '');
+  if (digits.length % 2 !== 0 || /[^\da-f]/i.test(digits)) throw new Error('Hex needs pairs of the digits 0-9 and a-f');
+  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+}

@@ -1,0 +1,22 @@
+/** Owns the addresses of pages. Names are unique only within an account, so each address has both. */
+
+export type StreamName = Readonly<Record<'account' | 'stream', string>>;
+export type ConsumerName = Readonly<Record<'account' | 'stream' | 'consumer', string>>;
+export type BucketName = Readonly<Record<'account' | 'bucket', string>>;
+
+export function address(section: string, ...parts: readonly (string | number)[]): string {
+  return `#/${[section, ...parts.map((part) => encodeURIComponent(part))].join('/')}`;
+}
+
+export function streamAddress({ account, stream }: StreamName): string {
+  return address('streams', account, stream);
+}
+
+export function consumerAddress({ account, stream, consumer }: ConsumerName): string {
+  return address('consumers', account, stream, consumer);
+}
+
+/** With `seq` the list begins at that message, and shows it opened. */
+export function messagesAddress({ account, stream }: StreamName, ...seq: [number] | []): string {
+  return address('messages', account, stream, ...seq);
+}

@@ -1,0 +1,52 @@
+/** Owns dialogs. One stays open until its request has succeeded, so that a refusal costs the user no input. */
+import { button, element, messageOf, type Child } from './elements.ts';
+
+export interface Question {
+  readonly title: string;
+  readonly text?: string;
+  readonly fields?: readonly Child[];
+  /** Text of the button that submits. */
+  readonly confirm: string;
+  readonly isDangerous?: boolean;
+  readonly isWide?: boolean;
+  /** Does what the user has confirmed. The dialog shows the error of a rejection. */
+  readonly submit: () => Promise<unknown>;
+}
+
+/** Opens a dialog. Resolves with true when `submit` has succeeded, and with false if the user cancels. */
+export function ask({ title, text, fields = [], confirm, isDangerous, isWide, submit }: Question): Promise<boolean> {
+  const problem = element('p', { class: 'bad', role: 'alert' });
+  const confirming = element('button', { class: isDangerous === true ? 'danger' : 'primary' }, confirm);
+  const submitted = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    confirming.disabled = true;
+    try {
+      await submit();
+      dialog.close('done');
+    } catch (error) {
+      problem.textContent = messageOf(error);
+    }
+    confirming.disabled = false;
+  };
+  const cancel = button('Cancel', () => {
+    dialog.close();
+  });
+  const form = element(
+    'form',
+    { submit: submitted },
+    element('h3', {}, title),
+    text !== undefined && element('p', {}, text),
+    ...fields,
+    problem,
+    element('div', { class: 'tools' }, confirming, cancel),
+  );
+  const dialog: HTMLDialogElement = element('dialog', { 'aria-label': title, class: isWide === true && 'wide' }, form);
+  document.body.append(dialog);
+  dialog.showModal();
+  return new Promise((resolve) => {
+    dialog.addEventListener('close', () => {
+      dialog.remove();
+      resolve(dialog.returnValue === 'done');
+    });
+  });
+}

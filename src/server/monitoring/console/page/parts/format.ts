@@ -1,0 +1,73 @@
+/** Owns how numbers, sizes and times are written, and rates between two samples. */
+
+const PREFIXES = ['', 'k', 'M', 'G', 'T', 'P'];
+const MISSING = '–';
+
+function scaled(value: number, base: number): [digits: string, prefix: string] {
+  let [rest, step] = [value, 0];
+  for (; Math.abs(rest) >= base && step < PREFIXES.length - 1; step++) rest /= base;
+  return [String(Number(rest.toFixed(rest < 10 ? 1 : 0))), PREFIXES[step]!];
+}
+
+/** Writes a number with about three digits. */
+export function count(value: number | undefined): string {
+  return value === undefined ? MISSING : scaled(value, 1000).join('');
+}
+
+/** Writes a number with all digits. */
+export function exact(value: number | undefined): string {
+  return value === undefined ? MISSING : value.toLocaleString('en-US');
+}
+
+export function countOf(value: number, noun: string): string {
+  return `${exact(value)} ${noun}${value === 1 ? '' : 's'}`;
+}
+
+export function bytes(value: number | undefined): string {
+  if (value === undefined) return MISSING;
+  const [digits, prefix] = scaled(value, 1024);
+  return `${digits} ${prefix === '' ? 'B' : `${prefix.toUpperCase()}iB`}`;
+}
+
+export function duration(seconds: number): string {
+  if (seconds < 60) return `${Math.round(seconds)} s`;
+  if (seconds < 3600) return `${Math.round(seconds / 60)} min`;
+  return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} d`;
+}
+
+/** Writes a time in the browser's zone, and its date unless that is today. */
+export function time(moment: string | number): string {
+  const date = new Date(moment);
+  const isToday = date.toDateString() === new Date().toDateString();
+  const clock = date.toLocaleTimeString(undefined, { hourCycle: 'h23' });
+  return isToday ? clock : `${date.toLocaleDateString()} ${clock}`;
+}
+
+/** Computes the growth rates of counters. Only the samples of the last two refreshes are kept. */
+export class Rates {
+  #before = new Map<string, Counted>();
+  #now = new Map<string, Counted>();
+
+  /** Call this once for each refresh. */
+  begin(): void {
+    this.#before = this.#now;
+    this.#now = new Map();
+  }
+
+  /** Writes the counter's growth per second, which is unknown for its first sample. */
+  of(key: string, value: number | undefined, atMs: number): string {
+    if (value === undefined) return MISSING;
+    const before = this.#before.get(key);
+    // A sample that is no newer than the previous one keeps the previous rate.
+    const isSame = before !== undefined && atMs <= before.atMs;
+    const rate = before && !isSame ? Math.max(0, ((value - before.value) * 1000) / (atMs - before.atMs)) : before?.rate;
+    this.#now.set(key, isSame ? before : { value, atMs, rate });
+    return rate === undefined ? '…' : `${count(rate)}/s`;
+  }
+}
+
+interface Counted {
+  readonly value: number;
+  readonly atMs: number;
+  readonly rate: number | undefined;
+}

@@ -1,0 +1,36 @@
+/** Owns the parts of a page that show the content of messages, and so need a login to the stream's account. */
+import { button, element, messageOf, update, type Child } from './elements.ts';
+import { logIn, loginAccount, may } from './server.ts';
+
+export class LoginGate {
+  readonly element: HTMLElement;
+  readonly #account: string;
+  readonly #subject: string;
+  readonly #hint = element('p', { class: 'hint' });
+  readonly #content: HTMLElement;
+
+  /** `subject`: what the content shows, for example "messages". */
+  constructor(
+    { account, subject }: { readonly account: string; readonly subject: string },
+    ...content: readonly Child[]
+  ) {
+    this.#account = account;
+    this.#subject = subject;
+    this.#content = element('div', { hidden: true }, ...content);
+    this.element = element('div', {}, this.#hint, this.#content);
+  }
+
+  /** Runs `load` if the user may see the content. Otherwise, or if it fails, the reason is shown. */
+  async refresh(load: () => Promise<void>): Promise<void> {
+    const isOpen = may().messages && loginAccount() === this.#account;
+    this.#content.hidden = !isOpen;
+    if (isOpen) {
+      const problem = await load().then(() => undefined, messageOf);
+      update(this.#hint, problem !== undefined && element('span', { class: 'bad' }, problem));
+    } else if (may().messages) {
+      update(this.#hint, button(`Log in to ${this.#account} to see ${this.#subject}`, logIn));
+    } else {
+      update(this.#hint, `To see ${this.#subject}, set "console: messages" in the server's configuration.`);
+    }
+  }
+}

@@ -1,0 +1,264 @@
+/**
+ * Owns the JSON that the server sends to the page. Both are compiled against it, so it imports nothing. Rows may come
+ * from a server of an earlier version, which lacks the members that are marked so.
+ */
+
+/** The rows of each view. */
+export interface ViewRows {
+  readonly servers: ServerRow | SilentServerRow;
+  readonly streams: StreamRow;
+  readonly consumers: ConsumerRow;
+  readonly connections: ConnectionRow;
+  readonly stream: { readonly info: StreamInfo };
+  readonly consumer: ConsumerDetails;
+  readonly connection: ConnectionRow & ConnectionDetails;
+  /** Connections that receive some of the asked subjects. */
+  readonly subscribers: ConnectionRow & { readonly subjects: readonly string[] };
+  readonly blockedKeys: BlockedKey;
+  /** One row from each server that has recorded something. */
+  readonly history: HistoryRow;
+}
+
+export type ViewName = keyof ViewRows;
+
+export interface View<Row> {
+  readonly rows: readonly Row[];
+  readonly total: number;
+  /** Servers that did not answer. */
+  readonly silent: readonly string[];
+  readonly clusterName?: string;
+  /** The features that the configuration allows for users who log in. */
+  readonly may: { readonly messages: boolean; readonly actions: boolean };
+}
+
+/** The answer of each action that the page reads. */
+export interface Answers {
+  readonly login: { readonly account: string };
+  readonly messages: MessagePage;
+  readonly latestMessages: MessagePage;
+  readonly payloads: { readonly payloads: readonly string[]; readonly next?: number };
+  readonly keys: { readonly keys: readonly (ShownMessage & { readonly key: string })[]; readonly next?: number };
+  readonly subjects: SubjectCounts;
+  readonly blockedKeys: { readonly keys: readonly BlockedKey[] };
+  readonly deadLetterStreams: { readonly names: readonly string[] };
+  readonly deadLetters: MessagePage;
+  /** `next` and `upTo` continue the run. */
+  readonly redrive: { readonly redriven: number; readonly next?: number; readonly upTo: number };
+  /** `seq` is missing if the stream sends no acknowledgements. */
+  readonly publish: { readonly seq?: number; readonly isDuplicate?: boolean };
+  readonly putKey: { readonly seq: number };
+  readonly saveStream: object;
+  readonly saveConsumer: object;
+  readonly deleteMessage: object;
+  readonly purgeStream: object;
+  readonly stepDownStream: object;
+  readonly stepDownMeta: object;
+  readonly pauseConsumer: object;
+}
+
+export type Severity = 'good' | 'warn' | 'bad';
+
+export interface Condition {
+  readonly severity: Severity;
+  readonly label: string;
+  /** The cause, and what an operator can do. */
+  readonly advice?: string;
+}
+
+interface Ranked {
+  /** When the figures were read. */
+  readonly atMs: number;
+  /** Higher for rows in trouble, then for busy ones. */
+  readonly rank: number;
+}
+
+export interface SilentServerRow {
+  readonly name: string;
+  readonly version: string;
+  readonly isUp: boolean;
+  readonly reasons: readonly string[];
+}
+
+export interface ServerRow extends SilentServerRow, Ranked {
+  readonly isMetaLeader: boolean;
+  readonly streams: number;
+  readonly led: number;
+  readonly consumers: number;
+  readonly fileBytes: number;
+  readonly fileLimitBytes: number | undefined;
+  readonly memoryLimitBytes: number | undefined;
+  readonly isFull: boolean;
+  readonly diskFreeBytes: number | undefined;
+  readonly diskTotalBytes: number | undefined;
+  readonly connections: number;
+  readonly inMessages: number;
+  readonly outMessages: number;
+  readonly inBytes: number;
+  readonly outBytes: number;
+  readonly residentBytes: number;
+  readonly uptimeSeconds: number;
+}
+
+export interface ReplicaRow {
+  readonly name: string;
+  readonly state: 'leader' | 'current' | 'behind' | 'offline' | 'unknown';
+  readonly lag: number;
+}
+
+/** The figures are missing if the server that reports the stream has no replica of it. */
+export interface StreamRow extends Ranked {
+  readonly account: string;
+  readonly name: string;
+  readonly storage: string;
+  readonly leader: string | undefined;
+  readonly replicas: readonly ReplicaRow[];
+  readonly origins: readonly { readonly kind: string; readonly name: string; readonly lag: number }[];
+  /** Missing from earlier versions. */
+  readonly conditions?: readonly Condition[];
+  readonly messages?: number;
+  readonly bytes?: number;
+  readonly firstSeq?: number;
+  readonly lastSeq?: number;
+  readonly consumers?: number;
+  readonly maxBytes?: number;
+  readonly maxMessages?: number;
+}
+
+export interface ConsumerRow extends Ranked {
+  readonly account: string;
+  readonly stream: string;
+  readonly name: string;
+  readonly isPaused: boolean;
+  readonly isPush: boolean;
+  readonly pending: number;
+  readonly ackPending: number;
+  readonly maxAckPending: number;
+  readonly redelivered: number;
+  readonly waiting: number;
+  readonly deliveredSeq: number;
+  readonly ackFloorSeq: number;
+  readonly stuckSeconds: number;
+  /** Both are missing from earlier versions. */
+  readonly deliveries?: number;
+  readonly condition?: Condition;
+}
+
+export interface ConnectionRow extends Ranked {
+  readonly node: string;
+  readonly id: number;
+  readonly account: string;
+  readonly user: string;
+  readonly name: string;
+  readonly program: string;
+  readonly address: string;
+  readonly isEncrypted: boolean;
+  readonly sinceMs: number;
+  readonly roundTripMs: number | undefined;
+  readonly subscriptions: number;
+  readonly pendingBytes: number;
+  readonly inMessages: number;
+  readonly outMessages: number;
+  readonly inBytes: number;
+  readonly outBytes: number;
+  /** Missing from earlier versions. */
+  readonly isSlow?: boolean;
+}
+
+export interface ConnectionDetails {
+  readonly type: string;
+  readonly activeMs: number;
+  /** Undefined: the connection is open. */
+  readonly closed: { readonly atMs: number; readonly reason: string } | undefined;
+  /** The subscriptions that received most messages. */
+  readonly busiest: readonly {
+    readonly sid: string;
+    readonly subject: string;
+    readonly queue: string | undefined;
+    readonly messages: number;
+  }[];
+}
+
+/** A configuration in the form of the JetStream API. */
+export type Config = Readonly<Record<string, unknown>>;
+
+/** The members of `STREAM.INFO` that the console reads. */
+export interface StreamInfo {
+  readonly created: string;
+  readonly config: Config & {
+    readonly name: string;
+    readonly subjects?: readonly string[];
+    readonly no_ack?: boolean;
+    readonly deny_delete?: boolean;
+    readonly duplicate_window?: number;
+  };
+  readonly state: { readonly last_seq: number; readonly last_ts: string; readonly num_subjects?: number };
+}
+
+/** The members of `CONSUMER.INFO` that the console reads. */
+export interface ConsumerInfo {
+  readonly created: string;
+  readonly config: Config & { readonly deliver_subject?: string; readonly metadata?: Readonly<Record<string, string>> };
+  readonly delivered: { readonly last_active?: string };
+  readonly ack_floor: { readonly last_active?: string };
+  readonly millrace?: {
+    readonly num_delayed?: number;
+    readonly num_blocked_keys?: number;
+    readonly num_passed_over?: number;
+    /** Missing without dead letters. */
+    readonly dead_letters_sent?: number;
+    readonly num_dead?: number;
+    readonly dead_letter_problem?: string;
+  };
+}
+
+export interface ConsumerDetails {
+  readonly info: ConsumerInfo;
+  readonly outstanding: readonly OutstandingMessage[];
+  readonly pulls: readonly { readonly inbox: string; readonly wanted: number }[];
+}
+
+export interface OutstandingMessage {
+  readonly seq: number;
+  readonly deliveries: number;
+  readonly ageSeconds: number;
+  /** Time until the ack wait or the delay ends. Undefined: it never does. */
+  readonly dueInMs: number | undefined;
+}
+
+export interface BlockedKey {
+  readonly key: string;
+  readonly waiting: number;
+  /** 0: no message holds the key, and the next one waits for a worker. */
+  readonly holderSeq: number;
+}
+
+export interface HistoryRow {
+  readonly intervalMs: number;
+  /** Lines of equal length, which end with the latest sample. */
+  readonly lines: readonly (readonly (number | null)[])[];
+}
+
+export interface ShownMessage {
+  readonly seq: number;
+  readonly subject: string;
+  readonly time: string;
+  /** The beginnings of the header block and of the payload, in base64. */
+  readonly headers: string;
+  readonly data: string;
+  /** Their whole sizes. */
+  readonly headerBytes: number;
+  readonly bytes: number;
+}
+
+export interface MessagePage {
+  readonly messages: readonly ShownMessage[];
+  /** The sequence at which the next page begins. Missing: there are no further messages. */
+  readonly next?: number;
+}
+
+export interface SubjectCounts {
+  readonly total: number;
+  /** True if the subjects are those with most messages; false if there are too many to compare them. */
+  readonly isRanked: boolean;
+  readonly subjects: readonly { readonly subject: string; readonly messages: number }[];
+}

@@ -1,0 +1,35 @@
+/** Owns describing a stream and a consumer of this node in the form of the JetStream API. */
+import { formatRfc3339 } from '../../base/rfc3339.ts';
+import { jobSettingsOf, type ConsumerInfo } from '../../consumer/index.ts';
+import { consumerClusterJson, consumerInfoJson, dynamicMetadata, streamInfoJson } from '../api/index.ts';
+import type { LocalStream } from '../jetstream/local-streams.ts';
+import type { RunningJetStream } from './node-parts.ts';
+import type { WireObject } from './sources.ts';
+
+/** Returns `{ name, created, config, state, cluster, mirror?, sources? }` as in `STREAM.INFO`. */
+export function streamDocument({ service }: RunningJetStream, local: LocalStream): WireObject {
+  const { assignment, instance, consumers, sourcing, leaderSinceUs } = local;
+  const view = { stream: instance, consumers, origins: () => sourcing.info(), leaderSinceUs };
+  return {
+    ...streamInfoJson(service.backend, assignment, view, {}),
+    name: assignment.name,
+    created: formatRfc3339(assignment.createdUs),
+  };
+}
+
+/** Returns the consumer as in `CONSUMER.INFO`. */
+export function consumerDocument(
+  { service: { backend }, cluster }: RunningJetStream,
+  { assignment, instance, leaderSinceUs }: LocalStream,
+  info: ConsumerInfo,
+): WireObject {
+  const view = { status: instance.status, leaderSinceUs };
+  return {
+    ...consumerInfoJson(info, {
+      stream: assignment.name,
+      metadata: dynamicMetadata(jobSettingsOf(info.config), backend.serverVersion),
+      cluster: cluster.clustered ? consumerClusterJson({ backend, assignment, view }, info) : undefined,
+      nowUs: backend.runtime.wallUs(),
+    }),
+  };
+}

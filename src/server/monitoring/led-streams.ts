@@ -1,0 +1,25 @@
+/** Owns the interface through which the console and its history read single streams that this node leads. */
+import type { ConsumerInspection, ConsumerProgress } from '../../consumer/index.ts';
+import type { WireObject } from './sources.ts';
+
+export interface LedStreams {
+  /** Yields undefined for each replica that follows, so that the caller can bound its work. */
+  all(): Iterable<LedStream | undefined>;
+  /** Undefined: there is no such stream, or this node does not lead it. */
+  find(account: string, name: string): LedStream | undefined;
+}
+
+export interface LedStream {
+  readonly account: string;
+  readonly name: string;
+  readonly lastSeq: number;
+  readonly messages: number;
+  /** Time of the latest message, or of the stream's creation. */
+  readonly activeUs: number;
+  /** Returns the stream as in `STREAM.INFO`. */
+  info(): WireObject;
+  /** Returns the progress of all consumers, or of the one named. */
+  progress(consumer?: string): Iterable<ConsumerProgress>;
+  /** Returns a consumer as in `CONSUMER.INFO`, and lists of at most `limit` elements. Undefined: there is none. */
+  inspect(consumer: string, limit: number): (ConsumerInspection & { readonly info: WireObject }) | undefined;
+}

@@ -1,0 +1,110 @@
+/** The history for the console's charts, on a clock that the test advances. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { TimestampUs } from '../../src/base/brand.ts';
+import { silentLogger } from '../../src/base/logger.ts';
+import { History, INTERVAL_MS } from '../../src/server/monitoring/history/index.ts';
+import type { LedStream } from '../../src/server/monitoring/led-streams.ts';
+
+const START_US = 1e15;
+
+/** A node with streams S0, S1, … of ten consumers each. Only the last stream gets messages: ten per second. */
+function simulatedNode(streams: number) {
+  const node = { nowMs: 0, reads: 0, leads: true };
+  let due: { readonly atMs: number; readonly task: () => void } | undefined;
+  let scheduled = (): void => undefined;
+  const wallUs = (): TimestampUs => (START_US + node.nowMs * 1000) as TimestampUs;
+  const streamAt = (i: number): LedStream | undefined => {
+    const [lastSeq, activeUs] = i === streams - 1 ? [node.nowMs / 100, wallUs()] : [0, 0 as TimestampUs];
+    node.reads++;
+    if (!node.leads) return undefined;
+    return {
+      ...{ account: 'A', name: `S${i}`, lastSeq, messages: 7, activeUs, info: () => ({}), inspect: () => undefined },
+      *progress(only) {
+        for (const name of only === undefined ? '0123456789'.split('') : [only]) {
+          node.reads++;
+          yield { name, deliveries: lastSeq, numPending: 2, numAckPending: 1, activeUs };
+        }
+      },
+    };
+  };
+  const history = new History({
+    logger: silentLogger,
+    isWanted: () => true,
+    traffic: () => ({ inClientMsgs: node.nowMs, outClientMsgs: 0 }),
+    led: {
+      *all() {
+        for (let i = 0; i < streams; i++) yield streamAt(i);
+      },
+      find: (_, name) => streamAt(Number(name.slice(1))),
+    },
+    runtime: {
+      wallUs,
+      monotonicMs: () => node.nowMs,
+      after: (delayMs, task) => {
+        due = { atMs: node.nowMs + delayMs, task };
+        scheduled();
+        return { cancel: () => undefined };
+      },
+    },
+  });
+  history.start();
+  const pass = async (intervals: number, lateMs = 0): Promise<void> => {
+    for (let i = 0; i < intervals; i++) {
+      await new Promise<void>((resolve) => {
+        scheduled = resolve;
+        node.nowMs = due!.atMs + lateMs;
+        due!.task();
+      });
+    }
+  };
+  const latest = (stream: string, consumer: string, count: number) =>
+    history.of({ account: 'A', stream, consumer }).map((line) => line.slice(-count));
+  return { node, history, pass, latest };
+}
+
+test('rates and backlogs are there before the first request, for the last 15 minutes', async () => {
+  const { history, pass, latest } = simulatedNode(2);
+  await pass(3);
+  assert.deepEqual(latest('S1', '', 4), [
+    [null, null, 10, 10],
+    [null, 7, 7, 7],
+  ]);
+  assert.deepEqual(latest('S1', '3', 1), [[10], [2], [1]]);
+  await pass(200);
+  assert.deepEqual(
+    history.ofNode(),
+    [1000, 0, 40, 20].map((value) => Array.from({ length: 180 }, () => value)),
+  );
+});
+
+test('a late sample fills the intervals that it missed, and a time under another leader stays empty', async () => {
+  const { node, pass, latest } = simulatedNode(1);
+  await pass(1);
+  await pass(1, 2 * INTERVAL_MS);
+  node.leads = false;
+  await pass(2);
+  node.leads = true;
+  await pass(2);
+  assert.deepEqual(latest('S0', '', 7)[0], [10, 10, 10, null, null, null, 10]);
+});
+
+test('with 10,000 streams and 100,000 consumers the work of an interval is bounded, and the busy ones are found', async () => {
+  const { node, history, pass, latest } = simulatedNode(10_000);
+  for (let i = 0; i < 113; i++) {
+    node.reads = 0;
+    await pass(1);
+    assert.ok(node.reads < 1700, `${node.reads} reads`);
+  }
+  assert.deepEqual(latest('S9999', '9', 2), [
+    [10, 10],
+    [2, 2],
+    [1, 1],
+  ]);
+  assert.deepEqual(
+    history.ofNode().map((line) => line.at(-1)),
+    [1000, 0, 200_000, 100_000],
+  );
+  // An idle stream got no series, and gets one when its chart is shown.
+  assert.deepEqual(latest('S5000', '', 2)[1], [null, 7]);
+});
