@@ -58,7 +58,7 @@ function jobsInfo(state: ReplicatedConsumer, { order }: JobSettings, lanes: Lane
   return {
     numDead: state.numDead,
     numDelayed: state.jobs?.delayed.size ?? 0,
-    numPassedOver: state.numDeferred,
+    numPassedOver: state.numDeferred - (lanes?.free ?? 0),
     numBlockedKeys: lanes?.blocked ?? 0,
     fullestKey: fullest && { key: fromByteString(fullest.key), count: fullest.count },
     windowFull: order !== undefined && state.numDeferred >= order.window,

@@ -427,6 +427,7 @@ export class ConsumerRegistry {
     digest.mix(state.jobs.dead.size);
     digest.mix(state.jobs.delayed.size);
     digest.mix(state.jobs.deferred.size);
+    digest.mix(state.jobs.cleared.size);
     digest.mix(state.jobs.workers.size);
   }
 

@@ -7,6 +7,7 @@
  *     publish a b a [Key=k]  stores a message for each subject, with these headers
  *     limit 3                removes all messages below this sequence
  *     failover               a new leader continues from a checkpoint of the recorded state
+ *     busy 8 [workers=2]     so many rounds, not shown, in which each worker pulls one message and acks it
  *     dead | copied 1 ..     takes the dead messages to send, or reports their dead letters as stored
  *     info                   shows the numbers of a consumer info
  *     pull inbox [batch=5] [expires=1000] [heartbeat=100] [max_bytes=200] [no_wait=true] [group=g] [id=pin]
@@ -171,6 +172,9 @@ export class ConsumerScript implements ScriptRun {
       case 'limit':
         this.#apply({ kind: 'removeBelow', seq: Number(first) });
         return;
+      case 'busy':
+        for (let round = 0; round < Number(first); round++) this.#busyRound(core, Number(options.get('workers')));
+        return;
       case 'dead':
         this.#events.push(`dead: ${JSON.stringify(core.takeDead())}`);
         return;
@@ -229,6 +233,17 @@ export class ConsumerScript implements ScriptRun {
       default:
         assert.fail(`unknown command ${name}`);
     }
+  }
+
+  #busyRound(core: ConsumerCore, workers: number): void {
+    const shown = this.#events.length;
+    const known = this.#delivered.size;
+    for (let worker = 0; worker < workers; worker++) core.pull(this.#target(`inbox${worker}`), NOTHING, NOTHING);
+    this.#turn(core);
+    this.#record(core);
+    this.#turn(core);
+    for (const seq of [...this.#delivered.keys()].slice(known)) this.#ack(core, seq, '');
+    this.#events.length = shown;
   }
 
   #store(subjects: readonly string[], headers: ReadonlyMap<string, string>): void {
@@ -403,6 +418,8 @@ function stepTexts(steps: string[]): ProgressSteps {
     delay: (seq) => steps.push(`delay ${seq}`),
     defer: range('defer'),
     assign: (seq, worker) => steps.push(`assign ${seq} to ${worker || 'an unknown worker'}`),
+    clearMessage: (seq) => steps.push(`clear ${seq}`),
+    revokeCleared: () => steps.push('revoke cleared'),
     skip: (seq) => steps.push(`skip ${seq}`),
   };
 }

@@ -139,6 +139,8 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     delay: note('delay'),
     defer: note('defer'),
     skip: note('skip'),
+    clearMessage: note('clearMessage'),
+    revokeCleared: note('revokeCleared'),
     assign: note('assign'),
   });
   assert.deepEqual(seen, [

@@ -145,6 +145,8 @@ export class ReferenceConsumers {
       delay: ignored,
       defer: ignored,
       skip: ignored,
+      clearMessage: ignored,
+      revokeCleared: ignored,
       assign: ignored,
     });
     if (consumer.floor.streamSeq < floor.streamSeq || consumer.floor.consumerSeq < floor.consumerSeq) {

@@ -22,7 +22,8 @@ import type { AttemptFacts } from '../advisories.ts';
 import { consumerInfo } from '../consumer-info.ts';
 import { MessageSource } from '../delivery/message-source.ts';
 import { PushTarget } from '../delivery/push-target.ts';
-import { KeyOrder } from '../order/key-order.ts';
+import { assumeClearedSent } from '../order/clearance.ts';
+import { changesOrder, endOrder, needsOrder, startOrder } from '../order/ordering.ts';
 import { PriorityRule } from '../pull/priority-rule.ts';
 import { admitPull } from '../pull/pull-admission.ts';
 import { PullQueue } from '../pull/pull-queue.ts';
@@ -134,9 +135,9 @@ export class ConsumerCore {
 
   /** The consumer's earliest deadline, at which the caller must call `time()`. */
   get wakeAtMs(): number {
-    const { retryAtMs, push } = this.dispatcher;
-    const releaseMs = this.#acks.workers?.dueMs ?? Infinity;
-    const deliveryMs = Math.min(this.ledger.ackDueMs, releaseMs, retryAtMs, (push ?? this.#pulls).dueMs);
+    const { retryAtMs, push, clearance } = this.dispatcher;
+    const jobsMs = Math.min(this.#acks.workers?.dueMs ?? Infinity, clearance?.dueMs ?? Infinity);
+    const deliveryMs = Math.min(this.ledger.ackDueMs, jobsMs, retryAtMs, (push ?? this.#pulls).dueMs);
     return Math.min(deliveryMs, this.#inactivity.dueMs, this.#pause.dueMs, this.#priority.dueMs);
   }
 
@@ -146,6 +147,9 @@ export class ConsumerCore {
   start(): void {
     for (const inbox of this.ledger.state.waiting) this.#effects.tell(inbox, LEADERSHIP_CHANGE);
     if (this.ledger.state.waiting.size > 0) this.#effects.record(RECORD_ENDED_PULLS_MS);
+    // With order by key, no message may be in two hands within its ack wait.
+    if (this.config.jobs?.order !== undefined) this.ledger.allowForUnnotedHolds();
+    assumeClearedSent(this.ledger, this.#surroundings.nowMs());
     this.#startOrder();
     this.#followWorkers();
     this.#followDead();
@@ -183,8 +187,14 @@ export class ConsumerCore {
     this.close();
   }
 
+  /** This node is about to give up the leadership. The next leader should not wait for messages that were not sent. */
+  beforeHandover(): void {
+    this.dispatcher.clearance?.revoke();
+  }
+
   /** The node is about to stop. */
   serverStopping(): void {
+    this.beforeHandover();
     if (this.config.numReplicas <= 1) this.#pulls.serverStops();
   }
 
@@ -270,11 +280,11 @@ export class ConsumerCore {
     const { state, redelivery } = this.ledger;
     const { pending, config: before } = state;
     state.config = config;
-    const changesFilter = before.filterSubjects.join(' ') !== config.filterSubjects.join(' ');
-    if (changesFilter) this.#source.setFilter(subjectFilter(config.filterSubjects));
-    if (changesFilter || JSON.stringify(before.jobs?.order?.by) !== JSON.stringify(config.jobs?.order?.by)) {
-      this.#startOrder();
+    if (before.filterSubjects.join(' ') !== config.filterSubjects.join(' ')) {
+      this.#source.setFilter(subjectFilter(config.filterSubjects));
     }
+    this.dispatcher.clearance?.revoke();
+    if (changesOrder(before, config)) this.#startOrder();
     this.#followWorkers();
     this.#followDead();
     if (before.deliverSubject !== config.deliverSubject || before.deliverGroup !== config.deliverGroup) {
@@ -303,7 +313,8 @@ export class ConsumerCore {
   drain(draining: boolean): void {
     if (this.#draining === draining) return;
     this.#draining = draining;
-    if (!draining) this.#effects.turn = true;
+    if (draining) this.dispatcher.clearance?.revoke();
+    else this.#effects.turn = true;
   }
 
   info(): ConsumerInfo {
@@ -391,7 +402,7 @@ export class ConsumerCore {
     if (jobs !== undefined && jobs.dead.lowest < seq) adviseLost(jobs.dead.through(seq - 1), this.#effects);
     const wasFull = ledger.full;
     const emptiesLanes = jobs !== undefined && jobs.deferred.mostBelow(seq) > MAX_LEAVING_LANES;
-    if (emptiesLanes) this.#endOrder();
+    if (emptiesLanes) endOrder(this.dispatcher, ledger);
     ledger.removedBelow(seq, purge);
     if (emptiesLanes) this.#startOrder();
     if (wasFull || emptiesLanes) this.#effects.turn = true;
@@ -402,6 +413,7 @@ export class ConsumerCore {
   beforeRecord(): void {
     const { held, state, log } = this.ledger;
     held.beforeRecord();
+    this.dispatcher.clearance?.beforeRecord();
     this.#priority.beforeRecord();
     if (this.#hasFollowers() || state.waiting.size > 0) recordInboxes(state.waiting, this.#pulls.inboxes(), log);
   }
@@ -412,7 +424,8 @@ export class ConsumerCore {
     this.#priority.afterRecord();
     this.ledger.held.afterRecord();
     this.#followDead();
-    if (!this.#needsOrder()) this.#endOrder();
+    this.dispatcher.clearance?.afterRecord();
+    if (!needsOrder(this.ledger)) endOrder(this.dispatcher, this.ledger);
     if (this.#isAwaited()) this.#effects.turn = true;
   }
 
@@ -422,6 +435,7 @@ export class ConsumerCore {
     if (ledger.ackDueMs <= nowMs && expireAcks(ledger, nowMs)) this.#effects.turn = true;
     const { workers } = this.#acks;
     if (workers !== undefined && workers.dueMs <= nowMs) workers.release(nowMs);
+    if (dispatcher.clearance !== undefined && dispatcher.clearance.dueMs <= nowMs) dispatcher.clearance.revoke();
     if (dispatcher.retryAtMs <= nowMs) {
       dispatcher.retryAtMs = Infinity;
       this.#effects.turn = true;
@@ -461,24 +475,16 @@ export class ConsumerCore {
     }
   }
 
-  #needsOrder(): boolean {
-    return this.config.jobs?.order !== undefined || this.ledger.state.numDeferred > 0;
-  }
-
-  /** Starts with no key known, so that the keys of all messages are looked up. */
   #startOrder(): void {
-    this.#endOrder();
-    if (!this.#needsOrder()) return;
-    const order = new KeyOrder(this.#surroundings, this.#effects, { ledger: this.ledger, onReady: this.#onReady });
-    this.dispatcher.order = order;
-    this.ledger.onEnded = (seq) => {
-      order.ended(seq);
-    };
-  }
-
-  #endOrder(): void {
-    this.dispatcher.order = undefined;
-    this.ledger.onEnded = undefined;
+    const { ledger, dispatcher } = this;
+    startOrder({
+      surroundings: this.#surroundings,
+      effects: this.#effects,
+      ledger,
+      source: this.#source,
+      dispatcher,
+      onReady: this.#onReady,
+    });
   }
 
   /** True if a client waits for a message. */

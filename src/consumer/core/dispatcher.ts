@@ -24,6 +24,7 @@ import { headersOnly, wholeMessage, withHeader, type MessageParts } from '../del
 import type { MessageSource } from '../delivery/message-source.ts';
 import { Pacing } from '../delivery/pacing.ts';
 import type { PushTarget } from '../delivery/push-target.ts';
+import type { Clearance } from '../order/clearance.ts';
 import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
@@ -68,6 +69,8 @@ export class Dispatcher {
   push: PushTarget | undefined;
   /** Undefined unless the consumer has order by key, or deferred messages from a time when it had. */
   order: KeyOrder | undefined;
+  /** Undefined unless the consumer has order by key, and may clear messages. */
+  clearance: Clearance | undefined;
   #pacing: Pacing | undefined;
   /** Time at which a postponed delivery may be tried again. */
   retryAtMs = Infinity;
@@ -123,7 +126,7 @@ export class Dispatcher {
 
   /** Number of undelivered messages, without those that are known to wait for their key. */
   numNew(): number {
-    return this.#source.numPending() + (this.order?.numFree ?? 0);
+    return this.#source.numPending() + (this.order?.free.size ?? 0);
   }
 
   /** Reads the clocks once for all deliveries of a turn. */
@@ -258,6 +261,7 @@ export class Dispatcher {
     if (request === undefined && this.push === undefined) return 'none';
     this.#request = request;
     this.bytes = bytes;
+    const isCleared = this.clearance !== undefined && this.#isCleared(this.clearance, seq, request!);
     if (attempt === 1) ledger.deliver(seq, nowMs, timestampUs);
     else ledger.redeliver(seq, attempt, nowMs);
     if (isFromSource) {
@@ -266,7 +270,7 @@ export class Dispatcher {
     } else if (wasDeferred) {
       this.order?.deliveredFree(seq);
     }
-    if (!this.#needsRecord()) {
+    if (isCleared || !this.#needsRecord()) {
       this.#prepare(message, request, replyBytes);
       return 'send';
     }
@@ -336,6 +340,12 @@ export class Dispatcher {
   }
 
   // ---- attempts that must be recorded first ---------------------------------------------------------------------
+
+  /** True if message `seq` may be sent to `request` at once. It must not overtake a held message of that request. */
+  #isCleared(clearance: Clearance, seq: number, request: WaitingPull): boolean {
+    if (request.delivered === 0) clearance.served();
+    return request.held === 0 && clearance.allows(seq);
+  }
 
   #needsRecord(): boolean {
     const { ackPolicy, direct, durableName, maxDeliver, jobs } = this.#ledger.state.config;

@@ -14,6 +14,10 @@ export class RedeliveryQueue {
     return this.#queued.size;
   }
 
+  [Symbol.iterator](): Iterator<number> {
+    return this.#queued.values();
+  }
+
   push(seq: number): void {
     if (this.#queued.has(seq)) return;
     this.#queued.add(seq);

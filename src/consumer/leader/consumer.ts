@@ -147,6 +147,11 @@ export class Consumer implements Delivering, Due, Recorded {
     this.#close();
   }
 
+  beforeHandover(): void {
+    this.#core.beforeHandover();
+    this.#carryOut();
+  }
+
   serverStopping(): void {
     this.#core.serverStopping();
     this.#carryOut();

@@ -357,6 +357,7 @@ export class LeaderTerm {
   beforeHandover(): Promise<void> {
     this.#leaving = true;
     this.#turns.pause();
+    for (const consumer of this.#consumers.values()) if (consumer.config.jobs !== undefined) consumer.beforeHandover();
     return waitAtMost(this.#services.runtime, HANDOVER_PATIENCE_MS, this.recorder.allRecorded());
   }
 

@@ -24,6 +24,8 @@ interface Place {
 }
 
 export interface LanesSummary {
+  /** Number of deferred messages that wait only for a client. The other numbers leave them out. */
+  readonly free: number;
   /** Number of keys for which messages wait. */
   readonly blocked: number;
   /** The key for which most messages wait, and their number. */
@@ -96,12 +98,13 @@ export class KeyLanes {
 
   summary(): LanesSummary {
     let blocked = 0;
-    let fullest: Lane | undefined;
-    for (const lane of this.#lanes.values()) {
-      if (lane.waiting > 0) blocked++;
-      if (lane.waiting > (fullest?.waiting ?? 0)) fullest = lane;
+    let fullest: LanesSummary['fullest'];
+    for (const { key, holders, waiting } of this.#lanes.values()) {
+      const count = holders === 0 ? waiting - 1 : waiting;
+      if (count > 0) blocked++;
+      if (count > (fullest?.count ?? 0)) fullest = { key, count };
     }
-    return { blocked, fullest: fullest && { key: fullest.key, count: fullest.waiting } };
+    return { free: this.free.size, blocked, fullest };
   }
 
   /** Returns the `limit` keys for which most messages wait, fullest first. */

@@ -7,7 +7,7 @@
  *
  * A key is free as soon as the ledger has the ack. That is safe because a consumer with order records each delivery
  * before it sends the message: the log has the ack before the next delivery, so the ack is committed first. It also
- * tells the next leader of every message that a worker may have.
+ * tells the next leader of every message that a worker may have. clearance.ts has the one exception.
  */
 import type { Seq } from '../../base/brand.ts';
 import { emptyStoredMessage, subjectFilter, type StoredMessage, type SubjectFilter } from '../../stream/index.ts';
@@ -56,15 +56,18 @@ export class KeyOrder {
     if (this.#unknown.length > 0) effects.turn = true;
   }
 
-  /** Number of deferred messages whose key is free. */
-  get numFree(): number {
-    return this.#lanes.free.size;
+  /** The deferred messages whose key is free, in the order in which they are delivered. */
+  get free(): Iterable<number> & { readonly size: number } {
+    return this.#lanes.free;
   }
 
-  /** True if no further message may be deferred. */
-  get isWindowFull(): boolean {
-    const { numDeferred, config } = this.#ledger.state;
-    return numDeferred >= (config.jobs?.order?.window ?? Infinity);
+  /** True if new messages may be deferred although their keys are free. Half of the window is left to the others. */
+  get mayReadAhead(): boolean {
+    return this.#unknown.length === 0 && this.#ledger.state.numDeferred < this.#window / 2;
+  }
+
+  get #window(): number {
+    return this.#ledger.state.config.jobs?.order?.window ?? Infinity;
   }
 
   summary(): LanesSummary {
@@ -105,10 +108,15 @@ export class KeyOrder {
       this.#admittedKey = key;
       return 'deliver';
     }
-    if (this.isWindowFull) return 'blocked';
+    if (this.#ledger.state.numDeferred >= this.#window) return 'blocked';
+    this.defer(message, key);
+    return 'deferred';
+  }
+
+  /** Puts the next message of the stream at the end of its lane. */
+  defer(message: StoredMessage, key = this.#keyOf(message.seq, message)): void {
     this.#lanes.wait(message.seq, key);
     this.#ledger.defer(message.seq);
-    return 'deferred';
   }
 
   deliveredNew(seq: number): void {

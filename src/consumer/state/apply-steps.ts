@@ -73,6 +73,12 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
         if (!stream.isLive(next as Seq)) state.skip(next);
       }
     },
+    clearMessage: (seq) => {
+      state.clear(seq);
+    },
+    revokeCleared: () => {
+      state.jobs?.cleared.clear();
+    },
     skip: (seq) => {
       // A work queue keeps the message for another consumer.
       if (state.skip(seq) && stream.config.retention === 'interest') release(seq);

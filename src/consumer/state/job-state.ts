@@ -14,8 +14,10 @@ export class JobState {
   readonly delayed = new Set<number>();
   /** The worker that has the latest attempt of a pending message, if a receipt has named one. */
   readonly workers = new Map<number, string>();
-  /** Messages below the consumer's position that were never delivered, because their key was busy. */
+  /** Messages below the consumer's position that were never delivered, mostly because their key was busy. */
   deferred = new AscendingSet();
+  /** Deferred messages that the leader may send before it records their delivery (order/clearance.ts). */
+  readonly cleared = new Set<number>();
   /**
    * Consumer sequences of the first deliveries of pending messages. The ack floor needs the lowest one, which belongs to
    * any message once deferred ones were delivered.
@@ -50,9 +52,22 @@ export class JobState {
 
   /** Message `seq` was delivered for the first time, as `consumerSeq`. */
   delivered(seq: number, consumerSeq: number): void {
-    this.deferred.delete(seq);
+    this.undefer(seq);
     this.firstDeliveries.add(consumerSeq);
     if (seq > this.highestDelivered) this.highestDelivered = seq;
+  }
+
+  /** Returns false if message `seq` was not deferred. */
+  undefer(seq: number): boolean {
+    this.cleared.delete(seq);
+    return this.deferred.delete(seq);
+  }
+
+  /** Drops the dead and deferred messages below `seq`, and calls `each` for them. */
+  removeBelow(seq: number, each?: (seq: number) => void): void {
+    for (const cleared of this.cleared) if (cleared < seq) this.cleared.delete(cleared);
+    this.dead.deleteThrough(seq - 1, each);
+    this.deferred.deleteThrough(seq - 1, each);
   }
 
   /** Message `seq`, first delivered as `firstDelivery`, is no longer pending. */
@@ -73,6 +88,7 @@ export class JobState {
     for (const seq of this.delayed) copy.delayed.add(seq);
     for (const [seq, worker] of this.workers) copy.workers.set(seq, worker);
     copy.deferred = this.deferred.clone();
+    for (const seq of this.cleared) copy.cleared.add(seq);
     copy.firstDeliveries = this.firstDeliveries.clone();
     copy.highestDelivered = this.highestDelivered;
     return copy;
@@ -82,8 +98,10 @@ export class JobState {
     writer.number(this.highestDelivered);
     encodeAscending(writer, this.deferred);
     encodeAscending(writer, this.firstDeliveries);
-    writer.number(this.delayed.size);
-    for (const seq of this.delayed) writer.number(seq);
+    for (const seqs of [this.cleared, this.delayed]) {
+      writer.number(seqs.size);
+      for (const seq of seqs) writer.number(seq);
+    }
     writer.number(this.workers.size);
     for (const [seq, worker] of this.workers) {
       writer.number(seq);
@@ -102,7 +120,9 @@ export class JobState {
     jobs.highestDelivered = reader.number();
     decodeAscending(reader, jobs.deferred);
     decodeAscending(reader, jobs.firstDeliveries);
-    for (let left = reader.number(); left > 0; left--) jobs.delayed.add(reader.number());
+    for (const seqs of [jobs.cleared, jobs.delayed]) {
+      for (let left = reader.number(); left > 0; left--) seqs.add(reader.number());
+    }
     for (let left = reader.number(); left > 0; left--) jobs.workers.set(reader.number(), reader.text());
     for (let left = reader.number(); left > 0; left--) {
       jobs.dead.add({ seq: reader.number(), deliveries: reader.number(), reason: DEAD_REASONS[reader.byte()]! });

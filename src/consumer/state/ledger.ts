@@ -52,10 +52,15 @@ export class Ledger {
 
   /** True if the limit of pending acks allows no new message. */
   get full(): boolean {
+    return this.room <= 0;
+  }
+
+  /** Number of new messages that the limit of pending acks allows. */
+  get room(): number {
     const { config, pending, jobs } = this.state;
-    if (config.maxAckPending <= 0 || config.ackPolicy === 'none') return false;
+    if (config.maxAckPending <= 0 || config.ackPolicy === 'none') return Infinity;
     const uncounted = jobs === undefined ? 0 : Math.min(jobs.delayed.size, config.jobs?.maxDelayed ?? 0);
-    return pending.size - uncounted >= config.maxAckPending;
+    return config.maxAckPending - (pending.size - uncounted);
   }
 
   /** True if `maxDeliver` allows no further attempt after `attempts`. */
@@ -76,8 +81,8 @@ export class Ledger {
     return this.#unconfirmed !== undefined && this.#unconfirmed.size > 0;
   }
 
-  /** Notes a first delivery. `messageUs`: when the message was stored. */
-  deliver(seq: number, nowMs: number, messageUs: TimestampUs): void {
+  /** Notes a first delivery. `messageUs`: when the message was stored, if known. */
+  deliver(seq: number, nowMs: number, messageUs = 0): void {
     const known = this.#countStep();
     this.state.deliver(seq, nowMs, messageUs);
     if (this.#unconfirmed !== undefined) {
@@ -185,6 +190,22 @@ export class Ledger {
     this.#noted();
   }
 
+  /** Clears the deferred message `seq` in the entry that is about to be made. Returns false if it was cleared before. */
+  clear(seq: number): boolean {
+    if (!this.state.clear(seq)) return false;
+    this.log.clearMessage(seq);
+    return true;
+  }
+
+  /** Notes that no message is cleared any more. */
+  revokeCleared(): void {
+    const cleared = this.state.jobs?.cleared;
+    if (cleared === undefined || cleared.size === 0) return;
+    cleared.clear();
+    this.log.revokeCleared();
+    this.#noted();
+  }
+
   /** Notes that the deferred message `seq` will not be delivered. */
   skip(seq: number): void {
     this.state.skip(seq);
@@ -217,6 +238,17 @@ export class Ledger {
     if (nowMs - this.state.pending.deliveredMsAt(at) > NOTED_HOLD_MS) this.touch(seq, nowMs);
     else this.state.touch(seq, nowMs);
     this.#expectAck(nowMs + this.ackWaitMs(this.state.pending.attempts(seq)));
+  }
+
+  /**
+   * Extends the ack waits that began under an earlier leader, by as much as it may have held a delivery without a note.
+   * Only this copy changes, so the extensions of several leaders don't add up.
+   */
+  allowForUnnotedHolds(): void {
+    const { pending, jobs } = this.state;
+    for (let at = pending.head; at < pending.tail; at++) {
+      if (jobs?.delayed.has(pending.seqAt(at)) !== true) pending.touchAt(at, pending.deliveredMsAt(at) + NOTED_HOLD_MS);
+    }
   }
 
   /** The message left the stream. Every replica applies that itself, so nothing is noted for the log. */

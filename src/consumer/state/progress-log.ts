@@ -34,6 +34,8 @@ const STEP = {
   defer: 13,
   skip: 14,
   assign: 15,
+  clearMessage: 16,
+  revokeCleared: 17,
 } as const;
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
@@ -52,6 +54,8 @@ export interface ProgressSteps {
   delay(seq: number): void;
   defer(seq: number, count: number): void;
   skip(seq: number): void;
+  clearMessage(seq: number): void;
+  revokeCleared(): void;
   assign(seq: number, worker: string): void;
 }
 
@@ -170,6 +174,15 @@ export class ProgressLog {
     this.#writer.text(worker);
   }
 
+  clearMessage(seq: number): void {
+    this.#step(STEP.clearMessage);
+    this.#seq(seq);
+  }
+
+  revokeCleared(): void {
+    this.#step(STEP.revokeCleared);
+  }
+
   /** Moves all steps into `entry`, with their length first, and empties the log. */
   takeInto(entry: ByteWriter): void {
     this.#closeRange();
@@ -284,6 +297,12 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         break;
       case STEP.assign:
         steps.assign((lastSeq += reader.signed()), reader.text());
+        break;
+      case STEP.clearMessage:
+        steps.clearMessage((lastSeq += reader.signed()));
+        break;
+      case STEP.revokeCleared:
+        steps.revokeCleared();
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

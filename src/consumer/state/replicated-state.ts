@@ -203,9 +203,17 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     if (seq > this.deliveredStreamSeq) this.deliveredStreamSeq = seq;
   }
 
+  /** Clears message `seq`. Returns false if it is not deferred, or was cleared before. */
+  clear(seq: number): boolean {
+    const { jobs } = this;
+    if (jobs === undefined || jobs.cleared.has(seq) || !jobs.deferred.has(seq)) return false;
+    jobs.cleared.add(seq);
+    return true;
+  }
+
   /** The deferred message `seq` will not be delivered. Returns false if it was not deferred. */
   skip(seq: number): boolean {
-    if (this.jobs?.deferred.delete(seq) !== true) return false;
+    if (this.jobs?.undefer(seq) !== true) return false;
     this.#raiseFloor();
     return true;
   }
@@ -226,8 +234,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     if (!this.tracksBelow(seq)) return;
     const before = this.pending.lowest;
     this.#dropThrough(seq - 1, each);
-    this.jobs?.dead.deleteThrough(seq - 1, each);
-    this.jobs?.deferred.deleteThrough(seq - 1, each);
+    this.jobs?.removeBelow(seq, each);
     if (this.pending.lowest !== before || this.jobs !== undefined) this.#raiseFloor();
   }
 

@@ -1,0 +1,51 @@
+/** Owns when a consumer's order by key begins, begins again and ends, together with its clearance. */
+import type { Dispatcher } from '../core/dispatcher.ts';
+import type { Effects } from '../core/effects.ts';
+import type { Surroundings } from '../core/surroundings.ts';
+import type { MessageSource } from '../delivery/message-source.ts';
+import type { Ledger } from '../state/ledger.ts';
+import type { ConsumerConfig } from '../types.ts';
+import { Clearance, mayClear } from './clearance.ts';
+import { KeyOrder } from './key-order.ts';
+
+/** The parts of a consumer's core that take part in its order. */
+export interface OrderedParts {
+  readonly surroundings: Surroundings;
+  readonly effects: Effects;
+  readonly ledger: Ledger;
+  readonly source: MessageSource;
+  readonly dispatcher: Dispatcher;
+  readonly onReady: () => void;
+}
+
+/** A consumer whose order was switched off still needs one until its deferred messages are delivered. */
+export function needsOrder({ state }: Ledger): boolean {
+  return state.config.jobs?.order !== undefined || state.numDeferred > 0;
+}
+
+/** True if the keys of messages, or the messages that have one, differ between two configurations. */
+export function changesOrder(before: ConsumerConfig, after: ConsumerConfig): boolean {
+  const facts = (config: ConsumerConfig): string =>
+    JSON.stringify([config.jobs?.order?.by, config.filterSubjects, mayClear(config)]);
+  return facts(before) !== facts(after);
+}
+
+/** Starts with no key known, so that the keys of all messages are looked up. */
+export function startOrder({ surroundings, effects, ledger, source, dispatcher, onReady }: OrderedParts): void {
+  endOrder(dispatcher, ledger);
+  if (!needsOrder(ledger)) return;
+  const order = new KeyOrder(surroundings, effects, { ledger, onReady });
+  dispatcher.order = order;
+  ledger.onEnded = (seq) => {
+    order.ended(seq);
+  };
+  if (mayClear(ledger.state.config))
+    dispatcher.clearance = new Clearance(surroundings, effects, { ledger, source, order });
+}
+
+export function endOrder(dispatcher: Dispatcher, ledger: Ledger): void {
+  dispatcher.clearance?.revoke();
+  dispatcher.clearance = undefined;
+  dispatcher.order = undefined;
+  ledger.onEnded = undefined;
+}
