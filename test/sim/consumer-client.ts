@@ -2,6 +2,7 @@
  * Owns the clients of one consumer: they pull, send all kinds of acks, pause and reset it, and check its guarantees.
  */
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
+import { RECEIPT_PREFIX } from '../../src/base/worker-receipt.ts';
 import type { ConsumerConfig, ConsumerInfo } from '../../src/consumer/index.ts';
 import type { Complain } from './checkers.ts';
 import { ConsumerModel, type Delivery } from './consumer-model.ts';
@@ -11,6 +12,7 @@ import type { Random } from './random.ts';
 import type { ReceivedMessage } from './recording-outlet.ts';
 import type { ReferenceConsumer } from './reference-consumer.ts';
 import type { OpenStream } from './simulated-node.ts';
+import type { SimulatedWorkers } from './simulated-workers.ts';
 
 const SECOND_NS = 1_000_000_000;
 const MS_NS = 1_000_000;
@@ -26,6 +28,7 @@ const PAUSE_US = 20 * 3_600_000_000;
 interface Surroundings {
   readonly random: Random;
   readonly log: EventLog;
+  readonly workers: SimulatedWorkers;
   readonly nowMs: () => number;
   readonly wallUs: () => number;
   /** The consumer according to the committed log. Undefined: it does not exist. */
@@ -42,6 +45,10 @@ export class ConsumerClient {
   readonly #pins: PinModel;
   /** Pin id of each client, as far as it knows one. */
   readonly #pinOf = new Map<number, string>();
+  /** With `release_after_disconnect`: the client that got each message last. */
+  readonly #clientOf = new Map<number, string>();
+  /** With order by key: the attempts that were delivered, as `seq#attempt`. */
+  readonly #sentAttempts = new Set<string>();
   #pulls = 0;
   #answers = 0;
   #lastSource = '';
@@ -67,8 +74,19 @@ export class ConsumerClient {
     else if (dice < 0.03) this.#pause(leader, Math.floor(this.#surroundings.wallUs() + PAUSE_US) as TimestampUs);
     else if (dice < 0.04) void this.#ignoringLoss(leader.consumers.unpin(this.config.name, 'g'));
     else if (dice < 0.1) this.#resume(leader);
+    else if (this.#releaseMs > 0 && dice < 0.16) this.#disconnect(this.#client(random.integer(0, CLIENTS)));
     else if (this.#isPull && dice < 0.45) this.#pull(leader, random.integer(1, 20));
     else this.#settleOne(leader);
+  }
+
+  /** Acks all messages, and lets each client pull one. */
+  rush(leader: OpenStream): void {
+    if (!this.#isPull || !this.#isOrdered) return;
+    for (const { seq, reply } of this.model.outstanding.splice(0)) {
+      this.model.acked(seq);
+      this.send(leader, reply, '');
+    }
+    for (let client = 0; client < CLIENTS; client++) this.#pull(leader, 1);
   }
 
   /** Pulls all messages and acks them. */
@@ -77,6 +95,7 @@ export class ConsumerClient {
     this.#resume(leader);
     if (this.#isPull) this.#pull(leader, 100);
     for (const delivery of this.model.outstanding.splice(0)) this.#doubleAck(leader, delivery);
+    if (this.#releaseMs > 0) this.#nakUnreleased(leader);
   }
 
   /** Returns whether all messages are delivered, and acked or out of attempts. */
@@ -88,7 +107,8 @@ export class ConsumerClient {
 
   // ---- what comes from the consumer ----------------------------------------------------------------------------
 
-  received(source: string, to: string, message: ReceivedMessage): void {
+  /** Returns the receipt that the client's node sends, if the consumer wants one. */
+  received(source: string, to: string, message: ReceivedMessage): string | undefined {
     const { log, nowMs } = this.#surroundings;
     const [attempts, seq, consumerSeq] = message.reply.split('.').slice(4).map(Number) as [number, number, number];
     log.note(`${source} delivers ${this.config.name} ${seq}#${attempts}`);
@@ -101,10 +121,23 @@ export class ConsumerClient {
     if (message.pin !== undefined) this.#pinned(message.pin, Number(to.split('.')[2]));
     this.model.delivered({ seq, attempts, reply: message.reply }, nowMs());
     if (this.config.ackPolicy === 'none' || this.config.ackPolicy === 'flow_control') this.model.outstanding.pop();
+    if (this.#releaseMs === 0) return undefined;
+    const client = this.#client(this.#isPull ? Number(to.split('.')[2]) : seq % CLIENTS);
+    this.#clientOf.set(seq, client);
+    return RECEIPT_PREFIX + this.#surroundings.workers.of(client);
+  }
+
+  /** Checks that the message is first in its key according to the committed log, and that no attempt is in two hands. */
+  #checkOrder(reference: ReferenceConsumer, seq: number, attempts: number): void {
+    const earlier = reference.aheadInKey(seq);
+    if (earlier !== undefined) this.#complain(`${seq} came, and the log has not ended ${earlier} of the same key`);
+    const attempt = `${seq}#${attempts}`;
+    if (this.#sentAttempts.has(attempt)) this.#complain(`${attempt} came twice`);
+    this.#sentAttempts.add(attempt);
   }
 
   /**
-   * With limited attempts, each attempt is committed before its delivery, so that no leader exceeds the limit.
+   * With limited attempts or order by key, each attempt is committed before its delivery, unless its message is cleared.
    * Otherwise it is committed after the delivery, and all committed attempts count.
    */
   #checkAgainstLog(seq: number, attempts: number): void {
@@ -114,7 +147,10 @@ export class ConsumerClient {
       return;
     }
     const recorded = reference.pending.get(seq)?.attempts ?? 0;
-    const isLimited = this.config.ackPolicy !== 'none' && this.config.maxDeliver > 0;
+    if (this.#isOrdered) this.#checkOrder(reference, seq, attempts);
+    const isCleared = reference.jobs?.cleared.has(seq) === true;
+    const isLimited =
+      this.config.ackPolicy !== 'none' && (this.config.maxDeliver > 0 || (this.#isOrdered && !isCleared));
     if (isLimited ? recorded !== attempts : recorded >= attempts) {
       this.#complain(`${seq} came as attempt ${attempts}, and the log says ${recorded}`);
     }
@@ -152,6 +188,7 @@ export class ConsumerClient {
   /** The consumer was created or reset, and may deliver messages from `start` on. */
   began(start: number): void {
     this.model.reset(start - 1);
+    this.#sentAttempts.clear();
   }
 
   /** The consumer was deleted. */
@@ -181,14 +218,19 @@ export class ConsumerClient {
 
   /** Checks the leader's state, which may be ahead of the log, but never behind it. */
   #inspectLeader(info: ConsumerInfo, reference: ReferenceConsumer): void {
-    const { maxAckPending } = this.config;
+    const { maxAckPending, jobs } = this.config;
     const position = info.delivered.streamSeq;
-    const ahead = reference.ahead.filter((seq) => seq > position).length;
-    if (info.numPending !== ahead)
-      this.#complain(`the leader counts ${info.numPending} pending, and there are ${ahead}`);
-    if (maxAckPending > 0 && info.numAckPending > maxAckPending) this.#complain(`${info.numAckPending} wait for acks`);
+    const most = this.#isOrdered
+      ? reference.undelivered.length
+      : reference.ahead.filter((seq) => seq > position).length;
+    // With order by key, any of the unrecorded deliveries may have been a first one.
+    const least = most - (this.#isOrdered ? info.delivered.consumerSeq - reference.delivered.consumerSeq : 0);
+    if (info.numPending < least || info.numPending > most)
+      this.#complain(`the leader counts ${info.numPending} pending, and there are ${least} to ${most}`);
+    if (maxAckPending > 0 && info.numAckPending > maxAckPending + (jobs?.maxDelayed ?? 0))
+      this.#complain(`${info.numAckPending} wait for acks`);
     for (const place of ['delivered', 'ackFloor'] as const) {
-      const known = place === 'delivered' ? reference.delivered : reference.floor;
+      const known = place === 'delivered' ? reference.lastDelivery : reference.floor;
       if (info[place].streamSeq < known.streamSeq || info[place].consumerSeq < known.consumerSeq) {
         const shown = `${info[place].streamSeq} (${info[place].consumerSeq})`;
         this.#complain(`the leader's ${place} ${shown} is behind ${known.streamSeq} (${known.consumerSeq})`);
@@ -198,7 +240,7 @@ export class ConsumerClient {
 
   #inspectFollower(info: ConsumerInfo, reference: ReferenceConsumer): void {
     const shown = [info.numPending, info.numAckPending, info.numRedelivered];
-    const known = [reference.ahead.length, reference.pending.size, reference.numRedelivered];
+    const known = [reference.undelivered.length, reference.pending.size, reference.numRedelivered];
     if (shown.join() !== known.join())
       this.#complain(`pending, unacked, redelivered: ${shown.join()}, not ${known.join()}`);
   }
@@ -224,6 +266,41 @@ export class ConsumerClient {
 
   get #isPull(): boolean {
     return this.config.deliverSubject === '';
+  }
+
+  get #isOrdered(): boolean {
+    return this.config.jobs?.order !== undefined;
+  }
+
+  get #releaseMs(): number {
+    return this.config.jobs?.releaseAfterDisconnectMs ?? 0;
+  }
+
+  #client(number: number): string {
+    return `${this.config.name} ${number}`;
+  }
+
+  /** Ends the connection of a client, which forgets its messages. */
+  #disconnect(client: string): void {
+    const { workers, nowMs } = this.#surroundings;
+    const kept = this.model.outstanding.filter(({ seq }) => this.#clientOf.get(seq) !== client);
+    this.model.outstanding.splice(0, Infinity, ...kept);
+    for (const [seq, holder] of this.#clientOf) {
+      if (holder === client) this.model.naked(seq, nowMs(), this.#releaseMs);
+    }
+    workers.disconnect(client);
+  }
+
+  /** Stands in for the ack wait: rejects the pending messages, except those of workers that the log knows to be gone. */
+  #nakUnreleased(leader: OpenStream): void {
+    const { workers, nowMs } = this.#surroundings;
+    const reference = this.#reference;
+    for (const [seq, { attempts }] of reference?.pending ?? []) {
+      if (workers.isGone(reference?.jobs?.workers.get(seq) ?? '')) continue;
+      this.model.naked(seq, nowMs());
+      const tokens = [attempts, seq, reference?.delivered.consumerSeq, 0, 0];
+      this.send(leader, `$JS.ACK.S.${this.config.name}.${tokens.join('.')}`, `-NAK {"delay":${MS_NS}}`);
+    }
   }
 
   get #isAtMostOnce(): boolean {
@@ -298,18 +375,20 @@ export class ConsumerClient {
       case 0:
       case 1: {
         const delayMs = random.pick([0, 50, 700]);
-        this.model.naked(delivery.seq, nowMs(), delayMs);
-        this.#ack(leader, delivery, delayMs === 0 ? '-NAK' : `-NAK {"delay":${delayMs * MS_NS}}`);
+        const delays = this.config.jobs?.nakDelaysMs ?? [];
+        const plainMs = delays[Math.min(delivery.attempts, delays.length) - 1] ?? 0;
+        this.model.naked(delivery.seq, nowMs(), delayMs || plainMs);
+        this.send(leader, delivery.reply, delayMs === 0 ? '-NAK' : `-NAK {"delay":${delayMs * MS_NS}}`);
         return;
       }
       case 2:
         this.model.acked(delivery.seq);
-        this.#ack(leader, delivery, random.pick(['', '+ACK', '+TERM']));
+        this.send(leader, delivery.reply, random.pick(['', '+ACK', '+TERM']));
         return;
       case 3:
         // A deposed leader may not know that it is, and its successor never learns of the extension.
         if (leader.handle.hasLease()) this.model.inProgress(delivery.seq, nowMs());
-        this.#ack(leader, delivery, '+WPI');
+        this.send(leader, delivery.reply, '+WPI');
         outstanding.push(delivery);
         return;
       case 4:
@@ -319,7 +398,7 @@ export class ConsumerClient {
         // Sends an ack for a message of the same sequence in a former stream of the same name.
         // After the message is removed, a new leader can't distinguish the two.
         if (leader.instance.timeOf(delivery.seq as Seq) > 0) {
-          this.#ack(leader, { ...delivery, reply: ofFormerLife(delivery.reply) }, '');
+          this.send(leader, ofFormerLife(delivery.reply), '');
         }
         return;
       default:
@@ -330,16 +409,17 @@ export class ConsumerClient {
   #ackAndAskForMore(leader: OpenStream, delivery: Delivery): void {
     if (!this.#isPull || this.config.priorityPolicy !== 'none') return;
     this.model.acked(delivery.seq);
-    this.#ack(leader, delivery, '+NXT', this.#inbox(0));
+    this.send(leader, delivery.reply, '+NXT', this.#inbox(0));
   }
 
   #doubleAck(leader: OpenStream, delivery: Delivery): void {
     const answer = `answer.${this.config.name}.${++this.#answers}`;
     this.model.asked(delivery.seq, answer);
-    this.#ack(leader, delivery, this.#surroundings.random.pick(['', '+TERM reason']), answer);
+    this.send(leader, delivery.reply, this.#surroundings.random.pick(['', '+TERM reason']), answer);
   }
 
-  #ack({ consumers }: OpenStream, { reply }: Delivery, payload: string, answer = ''): void {
+  /** Publishes to the ack subject `reply`. */
+  send({ consumers }: OpenStream, reply: string, payload: string, answer = ''): void {
     const prefix = reply.split('.', 4).join('.').length + 1;
     const body = Buffer.from(payload);
     consumers.ack(this.config.name, {

@@ -1,5 +1,5 @@
 /** Owns the random choice of a simulated stream's consumers, within the limits of its retention policy. */
-import type { ConsumerConfig } from '../../src/consumer/index.ts';
+import type { ConsumerConfig, JobSettings, OrderKey } from '../../src/consumer/index.ts';
 import type { StreamConfig } from '../../src/stream/index.ts';
 import { consumerConfig } from '../consumer/configs.ts';
 import type { Random } from './random.ts';
@@ -7,6 +7,8 @@ import type { Random } from './random.ts';
 const HEARTBEAT_MS = 200;
 /** Small, so that consumers reach their limits often. */
 const FEW = 5;
+/** Longer than any run, so that only a release brings back the message of a worker that has left. */
+const ENDLESS_ACK_WAIT_MS = 100 * 3_600_000;
 
 type Draw = (random: Random) => Partial<ConsumerConfig>;
 
@@ -26,6 +28,30 @@ export function drawConsumers({ name, retention }: StreamConfig, random: Random)
   const pair = [make('pull', drawPull(random)), make('push', { ...drawPush(random), filterSubjects })];
   const third = random.pick([undefined, ...OTHERS])?.(random);
   return third === undefined ? pair : [...pair, make('other', third)];
+}
+
+const ORDER_KEYS: readonly OrderKey[] = [
+  { kind: 'subject' },
+  { kind: 'tokens', positions: [2] },
+  // About half of the messages have an id of their own.
+  { kind: 'header', name: 'Nats-Msg-Id' },
+];
+
+export function drawJobSettings(random: Random): JobSettings {
+  return {
+    nakDelaysMs: random.pick([[], [40], [0, 150, 20]]),
+    maxDelayed: random.pick([0, 2]),
+    releaseAfterDisconnectMs: random.pick([0, 0, 80]),
+    ...(random.chance(0.8) && { order: { by: random.pick(ORDER_KEYS), window: random.pick([3, 1000, 1000]) } }),
+  };
+}
+
+/** Adds job settings to a consumer that may have them. */
+export function withJobs(config: ConsumerConfig, jobs: JobSettings | undefined): ConsumerConfig {
+  if (jobs === undefined || config.ackPolicy !== 'explicit') return config;
+  const releases = jobs.releaseAfterDisconnectMs > 0 && config.durableName !== '';
+  if (!releases) return { ...config, jobs: { ...jobs, releaseAfterDisconnectMs: 0 } };
+  return { ...config, jobs, ackWaitMs: ENDLESS_ACK_WAIT_MS, backoffMs: [] };
 }
 
 const drawPull: Draw = (random) => ({

@@ -1,8 +1,10 @@
 /** Owns the plan of a run, chosen at random from its seed: number of nodes, streams with their settings, and faults. */
 import type { NodeId } from '../../src/base/brand.ts';
+import type { JobSettings } from '../../src/consumer/index.ts';
 import type { CheckpointPolicy, GroupId } from '../../src/raft/index.ts';
 import type { StreamConfig } from '../../src/stream/index.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
+import { drawJobSettings } from './consumer-plan.ts';
 import type { DiskPace } from './process-disk.ts';
 import type { Random } from './random.ts';
 import { CLIENT_SUBJECTS, drawTakers } from './taker-plan.ts';
@@ -53,6 +55,8 @@ export interface Plan {
   readonly hasDailyJobs: boolean;
   /** Whether clients read linearizably at all replicas. */
   readonly hasReplicaReads?: boolean;
+  /** Settings of all consumers with explicit acks. */
+  readonly jobs?: JobSettings;
   /** Virtual time with faults, before all are repaired. */
   readonly durationMs: number;
 }
@@ -61,7 +65,8 @@ export interface Plan {
  * Kinds of runs. `starved`: nodes lack processor time. `moving`: streams are scaled and moved, and nodes removed.
  * `taking`: streams mirror and source others. `drifting`: clocks run at different rates. `timing`: wrong clocks are
  * corrected at the end, and scheduled messages become due. `blackouts`: streams are in memory, and all nodes restart at
- * once. `survivors`: the same with most nodes. `reading`: linearizable reads at all replicas.
+ * once. `survivors`: the same with most nodes. `reading`: linearizable reads at all replicas. `jobs`: consumers
+ * with order by key and retries.
  */
 export type PlanKind =
   | 'plain'
@@ -73,7 +78,8 @@ export type PlanKind =
   | 'timing'
   | 'blackouts'
   | 'survivors'
-  | 'reading';
+  | 'reading'
+  | 'jobs';
 
 const FIRST_GROUP = 10;
 /**
@@ -95,7 +101,8 @@ const WITH_SURVIVORS: readonly Fault[] = ['majorityLoss', 'crash', 'partition', 
 /** Long enough for groups to recover between two losses in some runs. */
 const SURVIVORS_DURATION_MS = 20_000;
 
-const READING_KINDS: readonly PlanKind[] = ['plain', 'plain', 'moving', 'drifting', 'starved', 'survivors'];
+/** Kinds of runs to which linearizable reads or job settings are added. */
+const BASE_KINDS: readonly PlanKind[] = ['plain', 'plain', 'moving', 'drifting', 'starved', 'survivors'];
 
 export function drawPlanOf(kind: PlanKind, random: Random, durationMs: number): Plan {
   switch (kind) {
@@ -116,7 +123,9 @@ export function drawPlanOf(kind: PlanKind, random: Random, durationMs: number): 
     case 'survivors':
       return withSurvivors(inMemory(drawPlan(random, durationMs), random), random);
     case 'reading':
-      return withReplicaReads(drawPlanOf(random.pick(READING_KINDS), random, durationMs));
+      return withReplicaReads(drawPlanOf(random.pick(BASE_KINDS), random, durationMs));
+    case 'jobs':
+      return { ...drawPlanOf(random.pick(BASE_KINDS), random, durationMs), jobs: drawJobSettings(random) };
     case 'takingMoving':
       return onTheMove(withTakers(drawPlan(random, durationMs), random), random);
   }

@@ -19,6 +19,8 @@ export interface ClientInbox {
   flowAsked(subject: string): void;
   /** The consumer has published an answer to an ack, or an advisory. */
   published(subject: string): void;
+  /** See `Outlet.watchWorker`. Without it, all workers stay connected. */
+  watchWorker?(worker: string, onChange: () => void): DeliveryTarget | undefined;
 }
 
 export class RecordingOutlet implements Outlet {
@@ -36,7 +38,7 @@ export class RecordingOutlet implements Outlet {
   }
 
   watchWorker(worker: string, onChange: () => void): DeliveryTarget {
-    return this.openTarget(worker, { onChange });
+    return this.#inbox.watchWorker?.(worker, onChange) ?? this.openTarget(worker, { onChange });
   }
 
   deliver(target: DeliveryTarget, message: StoredMessage, reply: Buffer, replyBytes: number): boolean {

@@ -5,6 +5,7 @@
 import type { ArchivedConsumerState, ConsumerConfig } from '../../src/consumer/index.ts';
 import { subjectFilter, type SubjectFilter } from '../../src/stream/index.ts';
 import type { Complain } from './checkers.ts';
+import { keyOf, ReferenceJobs } from './reference-jobs.ts';
 import type { StreamModel } from './stream-model.ts';
 
 interface PendingMessage {
@@ -30,6 +31,8 @@ export class ReferenceConsumer {
   readonly exhausted = new Map<number, number>();
   readonly delivered: Place;
   readonly floor: Place;
+  /** Undefined until a step has needed it. */
+  jobs: ReferenceJobs | undefined;
   readonly #stream: StreamModel;
   readonly #filter: SubjectFilter | undefined;
   readonly #complain: Complain;
@@ -64,9 +67,30 @@ export class ReferenceConsumer {
       .filter((seq) => seq >= this.start && (seq > last || this.initial.includes(seq)));
   }
 
-  /** Messages that are not delivered yet. */
+  /** Messages after the consumer's position. */
   get ahead(): number[] {
     return this.inReach.filter((seq) => seq > this.delivered.streamSeq);
+  }
+
+  get undelivered(): number[] {
+    return [...(this.jobs?.deferred ?? []), ...this.ahead];
+  }
+
+  /** The last delivery as clients see it: without the messages that were deferred after it. */
+  get lastDelivery(): Place {
+    if (this.jobs === undefined) return this.delivered;
+    return { ...this.delivered, streamSeq: Math.max(this.jobs.highestDelivered, this.floor.streamSeq) };
+  }
+
+  /** Returns another message with the key of `seq` that is out, or earlier and deferred. */
+  aheadInKey(seq: number): number | undefined {
+    const by = this.config.jobs?.order?.by;
+    const { messages } = this.#stream;
+    const message = messages.get(seq);
+    if (by === undefined || message === undefined) return undefined;
+    const others = [...this.pending.keys(), ...[...(this.jobs?.deferred ?? [])].filter((other) => other < seq)];
+    const key = keyOf(by, message);
+    return others.find((other) => other !== seq && keyOf(by, messages.get(other)!) === key);
   }
 
   get numRedelivered(): number {
@@ -82,7 +106,7 @@ export class ReferenceConsumer {
 
   /** Returns whether retention must keep message `seq` for this consumer. */
   needs(seq: number): boolean {
-    if (this.exhausted.has(seq)) return true;
+    if (this.exhausted.has(seq) || this.jobs?.deferred.has(seq) === true) return true;
     if (this.config.ackPolicy !== 'explicit') return seq > this.floor.streamSeq;
     return seq > this.delivered.streamSeq || this.pending.has(seq);
   }
@@ -97,6 +121,7 @@ export class ReferenceConsumer {
       pending: [...this.pending]
         .sort(([a], [b]) => a - b)
         .map(([streamSeq, { first, attempts }]) => ({ streamSeq, consumerSeq: first, attempts })),
+      ...(this.jobs && { jobs: this.jobs.archived() }),
     };
   }
 
@@ -104,7 +129,11 @@ export class ReferenceConsumer {
 
   deliver(seq: number): void {
     const { ackPolicy, maxAckPending } = this.config;
-    this.#checkOrder(seq);
+    const { jobs } = this;
+    const wasCleared = jobs?.cleared.has(seq) === true;
+    if (jobs?.undefer(seq) !== true) this.#checkOrder(seq);
+    this.#checkKey(seq, 'delivered');
+    if (jobs !== undefined) jobs.highestDelivered = Math.max(jobs.highestDelivered, seq);
     const consumerSeq = ++this.delivered.consumerSeq;
     this.delivered.streamSeq = Math.max(this.delivered.streamSeq, seq);
     if (ackPolicy === 'none') {
@@ -113,7 +142,50 @@ export class ReferenceConsumer {
     }
     this.pending.set(seq, { first: consumerSeq, attempts: 1 });
     if (!this.#stream.messages.has(seq)) this.finish(seq);
-    if (maxAckPending > 0 && this.pending.size > maxAckPending) this.#complain(`${this.pending.size} are pending`);
+    // Delayed messages that came again since a clearance may have taken its room.
+    const maxDelayed = this.config.jobs?.maxDelayed ?? 0;
+    const uncounted = wasCleared ? maxDelayed : Math.min(maxDelayed, jobs?.delayed.size ?? 0);
+    if (maxAckPending > 0 && this.pending.size - uncounted > maxAckPending)
+      this.#complain(`${this.pending.size} are pending`);
+  }
+
+  #checkKey(seq: number, verb: string): void {
+    const other = this.aheadInKey(seq);
+    if (other !== undefined) this.#complain(`${seq} is ${verb} before ${other} of the same key has ended`);
+  }
+
+  defer(seq: number): void {
+    this.#checkOrder(seq);
+    const { deferred } = this.#withJobs();
+    deferred.add(seq);
+    this.delivered.streamSeq = Math.max(this.delivered.streamSeq, seq);
+    if (!this.#stream.messages.has(seq)) this.remove(seq);
+    if (deferred.size > (this.config.jobs?.order?.window ?? 0)) this.#complain(`${deferred.size} are deferred`);
+  }
+
+  clear(seq: number): void {
+    this.#checkKey(seq, 'cleared');
+    if (this.jobs?.deferred.has(seq) === true) this.jobs.cleared.add(seq);
+  }
+
+  delay(seq: number): void {
+    if (!this.pending.has(seq)) return;
+    this.#withJobs().attemptEnded(seq);
+    this.#withJobs().delayed.add(seq);
+  }
+
+  assign(seq: number, worker: string): void {
+    if (this.pending.has(seq)) this.#withJobs().workers.set(seq, worker);
+  }
+
+  #withJobs(): ReferenceJobs {
+    return (this.jobs ??= new ReferenceJobs(this.delivered.streamSeq));
+  }
+
+  /** Message `seq` has left the stream. */
+  remove(seq: number): void {
+    if (this.jobs?.undefer(seq) === true) this.#raiseFloor();
+    else this.finish(seq);
   }
 
   /**
@@ -133,6 +205,7 @@ export class ReferenceConsumer {
     const message = this.pending.get(seq);
     if (message === undefined) return;
     message.attempts++;
+    this.jobs?.attemptEnded(seq);
     const { maxDeliver } = this.config;
     if (maxDeliver > 0 && message.attempts > maxDeliver) this.#complain(`${seq} gets attempt ${message.attempts}`);
   }
@@ -142,7 +215,8 @@ export class ReferenceConsumer {
     if (this.exhausted.delete(seq)) return true;
     const lowest = this.#lowest;
     if (!this.pending.delete(seq)) return false;
-    if (seq === lowest) this.#raiseFloor();
+    this.jobs?.attemptEnded(seq);
+    if (seq === lowest || this.jobs !== undefined) this.#raiseFloor();
     return true;
   }
 
@@ -167,6 +241,7 @@ export class ReferenceConsumer {
     if (message.attempts < maxDeliver) this.#complain(`${seq} is given up after ${message.attempts} attempts`);
     this.exhausted.set(seq, message.attempts);
     this.pending.delete(seq);
+    this.jobs?.attemptEnded(seq);
   }
 
   /** All messages before `first` were purged. */
@@ -180,10 +255,9 @@ export class ReferenceConsumer {
   }
 
   #raiseFloor(): void {
-    const lowest = this.#lowest;
-    const next = this.pending.get(lowest);
-    const consumerSeq = next === undefined ? this.delivered.consumerSeq : next.first - 1;
-    const streamSeq = next === undefined ? this.delivered.streamSeq : lowest - 1;
+    const firsts = Array.from(this.pending.values(), ({ first }) => first);
+    const consumerSeq = Math.min(this.delivered.consumerSeq + 1, ...firsts) - 1;
+    const streamSeq = Math.min(this.delivered.streamSeq + 1, this.#lowest, ...(this.jobs?.deferred ?? [])) - 1;
     this.floor.consumerSeq = Math.max(this.floor.consumerSeq, consumerSeq);
     this.floor.streamSeq = Math.max(this.floor.streamSeq, streamSeq);
   }

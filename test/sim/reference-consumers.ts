@@ -38,7 +38,7 @@ export class ReferenceConsumers {
     this.#complain = complain;
     stream.needs = (subject) => this.#all.some((consumer) => consumer.wants(subject));
     stream.removed = (seq) => {
-      for (const consumer of this.#all) consumer.finish(seq);
+      for (const consumer of this.#all) consumer.remove(seq);
     };
     stream.purgedBelow = (first) => {
       for (const consumer of this.#all) consumer.passOver(first);
@@ -113,6 +113,9 @@ export class ReferenceConsumers {
     const { name } = consumer.config;
     const floor = { ...consumer.floor };
     const ignored = (): void => undefined;
+    const unexpected = (seq: number): void => {
+      this.#complain(`${name} has neither dead letters nor a new filter, and the log ends ${seq} as if it had`);
+    };
     replaySteps(reader, {
       deliver: (seq, count) => {
         for (let next = seq; next < seq + count; next++) {
@@ -140,14 +143,22 @@ export class ReferenceConsumers {
       wait: ignored,
       unwait: ignored,
       pin: ignored,
-      markDead: ignored,
-      endDead: ignored,
-      delay: ignored,
-      defer: ignored,
-      skip: ignored,
-      clearMessage: ignored,
-      revokeCleared: ignored,
-      assign: ignored,
+      defer: (seq, count) => {
+        for (let next = seq; next < seq + count; next++) consumer.defer(next);
+      },
+      clearMessage: (seq) => {
+        consumer.clear(seq);
+      },
+      revokeCleared: () => consumer.jobs?.cleared.clear(),
+      delay: (seq) => {
+        consumer.delay(seq);
+      },
+      assign: (seq, worker) => {
+        consumer.assign(seq, worker);
+      },
+      markDead: unexpected,
+      endDead: unexpected,
+      skip: unexpected,
     });
     if (consumer.floor.streamSeq < floor.streamSeq || consumer.floor.consumerSeq < floor.consumerSeq) {
       this.#complain(`the ack floor of ${name} falls behind ${floor.streamSeq}`);

@@ -2,7 +2,7 @@
  * Runs many seeds of the simulation, and prints a command that replays each failure:
  *
  *     npm run sim -- --seeds N [--from M] [--moving] [--taking] [--drifting] [--starved] [--timing] [--blackouts] [--survivors]
- *                    [--reading]
+ *                    [--reading] [--jobs]
  */
 import { parseArgs } from 'node:util';
 import type { PlanKind } from './plan.ts';
@@ -23,13 +23,15 @@ const { values } = parseArgs({
     blackouts: { type: 'boolean', default: false },
     survivors: { type: 'boolean', default: false },
     reading: { type: 'boolean', default: false },
+    jobs: { type: 'boolean', default: false },
     verbose: { type: 'boolean', default: false },
   },
 });
 const from = Number(values.from);
 const to = from + Number(values.seeds);
 const movingOr = (kind: PlanKind): PlanKind => (values.moving ? 'moving' : kind);
-const readingOr = values.reading ? 'reading' : 'plain';
+const jobsOr = values.jobs ? 'jobs' : 'plain';
+const readingOr = values.reading ? 'reading' : jobsOr;
 const survivorsOr = values.survivors ? 'survivors' : readingOr;
 const inMemoryOr = values.blackouts ? 'blackouts' : survivorsOr;
 const starvedOr = values.starved ? 'starved' : inMemoryOr;
@@ -39,7 +41,7 @@ const kind = values.taking ? (values.moving ? 'takingMoving' : 'taking') : movin
 const options = { kind, ...(values.duration !== undefined && { durationMs: Number(values.duration) }) } as const;
 const shownOptions = process.argv
   .slice(2)
-  .filter((each) => /^--(moving|taking|drifting|starved|timing|blackouts|survivors|reading|duration)/.test(each))
+  .filter((each) => /^--(moving|taking|drifting|starved|timing|blackouts|survivors|reading|jobs|duration)/.test(each))
   .join(' ');
 const failed: number[] = [];
 let acknowledgements = 0;

@@ -451,5 +451,9 @@ function guarded(inbox: ClientInbox, life: Life): ClientInbox {
     published: (subject) => {
       if (!life.isOver()) inbox.published(subject);
     },
+    watchWorker: (worker, onChange) =>
+      inbox.watchWorker?.(worker, () => {
+        if (!life.isOver()) onChange();
+      }),
   };
 }

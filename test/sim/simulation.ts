@@ -29,6 +29,7 @@ const DURATIONS_MS: Readonly<Record<PlanKind, number>> = {
   blackouts: 4000,
   survivors: 4000,
   reading: 3000,
+  jobs: 3000,
 };
 const START_LIMIT_MS = 10_000;
 /** Time limit for the recovery after all faults are repaired, in virtual time. */
@@ -113,6 +114,7 @@ class Simulation {
           origin,
           fastestClock,
           hasDailyJobs,
+          jobs: this.#plan.jobs,
         }),
       ]),
     );

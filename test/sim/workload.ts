@@ -3,6 +3,7 @@
  * safely, and check the stream against all answers.
  */
 import type { NodeId } from '../../src/base/brand.ts';
+import type { JobSettings } from '../../src/consumer/index.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { chainChecksum, isCompacted } from '../../src/raft/record.ts';
 import {
@@ -23,13 +24,14 @@ import {
   type ShownMessage,
 } from './checkers.ts';
 import { ConsumerClient } from './consumer-client.ts';
-import { drawConsumers } from './consumer-plan.ts';
+import { drawConsumers, withJobs } from './consumer-plan.ts';
 import type { EventLog } from './event-log.ts';
 import { KeptStates } from './kept-states.ts';
 import type { Random } from './random.ts';
 import type { ClientInbox } from './recording-outlet.ts';
 import { headerBlock, ReferenceStream, type SentMessage } from './reference-stream.ts';
 import type { OpenStream, SimulatedNode, StreamSpec } from './simulated-node.ts';
+import { SimulatedWorkers } from './simulated-workers.ts';
 import type { Origin } from './taken-messages.ts';
 import { CLIENT_SUBJECTS } from './taker-plan.ts';
 import type { VirtualTime } from './virtual-time.ts';
@@ -51,6 +53,9 @@ const LATE_US = 600_000_000;
 const MAX_TRIES = 8;
 /** Size of large messages. Removing one makes the stream rewrite its record. */
 const LARGE_BYTES = 5000;
+/** Messages of a rush, and the rounds in which workers take them one at a time. */
+const RUSH_MESSAGES = 60;
+const RUSH_ROUNDS = 30;
 
 type PurgeOperation = Extract<StreamOperation, { readonly op: 'purge' }>;
 
@@ -62,6 +67,7 @@ export interface WorkloadSurroundings {
   /** Speed of the fastest clock. By this factor, a consumer may end its waits early. */
   readonly fastestClock: number;
   readonly hasDailyJobs: boolean;
+  readonly jobs: JobSettings | undefined;
   /** Returns another stream, according to its log. */
   readonly origin: (name: string) => Origin;
 }
@@ -75,6 +81,7 @@ export class Workload {
   readonly #surroundings: WorkloadSurroundings;
   readonly #reads: ReadChecker;
   readonly #replicaReads: ReplicaReadChecker;
+  readonly #workers = new SimulatedWorkers();
   #messages = 0;
   #revision = 1;
   /** Settings that a mirror keeps after it became a regular stream. */
@@ -245,7 +252,16 @@ export class Workload {
   inbox(node: NodeId): ClientInbox {
     return {
       message: (to, message) => {
-        this.#consumer(message.reply.split('.', 4)[3]!)?.received(node, to, message);
+        const consumer = this.#consumer(message.reply.split('.', 4)[3]!);
+        const receipt = consumer?.received(node, to, message);
+        if (receipt !== undefined) {
+          this.#surroundings.time.schedule(0, () => {
+            const stream = this.#streamOn(node);
+            stream?.whenAwake(() => {
+              consumer?.send(stream, message.reply, receipt);
+            });
+          });
+        }
         if (this.reference.stored.get(message.seq)?.payload !== message.payload) {
           this.#surroundings.log.complain(`${this.spec.config.name}: ${message.seq} was delivered with other bytes`);
         }
@@ -259,6 +275,7 @@ export class Workload {
       published: (subject) => {
         for (const consumer of this.consumers) consumer.answered(subject);
       },
+      watchWorker: (worker, onChange) => this.#workers.watch(worker, onChange),
     };
   }
 
@@ -268,6 +285,7 @@ export class Workload {
     this.#readReplicas();
     const leader = this.leader();
     if (leader === undefined) return;
+    if (this.#surroundings.jobs?.order !== undefined && random.chance(0.008)) this.#rush(RUSH_ROUNDS);
     const dice = random.integer(0, 100);
     if (dice < 45 && !this.#takesPublishes) this.#actAsConsumer(leader);
     else if (dice < 45 && this.spec.config.allowAtomic && random.chance(0.2)) this.#publishAtomic(leader);
@@ -276,6 +294,19 @@ export class Workload {
     else if (dice < 62) void this.#read(random.chance(0.7) ? leader : random.pick(this.open()));
     else if (dice < 66) this.#inspect();
     else this.#actAsConsumer(leader);
+  }
+
+  /** Keeps several workers busy for a while, so that consumers with order by key clear messages ahead. */
+  #rush(rounds: number): void {
+    if (rounds === RUSH_ROUNDS) this.publish(RUSH_MESSAGES);
+    const leader = this.leader();
+    leader?.whenAwake(() => {
+      for (const consumer of this.consumers) consumer.rush(leader);
+    });
+    if (rounds === 0) return;
+    this.#surroundings.time.schedule(this.#surroundings.random.integer(2, 8), () => {
+      this.#rush(rounds - 1);
+    });
   }
 
   #actAsConsumer(leader: OpenStream): void {
@@ -642,10 +673,11 @@ export class Workload {
   }
 
   #makeConsumers(): ConsumerClient[] {
-    const { random, log, time, fastestClock } = this.#surroundings;
+    const { random, log, time, fastestClock, jobs } = this.#surroundings;
     return drawConsumers(this.spec.config, random).map(
       (config) =>
-        new ConsumerClient(config, {
+        new ConsumerClient(withJobs(config, jobs), {
+          workers: this.#workers,
           random,
           log,
           nowMs: () => time.nowMs * fastestClock,

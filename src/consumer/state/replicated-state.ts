@@ -232,10 +232,11 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   /** Every message below `seq` left the stream. Calls `each` for those that this state tracked. */
   removeBelow(seq: number, each?: (seq: number) => void): void {
     if (!this.tracksBelow(seq)) return;
-    const before = this.pending.lowest;
+    const { pending, jobs } = this;
+    const movesFloor = (pending.size > 0 && pending.lowest < seq) || (jobs !== undefined && jobs.lowest < seq);
     this.#dropThrough(seq - 1, each);
-    this.jobs?.removeBelow(seq, each);
-    if (this.pending.lowest !== before || this.jobs !== undefined) this.#raiseFloor();
+    jobs?.removeBelow(seq, each);
+    if (movesFloor) this.#raiseFloor();
   }
 
   /** Every message below `seq` was purged: it counts as delivered and acked. */

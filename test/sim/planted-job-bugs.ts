@@ -1,0 +1,116 @@
+/** Owns artificial bugs in order by key and in retries. They lie deep in a consumer's core, so each replaces a method. */
+import { WorkerWatch } from '../../src/consumer/acks/worker-watch.ts';
+import type { JobSettings } from '../../src/consumer/index.ts';
+import { Clearance } from '../../src/consumer/order/clearance.ts';
+import { KeyLanes } from '../../src/consumer/order/key-lanes.ts';
+import { JobState } from '../../src/consumer/state/job-state.ts';
+import { Ledger } from '../../src/consumer/state/ledger.ts';
+import { assertFound } from './bug-search.ts';
+import type { Plan } from './plan.ts';
+
+export interface PlantedJobBug {
+  readonly what: string;
+  /** See `PlantedBug`. */
+  readonly seed: number;
+  readonly jobs: Partial<JobSettings>;
+  readonly plan?: Partial<Plan>;
+  /** The class with the bug, and its faulty members. */
+  readonly faulty: readonly [owner: { readonly prototype: object }, members: object];
+}
+
+const NO_SETTINGS: JobSettings = { nakDelaysMs: [], maxDelayed: 0, releaseAfterDisconnectMs: 0 };
+const BY_SUBJECT = { order: { by: { kind: 'subject' }, window: 1000 } } as const;
+const BY_ID = { order: { by: { kind: 'header', name: 'Nats-Msg-Id' }, window: 1000 } } as const;
+const cloneJobs = Reflect.get(JobState.prototype, 'clone');
+
+/** Shows that the simulation finds the bug, and takes the bug out again. */
+export async function assertJobBugFound({ what, seed, jobs, plan, faulty }: PlantedJobBug): Promise<void> {
+  const [{ prototype }, members] = faulty;
+  const sound = Object.getOwnPropertyDescriptors(prototype);
+  const change = (drawn: Plan): Plan => ({ ...drawn, faults: [], ...plan, jobs: { ...NO_SETTINGS, ...jobs } });
+  Object.defineProperties(prototype, Object.getOwnPropertyDescriptors(members));
+  try {
+    await assertFound({ what, seed, change, interference: () => ({}) }, 'jobs');
+  } finally {
+    Object.defineProperties(prototype, sound);
+  }
+}
+
+function faulty<T extends object>(owner: { readonly prototype: T }, members: Partial<T> & ThisType<T>): PlantedJobBug['faulty'] {
+  return [owner, members];
+}
+
+export const PLANTED_JOB_BUGS: readonly PlantedJobBug[] = [
+  {
+    what: 'a message that is sent before the ack ahead of it is committed',
+    seed: 1,
+    jobs: BY_SUBJECT,
+    faulty: faulty(Clearance, { allows: () => true }),
+  },
+  {
+    what: 'a second message of a key that is out',
+    seed: 1,
+    jobs: BY_SUBJECT,
+    faulty: faulty(KeyLanes, { isBusy: () => false }),
+  },
+  {
+    what: 'a new leader that delivers cleared messages as if no worker could have them',
+    seed: 1,
+    jobs: BY_ID,
+    plan: { faults: ['crash', 'partition'], faultPauseMs: { min: 20, max: 300 } },
+    faulty: faulty(JobState, {
+      clone() {
+        const copy = cloneJobs.call(this);
+        copy.cleared.clear();
+        return copy;
+      },
+    }),
+  },
+  {
+    what: 'deferred messages that retention and removals overlook',
+    seed: 1,
+    jobs: BY_SUBJECT,
+    faulty: faulty(JobState, { has: () => false }),
+  },
+  {
+    what: 'a nak that does not wait for its delay',
+    seed: 1,
+    jobs: { nakDelaysMs: [150] },
+    faulty: faulty(Ledger, {
+      delay(seq) {
+        this.redelivery.push(seq);
+      },
+    }),
+  },
+  {
+    what: 'more uncounted delayed messages than allowed',
+    seed: 1,
+    jobs: { nakDelaysMs: [500], maxDelayed: 1 },
+    faulty: faulty(Ledger, {
+      get room() {
+        const { config, pending, jobs } = this.state;
+        return config.maxAckPending > 0 ? config.maxAckPending - pending.size + (jobs?.delayed.size ?? 0) : Infinity;
+      },
+    }),
+  },
+  {
+    what: 'a release before its time',
+    seed: 1,
+    jobs: { releaseAfterDisconnectMs: 300 },
+    faulty: faulty(WorkerWatch, {
+      progressed() {
+        this.release(Infinity);
+      },
+    }),
+  },
+  {
+    what: 'a release that never comes',
+    seed: 1,
+    jobs: { releaseAfterDisconnectMs: 50 },
+    faulty: faulty(WorkerWatch, {
+      get dueMs() {
+        return Infinity;
+      },
+    }),
+  },
+];
