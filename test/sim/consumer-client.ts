@@ -18,6 +18,8 @@ const SECOND_NS = 1_000_000_000;
 const MS_NS = 1_000_000;
 /** Clients of a consumer with a pinned client. */
 const CLIENTS = 3;
+/** Requests of a rush must not pile up: they would take all new messages at once. */
+const RUSH_EXPIRES_NS = 3 * MS_NS;
 /** A time before all messages of a simulation. */
 const FORMER_TIME_NS = '1600000000000000000';
 /** Position of the message's time in an ack subject. */
@@ -75,7 +77,7 @@ export class ConsumerClient {
     else if (dice < 0.04) void this.#ignoringLoss(leader.consumers.unpin(this.config.name, 'g'));
     else if (dice < 0.1) this.#resume(leader);
     else if (this.#releaseMs > 0 && dice < 0.16) this.#disconnect(this.#client(random.integer(0, CLIENTS)));
-    else if (this.#isPull && dice < 0.45) this.#pull(leader, random.integer(1, 20));
+    else if (this.#isPull && dice < 0.45) this.#pull(leader, random.integer(1, this.#isOrdered ? 4 : 20));
     else this.#settleOne(leader);
   }
 
@@ -86,7 +88,7 @@ export class ConsumerClient {
       this.model.acked(seq);
       this.send(leader, reply, '');
     }
-    for (let client = 0; client < CLIENTS; client++) this.#pull(leader, 1);
+    for (let client = 0; client < CLIENTS; client++) this.#pull(leader, 1, RUSH_EXPIRES_NS);
   }
 
   /** Pulls all messages and acks them. */
@@ -335,10 +337,10 @@ export class ConsumerClient {
     await call.catch(() => undefined);
   }
 
-  #pull({ consumers }: OpenStream, batch: number): void {
+  #pull({ consumers }: OpenStream, batch: number, expiresNs?: number): void {
     const { random } = this.#surroundings;
     const client = random.integer(0, CLIENTS);
-    const wanted = { batch, expires: random.pick([0.05, 0.5]) * SECOND_NS, no_wait: random.chance(0.3) };
+    const wanted = { batch, expires: expiresNs ?? random.pick([0.05, 0.5]) * SECOND_NS, no_wait: random.chance(0.3) };
     consumers.pull(this.config.name, {
       reply: this.#inbox(client),
       headers: Buffer.alloc(0),

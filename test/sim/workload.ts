@@ -298,13 +298,13 @@ export class Workload {
 
   /** Keeps several workers busy for a while, so that consumers with order by key clear messages ahead. */
   #rush(rounds: number): void {
-    if (rounds === RUSH_ROUNDS) this.publish(RUSH_MESSAGES);
+    if (rounds === RUSH_ROUNDS) this.publish(RUSH_MESSAGES, () => this.#composeKeyed());
     const leader = this.leader();
     leader?.whenAwake(() => {
       for (const consumer of this.consumers) consumer.rush(leader);
     });
     if (rounds === 0) return;
-    this.#surroundings.time.schedule(this.#surroundings.random.integer(2, 8), () => {
+    this.#surroundings.time.schedule(this.#surroundings.random.integer(3, 7), () => {
       this.#rush(rounds - 1);
     });
   }
@@ -331,9 +331,9 @@ export class Workload {
     return mirror === undefined && subjects.length > 0;
   }
 
-  publish(count: number): void {
+  publish(count: number, compose = (): SentMessage => this.#compose()): void {
     if (!this.#takesPublishes) return;
-    const batch = Array.from({ length: count }, () => this.#compose());
+    const batch = Array.from({ length: count }, compose);
     for (const message of batch) {
       this.publishes.sending(message.id);
       this.reference.sending(message);
@@ -426,6 +426,12 @@ export class Workload {
     if (allowMsgSchedules && random.chance(0.15)) return this.#composeSchedule(id);
     const fill = 'x'.repeat(random.chance(0.1) ? LARGE_BYTES : random.integer(0, 40));
     return { id, subject, headers, payload: `${id} ${fill}` };
+  }
+
+  /** Creates a small message with an id of its own, which may serve as its key. */
+  #composeKeyed(): SentMessage {
+    const id = `m${++this.#messages}`;
+    return { id, subject: this.#surroundings.random.pick(SUBJECTS), headers: { 'Nats-Msg-Id': id }, payload: `${id} ` };
   }
 
   /** Creates a scheduled message that is due once a day, and soon. */
