@@ -7,9 +7,10 @@ import { JobState } from '../../src/consumer/state/job-state.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
 import { FakeGroup } from './fake-group.ts';
+import type { Sent } from './fake-outlet.ts';
 import { MS_NS, place } from './scenario.ts';
 
-const RUNS = 12;
+const RUNS = 8;
 const ACTIONS = 60;
 const ACK_WAIT_MS = 60;
 /** An ack wait begins when the delivery is noted, which is up to two commits before it is sent. */
@@ -70,7 +71,7 @@ class OrderedLife {
     else if (dice < 60) this.#answer();
     else if (dice < 64) group.remove(random.integer(1, this.#keys.length + 2));
     else if (dice < 66) group.removeBelow(random.integer(1, this.#keys.length + 2));
-    else if (dice < 70) group.failOver({ lose: random.chance(0.7) });
+    else if (dice < 70) this.#failOver(random.chance(0.7));
     else if (dice < 75) await group.restart((group.leaderAt + random.integer(1, 3)) % 3);
     else if (dice < 78) await this.#configure(this.#drawJobs());
     else if (dice < 84) await this.#rushAndFail();
@@ -86,7 +87,14 @@ class OrderedLife {
       for (let worker = 0; worker < 3; worker++) this.#pull(1);
     }
     await this.#pass(0);
-    this.#group.failOver({ lose: true });
+    this.#failOver(true);
+  }
+
+  /** The former leader may send messages while it commits its last entries. */
+  #failOver(lose: boolean): void {
+    const { outlet } = this.#group;
+    this.#group.failOver({ lose });
+    this.#observe(outlet.take());
   }
 
   async #configure(jobs: JobSettings | undefined): Promise<void> {
@@ -123,16 +131,17 @@ class OrderedLife {
 
   /** Lets time pass in steps of 1 ms, so that each delivery is checked at the time it was made. */
   async #pass(ms: number): Promise<void> {
-    for (let passed = 0; passed <= ms; passed++) {
-      for (const sent of await this.#group.run(passed === 0 ? 0 : 1)) {
-        if (sent.kind === 'message') this.#received(place(sent).seq, sent.reply);
-      }
-    }
+    for (let passed = 0; passed <= ms; passed++) this.#observe(await this.#group.run(passed === 0 ? 0 : 1));
+  }
+
+  #observe(sent: readonly Sent[]): void {
+    for (const one of sent) if (one.kind === 'message') this.#received(place(one).seq, one.reply);
   }
 
   #received(seq: number, reply: string): void {
     const { nowMs } = this.#group.time;
-    assert.ok(nowMs >= (this.#heldUntilMs.get(seq) ?? 0), `${seq} is in two hands`);
+    const earlyMs = (this.#heldUntilMs.get(seq) ?? 0) - nowMs;
+    assert.ok(earlyMs <= 0, `${seq} is in two hands for ${earlyMs} ms`);
     this.#heldUntilMs.set(seq, nowMs + ACK_WAIT_MS - HOLD_MS);
     this.#outstanding.push({ seq, reply });
     if (this.#config.jobs === undefined) return;

@@ -20,6 +20,8 @@ const MS_NS = 1_000_000;
 const CLIENTS = 3;
 /** Requests of a rush must not pile up: they would take all new messages at once. */
 const RUSH_EXPIRES_NS = 3 * MS_NS;
+/** Longest wait for a release in a repaired cluster. The pin of another client may have to end first. */
+const RELEASE_PATIENCE_MS = 6000;
 /** A time before all messages of a simulation. */
 const FORMER_TIME_NS = '1600000000000000000';
 /** Position of the message's time in an ack subject. */
@@ -51,6 +53,9 @@ export class ConsumerClient {
   readonly #clientOf = new Map<number, string>();
   /** With order by key: the attempts that were delivered, as `seq#attempt`. */
   readonly #sentAttempts = new Set<string>();
+  /** Since when the draining clients wait for the release of each attempt. */
+  readonly #awaitedReleases = new Map<string, number>();
+  #hasLeftDraining = false;
   #pulls = 0;
   #answers = 0;
   #lastSource = '';
@@ -95,6 +100,7 @@ export class ConsumerClient {
   drain(leader: OpenStream): void {
     if (this.#reference === undefined) this.#create(leader);
     this.#resume(leader);
+    if (this.#releaseMs > 0) this.#disconnectOnce();
     if (this.#isPull) this.#pull(leader, 100);
     for (const delivery of this.model.outstanding.splice(0)) this.#doubleAck(leader, delivery);
     if (this.#releaseMs > 0) this.#nakUnreleased(leader);
@@ -293,16 +299,34 @@ export class ConsumerClient {
     workers.disconnect(client);
   }
 
+  /** Lets one client leave with its messages while the others drain, so that each run needs a release. */
+  #disconnectOnce(): void {
+    const client = this.#clientOf.get(this.model.outstanding[0]?.seq ?? 0);
+    if (client === undefined || this.#hasLeftDraining) return;
+    this.#hasLeftDraining = true;
+    this.#disconnect(client);
+  }
+
   /** Stands in for the ack wait: rejects the pending messages, except those of workers that the log knows to be gone. */
   #nakUnreleased(leader: OpenStream): void {
     const { workers, nowMs } = this.#surroundings;
     const reference = this.#reference;
     for (const [seq, { attempts }] of reference?.pending ?? []) {
-      if (workers.isGone(reference?.jobs?.workers.get(seq) ?? '')) continue;
+      if (workers.isGone(reference?.jobs?.workers.get(seq) ?? '')) {
+        this.#expectRelease(`${seq}#${attempts}`);
+        continue;
+      }
       this.model.naked(seq, nowMs());
       const tokens = [attempts, seq, reference?.delivered.consumerSeq, 0, 0];
       this.send(leader, `$JS.ACK.S.${this.config.name}.${tokens.join('.')}`, `-NAK {"delay":${MS_NS}}`);
     }
+  }
+
+  #expectRelease(attempt: string): void {
+    const nowMs = this.#surroundings.nowMs();
+    const sinceMs = this.#awaitedReleases.get(attempt) ?? nowMs;
+    this.#awaitedReleases.set(attempt, sinceMs);
+    if (nowMs - sinceMs > RELEASE_PATIENCE_MS) this.#complain(`${attempt} stays with a worker that is gone`);
   }
 
   get #isAtMostOnce(): boolean {

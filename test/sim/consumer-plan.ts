@@ -50,8 +50,10 @@ export function drawJobSettings(random: Random): JobSettings {
 export function withJobs(config: ConsumerConfig, jobs: JobSettings | undefined): ConsumerConfig {
   if (jobs === undefined || config.ackPolicy !== 'explicit') return config;
   const releases = jobs.releaseAfterDisconnectMs > 0 && config.durableName !== '';
-  if (!releases) return { ...config, jobs: { ...jobs, releaseAfterDisconnectMs: 0 } };
-  return { ...config, jobs, ackWaitMs: ENDLESS_ACK_WAIT_MS, backoffMs: [] };
+  // Uncounted delays matter only at the limit of pending acks.
+  const limited = jobs.maxDelayed > 0 ? { ...config, maxAckPending: FEW } : config;
+  if (!releases) return { ...limited, jobs: { ...jobs, releaseAfterDisconnectMs: 0 } };
+  return { ...limited, jobs, ackWaitMs: ENDLESS_ACK_WAIT_MS, backoffMs: [] };
 }
 
 const drawPull: Draw = (random) => ({

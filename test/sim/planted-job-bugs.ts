@@ -18,13 +18,16 @@ export interface PlantedJobBug {
 }
 
 const NO_SETTINGS: JobSettings = { nakDelaysMs: [], maxDelayed: 0, releaseAfterDisconnectMs: 0 };
+/** These bugs show without faults, and soon. */
+const DURATION_MS = 2000;
 const BY_SUBJECT = { order: { by: { kind: 'subject' }, window: 1000 } } as const;
+const checkWorkers = Reflect.get(WorkerWatch.prototype, 'check');
 
 /** Shows that the simulation finds the bug, and takes the bug out again. */
 export async function assertJobBugFound({ what, seed, jobs, faulty }: PlantedJobBug): Promise<void> {
   const [{ prototype }, members] = faulty;
   const sound = Object.getOwnPropertyDescriptors(prototype);
-  const change = (drawn: Plan): Plan => ({ ...drawn, faults: [], jobs: { ...NO_SETTINGS, ...jobs } });
+  const change = (drawn: Plan): Plan => ({ ...drawn, faults: [], durationMs: DURATION_MS, jobs: { ...NO_SETTINGS, ...jobs } });
   Object.defineProperties(prototype, Object.getOwnPropertyDescriptors(members));
   try {
     await assertFound({ what, seed, change, interference: () => ({}) }, 'jobs');
@@ -67,29 +70,29 @@ export const PLANTED_JOB_BUGS: readonly PlantedJobBug[] = [
     }),
   },
   {
-    what: 'more uncounted delayed messages than allowed',
+    what: 'a delayed message that lifts the limit of pending acks',
     seed: 6,
     jobs: { nakDelaysMs: [500], maxDelayed: 1 },
     faulty: faulty(Ledger, {
-      get room() {
-        const { config, pending, jobs } = this.state;
-        return config.maxAckPending > 0 ? config.maxAckPending - pending.size + (jobs?.delayed.size ?? 0) : Infinity;
+      get full() {
+        return this.room <= 0 && (this.state.jobs?.delayed.size ?? 0) === 0;
       },
     }),
   },
   {
     what: 'a release before its time',
-    seed: 3,
-    jobs: { releaseAfterDisconnectMs: 300 },
+    seed: 2,
+    jobs: { releaseAfterDisconnectMs: 1000 },
     faulty: faulty(WorkerWatch, {
-      progressed() {
+      check() {
+        checkWorkers.call(this);
         this.release(Infinity);
       },
     }),
   },
   {
     what: 'a release that never comes',
-    seed: 3,
+    seed: 4,
     jobs: { releaseAfterDisconnectMs: 50 },
     faulty: faulty(WorkerWatch, {
       get dueMs() {
