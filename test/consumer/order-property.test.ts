@@ -175,7 +175,10 @@ class OrderedLife {
       assert.equal(consumers.digest(), this.#group.consumers.digest());
     }
     for (const { streamSeq, consumerSeq } of state.pending) {
-      assert.ok(streamSeq > state.floorStreamSeq && consumerSeq > state.floorConsumerSeq, `the floor passed ${streamSeq}`);
+      assert.ok(
+        streamSeq > state.floorStreamSeq && consumerSeq > state.floorConsumerSeq,
+        `the floor passed ${streamSeq}`,
+      );
     }
     for (const seq of state.jobs?.deferred ?? []) assert.ok(seq > state.floorStreamSeq && stream.isLive(seq as Seq));
     for (const { seq } of state.jobs?.dead ?? []) assert.ok(stream.isLive(seq as Seq));

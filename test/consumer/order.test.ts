@@ -38,7 +38,10 @@ test('a key is made of the chosen tokens, or of the first header with exactly th
   assert.deepEqual([keyOf(tokens, 'a.b.c.d'), keyOf(tokens, 'a.b.c'), keyOf(tokens, 'a.b')], ['c.a', 'c.a', '.a']);
   const header = { kind: 'header', name: 'Key' } as const;
   assert.equal(keyOf(header, 's', block('Keys: no', 'key: no', 'X: Key: no', 'Key:  a b ', 'Key: later')), 'a b');
-  assert.deepEqual([keyOf(header, 's'), keyOf(header, 's', block('Other: x')), keyOf(header, 's', block('Key:'))], ['', '', '']);
+  assert.deepEqual(
+    [keyOf(header, 's'), keyOf(header, 's', block('Other: x')), keyOf(header, 's', block('Key:'))],
+    ['', '', ''],
+  );
   const [one, other] = ['1', '2'].map((end) => keyOf(header, 's', block(`Key: ${'x'.repeat(5000)}${end}`)));
   assert.ok(one !== other && one!.length < 300);
 });
@@ -102,7 +105,10 @@ test('an interest stream keeps a deferred message that its other consumer has ac
   assert.deepEqual(got, ['1#1', '3#1']);
   for (const reply of [...replies, ...(await fetch(group, 'D')).replies]) group.ack(reply);
   await group.run(10);
-  assert.deepEqual([1, 2, 3].map((seq) => group.leader.stream.isLive(seq as Seq)), [false, true, false]);
+  assert.deepEqual(
+    [1, 2, 3].map((seq) => group.leader.stream.isLive(seq as Seq)),
+    [false, true, false],
+  );
   assert.deepEqual((await fetch(group)).got, ['2#1']);
 });
 

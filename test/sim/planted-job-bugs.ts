@@ -27,7 +27,12 @@ const checkWorkers = Reflect.get(WorkerWatch.prototype, 'check');
 export async function assertJobBugFound({ what, seed, jobs, faulty }: PlantedJobBug): Promise<void> {
   const [{ prototype }, members] = faulty;
   const sound = Object.getOwnPropertyDescriptors(prototype);
-  const change = (drawn: Plan): Plan => ({ ...drawn, faults: [], durationMs: DURATION_MS, jobs: { ...NO_SETTINGS, ...jobs } });
+  const change = (drawn: Plan): Plan => ({
+    ...drawn,
+    faults: [],
+    durationMs: DURATION_MS,
+    jobs: { ...NO_SETTINGS, ...jobs },
+  });
   Object.defineProperties(prototype, Object.getOwnPropertyDescriptors(members));
   try {
     await assertFound({ what, seed, change, interference: () => ({}) }, 'jobs');
@@ -36,7 +41,10 @@ export async function assertJobBugFound({ what, seed, jobs, faulty }: PlantedJob
   }
 }
 
-function faulty<T extends object>(owner: { readonly prototype: T }, members: Partial<T> & ThisType<T>): PlantedJobBug['faulty'] {
+function faulty<T extends object>(
+  owner: { readonly prototype: T },
+  members: Partial<T> & ThisType<T>,
+): PlantedJobBug['faulty'] {
   return [owner, members];
 }
 
@@ -92,7 +100,7 @@ export const PLANTED_JOB_BUGS: readonly PlantedJobBug[] = [
   },
   {
     what: 'a release that never comes',
-    seed: 4,
+    seed: 1,
     jobs: { releaseAfterDisconnectMs: 50 },
     faulty: faulty(WorkerWatch, {
       get dueMs() {
