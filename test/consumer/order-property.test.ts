@@ -13,8 +13,8 @@ import { MS_NS, place } from './scenario.ts';
 const RUNS = 8;
 const ACTIONS = 60;
 const ACK_WAIT_MS = 60;
-/** An ack wait begins when the delivery is noted, which is up to two commits before it is sent. */
-const HOLD_MS = 3;
+/** An edit takes a few commits, during which the time of a delivery is not observed. */
+const UNOBSERVED_MS = 3;
 const SETTLING_ROUNDS = 2000;
 const DEAD_LETTER = { prefix: 'dlq', onMaxDeliver: true, onTerm: true };
 
@@ -98,7 +98,7 @@ class OrderedLife {
   }
 
   async #configure(jobs: JobSettings | undefined): Promise<void> {
-    await this.#pass(HOLD_MS);
+    await this.#pass(UNOBSERVED_MS);
     this.#config = { ...this.#config, jobs };
     await this.#group.create(this.#config);
   }
@@ -142,7 +142,7 @@ class OrderedLife {
     const { nowMs } = this.#group.time;
     const earlyMs = (this.#heldUntilMs.get(seq) ?? 0) - nowMs;
     assert.ok(earlyMs <= 0, `${seq} is in two hands for ${earlyMs} ms`);
-    this.#heldUntilMs.set(seq, nowMs + ACK_WAIT_MS - HOLD_MS);
+    this.#heldUntilMs.set(seq, nowMs + ACK_WAIT_MS - UNOBSERVED_MS);
     this.#outstanding.push({ seq, reply });
     if (this.#config.jobs === undefined) return;
     const { pending, jobs } = this.#committed;
