@@ -55,12 +55,13 @@ export function consumerInfo(state: ReplicatedConsumer, numAhead: number, facts 
 
 function jobsInfo(state: ReplicatedConsumer, { order }: JobSettings, lanes: LanesSummary | undefined): JobsInfo {
   const fullest = lanes?.fullest;
+  const numPassedOver = state.numDeferred - (lanes?.free ?? 0);
   return {
     numDead: state.numDead,
     numDelayed: state.jobs?.delayed.size ?? 0,
-    numPassedOver: state.numDeferred - (lanes?.free ?? 0),
+    numPassedOver,
     numBlockedKeys: lanes?.blocked ?? 0,
     fullestKey: fullest && { key: fromByteString(fullest.key), count: fullest.count },
-    windowFull: order !== undefined && state.numDeferred >= order.window,
+    windowFull: order !== undefined && numPassedOver >= order.window,
   };
 }

@@ -61,9 +61,9 @@ export class KeyOrder {
     return this.#lanes.free;
   }
 
-  /** True if new messages may be deferred although their keys are free. Half of the window is left to the others. */
+  /** True if new messages may be deferred although their keys are free. */
   get mayReadAhead(): boolean {
-    return this.#unknown.length === 0 && this.#ledger.state.numDeferred < this.#window / 2;
+    return this.#unknown.length === 0 && this.#ledger.state.numDeferred < this.#window;
   }
 
   get #window(): number {
