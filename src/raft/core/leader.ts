@@ -17,6 +17,16 @@ import type { MemberState } from './member-state.ts';
 import { Replicator } from './replicator.ts';
 import { MAX_WAITING_READS, Rounds } from './rounds.ts';
 
+/** Election timeouts for which a transfer waits while its target is alive, and still writes its vote for itself. */
+const PATIENCE_WITH_CANDIDATE = 5;
+
+interface Transfer {
+  readonly to: NodeId;
+  readonly since: number;
+  /** The round that began when the target was told to campaign; undefined before. */
+  toldRound: number | undefined;
+}
+
 export class Leader {
   readonly kind = 'leader';
   readonly #member: MemberState;
@@ -32,7 +42,7 @@ export class Leader {
   readonly #firstIndex: LogIndex;
   /** Reads that arrived before the first entry was committed. */
   #earlyReads: number[] = [];
-  #transfer: { readonly to: NodeId; readonly since: number; told: boolean } | undefined;
+  #transfer: Transfer | undefined;
   #lastHeartbeat: number;
 
   constructor(member: MemberState) {
@@ -118,8 +128,7 @@ export class Leader {
     const stoodStill = now - this.#lastHeartbeat >= electionTimeoutMinMs;
     this.#lastHeartbeat = now;
     if (!stoodStill && now - this.#lastQuorumContact(nodeContact) >= electionTimeoutMinMs) return false;
-    const transferMs = Math.max(electionTimeoutMinMs, this.#member.patienceMs);
-    if (this.#transfer !== undefined && now - this.#transfer.since >= transferMs) {
+    if (this.#transfer !== undefined && this.#isOverdue(this.#transfer, nodeContact)) {
       this.#rounds.restoreLease();
       this.#transfer = undefined;
       this.#replicator.transfersOver = true;
@@ -330,7 +339,7 @@ export class Leader {
     if (!isVoter(this.#member.membership, target) || progress.repair !== undefined) return;
     this.wake(effects);
     this.#rounds.voidLease();
-    this.#transfer = { to: target, since: this.#member.now, told: false };
+    this.#transfer = { to: target, since: this.#member.now, toldRound: undefined };
     this.#replicator.transfersOver = false;
     effects.statusChanged = true;
     progress.resume();
@@ -348,14 +357,26 @@ export class Leader {
   }
 
   #continueTransfer(effects: Effects): void {
-    if (this.#transfer === undefined || this.#transfer.told) return;
+    if (this.#transfer === undefined || this.#transfer.toldRound !== undefined) return;
     const { to } = this.#transfer;
     const { log, commitIndex } = this.#member;
     if (this.#peers.get(to)?.matchIndex !== log.lastIndex) return;
     // The thesis does not wait for the commit. But a deposed leader can't tell clients the outcome of its last entries.
     if (commitIndex !== log.lastIndex) return;
-    this.#transfer.told = true;
     this.#tellToCampaign(to, effects);
+    this.#transfer.toldRound = this.#rounds.latest;
+  }
+
+  /**
+   * True if the transfer should be given up. A target that was told, and has answered no heartbeat since, is about to
+   * depose this leader if its node is alive. Entries that the leader accepted meanwhile would get no answer.
+   */
+  #isOverdue({ to, since, toldRound }: Transfer, nodeContact: NodeContact | undefined): boolean {
+    const { now, electionTimeoutMinMs, patienceMs } = this.#member;
+    const isAlive = now - (nodeContact?.(to) ?? Number.NEGATIVE_INFINITY) < electionTimeoutMinMs;
+    const isCampaigning = toldRound !== undefined && (this.#peers.get(to)?.ackedRound ?? Infinity) < toldRound;
+    const slowLimitMs = isAlive && isCampaigning ? PATIENCE_WITH_CANDIDATE * electionTimeoutMinMs : 0;
+    return now - since >= Math.max(electionTimeoutMinMs, patienceMs, slowLimitMs);
   }
 
   /** Starts a new round for the request, later than any round up to which followers consider transfers over. */
