@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect, type JetStreamClient, type NatsConnection } from 'nats';
 import { waitFor } from '../test/harness/wait-for.ts';
-import { contest, leaderOf, type Contestant, type Result } from './contest.ts';
+import { contest, leaderOf, median, type Contestant, type Result } from './contest.ts';
 
 const TRIES = Number(process.env['TRIES'] ?? 10);
 const STREAM = 'FAILOVER';
@@ -50,10 +50,9 @@ await contest('kill -9 of the leader, to the next PubAck', async (at): Promise<R
   await at.jsm.streams.add({ name: STREAM, subjects: [SUBJECT], num_replicas: 3 });
   const waits: number[] = [];
   for (let number = 0; number < TRIES; number++) waits.push(await failOver(at));
-  const sorted = [...waits].sort((a, b) => a - b);
   return [
     ...waits.map((ms, number): Result => [`try ${number + 1}`, `${Math.round(ms)} ms`]),
-    ['median', `${Math.round(sorted[sorted.length >> 1]!)} ms`],
-    ['maximum', `${Math.round(sorted.at(-1)!)} ms`],
+    ['median', `${Math.round(median(waits))} ms`],
+    ['maximum', `${Math.round(Math.max(...waits))} ms`],
   ];
 });

@@ -4,6 +4,7 @@
  */
 import { connect, type Socket } from 'node:net';
 import { LinkedProcesses, interested, type Sides } from '../test/leafnode/linked-processes.ts';
+import { median } from './contest.ts';
 
 const MESSAGES = 1_000_000;
 const RUNS = Number(process.env['RUNS'] ?? 3);
@@ -72,5 +73,5 @@ for (let round = 0; round < RUNS; round++) {
   }
 }
 for (const [name, all] of rates) {
-  console.log(`${name.padEnd(10)} median ${all.toSorted((a, b) => a - b)[Math.floor(all.length / 2)]!} messages/s`);
+  console.log(`${name.padEnd(10)} median ${median(all)} messages/s`);
 }

@@ -3,8 +3,8 @@
  * (ns) | uvarint sequence | uvarint headers length | uvarint payload length | name | headers | payload`. The stream's
  * state comes first, then its consumers, its messages in order of sequence, and finally an entry of zeros.
  */
-import { enlarged } from '../base/byte-writing.ts';
-import { writeTimeUs, writeVarint } from './varints.ts';
+import { enlarged, writeVarint } from '../base/byte-writing.ts';
+import { writeTimeUs } from './varints.ts';
 
 export const ARCHIVE_MAGIC = 'NATSARC1';
 export const STATE_ENTRY = 'state.json';
@@ -77,11 +77,11 @@ export class ArchiveWriter {
     { name, headers, payload }: { readonly name: number; readonly headers: number; readonly payload: number },
   ): void {
     this.#reserve(MAX_NUMBERS_BYTES + name + headers + payload);
-    let at = writeVarint(this.#buffer, name, this.#used);
+    let at = writeVarint(this.#buffer, this.#used, name);
     at = writeTimeUs(this.#buffer, timestampUs, at);
-    at = writeVarint(this.#buffer, seq, at);
-    at = writeVarint(this.#buffer, headers, at);
-    this.#used = writeVarint(this.#buffer, payload, at);
+    at = writeVarint(this.#buffer, at, seq);
+    at = writeVarint(this.#buffer, at, headers);
+    this.#used = writeVarint(this.#buffer, at, payload);
   }
 
   #reserve(bytes: number): void {

@@ -35,11 +35,6 @@ export function readTimeUs(buffer: Buffer, at: number): number {
   return nanosHigh * 4_294_967 + Math.floor((nanosHigh * 296 + nanosLow) / NANOS_PER_MICRO);
 }
 
-/** Writes a non-negative safe integer and returns where it ends. */
-export function writeVarint(buffer: Buffer, value: number, at: number): number {
-  return writeHalves(buffer, { high: Math.floor(value / TWO_POW_32), low: value >>> 0 }, at);
-}
-
 /** Writes a time given in microseconds and returns where it ends. */
 export function writeTimeUs(buffer: Buffer, timeUs: number, at: number): number {
   const low = (timeUs >>> 0) * NANOS_PER_MICRO * 2;

@@ -118,10 +118,9 @@ export function enlarged(buffer: Buffer, used: number, bytes: number): Buffer {
 export function writeVarint(target: Buffer, at: number, value: number): number {
   let rest = value;
   let to = at;
-  while (rest >= 0x80) {
-    target[to++] = (rest & 0x7f) | 0x80;
-    rest = Math.floor(rest / 0x80);
-  }
+  for (; rest > MAX_INT32; rest = Math.floor(rest / 0x80)) target[to++] = (rest % 0x80) | 0x80;
+  // Bitwise operations are faster, but only hold 32 bits.
+  for (; rest >= 0x80; rest >>>= 7) target[to++] = (rest & 0x7f) | 0x80;
   target[to] = rest;
   return to + 1;
 }

@@ -1,4 +1,4 @@
-/** Owns the parsing of durations that clients send as text, such as `1.5s`, `2m30s` or `500ms`. */
+/** Owns durations in Go's notation, such as `1.5s`, `2m30s` or `500ms`, which clients and configuration files use. */
 
 const UNIT_NS: Readonly<Record<string, number>> = {
   ns: 1,
@@ -11,9 +11,21 @@ const UNIT_NS: Readonly<Record<string, number>> = {
   h: 3600e9,
 };
 const MAX_DURATION_TEXT = 64;
+const NS_PER_MS = 1_000_000;
+const MS_PER_MINUTE = 60_000;
+const MS_PER_HOUR = 3_600_000;
 
 /** Nanoseconds; undefined if `text` is not a duration. */
 export function parseDurationNs(text: string): number | undefined {
+  return parseDuration(text, 1);
+}
+
+/** Milliseconds, possibly with a fraction; undefined if `text` is not a duration. */
+export function parseDurationMs(text: string): number | undefined {
+  return parseDuration(text, NS_PER_MS);
+}
+
+function parseDuration(text: string, resultUnitNs: number): number | undefined {
   if (text.length === 0 || text.length > MAX_DURATION_TEXT) return undefined;
   let rest = text.startsWith('-') || text.startsWith('+') ? text.slice(1) : text;
   if (rest === '0') return 0;
@@ -22,8 +34,24 @@ export function parseDurationNs(text: string): number | undefined {
   while (rest !== '') {
     const part = /^(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/.exec(rest);
     if (part === null) return undefined;
-    total += Number(part[1]) * UNIT_NS[part[2]!]!;
+    total += Number(part[1]) * (UNIT_NS[part[2]!]! / resultUnitNs);
     rest = rest.slice(part[0].length);
   }
   return text.startsWith('-') ? -total : total;
+}
+
+/** Formats a duration, such as `1h0m0s`, `1.5s`, `250ms` or `1µs`. */
+export function goDurationText(milliseconds: number): string {
+  if (milliseconds === 0) return '0s';
+  if (milliseconds < 0) return `-${goDurationText(-milliseconds)}`;
+  if (milliseconds < 1) {
+    const nanos = Math.round(milliseconds * NS_PER_MS);
+    return nanos < 1000 ? `${nanos}ns` : `${nanos / 1000}µs`;
+  }
+  if (milliseconds < 1000) return `${milliseconds}ms`;
+  const hours = Math.floor(milliseconds / MS_PER_HOUR);
+  const minutes = Math.floor((milliseconds % MS_PER_HOUR) / MS_PER_MINUTE);
+  const seconds = (milliseconds % MS_PER_MINUTE) / 1000;
+  const minutesText = hours > 0 || minutes > 0 ? `${minutes}m` : '';
+  return `${hours > 0 ? `${hours}h` : ''}${minutesText}${seconds}s`;
 }

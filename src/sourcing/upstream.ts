@@ -16,7 +16,7 @@ import {
 } from '../base/api-errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
-import { randomToken } from '../base/short-hash.ts';
+import { randomToken } from '../base/random-token.ts';
 import type { StreamSource } from '../stream/index.ts';
 import { AckReply } from './ack-reply.ts';
 import { Attempts } from './attempts.ts';
@@ -184,8 +184,7 @@ export class Upstream implements DeliveryReceiver {
     this.#state = 'asking';
     const { port, source, sink, kind, runtime } = this.#options;
     const prefix = source.external?.deliver || (kind === 'mirror' ? '$JS.M' : '$JS.S');
-    const random = (): number => runtime.random();
-    const deliverSubject = source.consumer?.deliverSubject ?? `${prefix}.${randomToken(random)}`;
+    const deliverSubject = source.consumer?.deliverSubject ?? `${prefix}.${randomToken(runtime)}`;
     const unsubscribe = port.subscribe(deliverSubject, this);
     const request = this.#request(deliverSubject, sink.start(this.#isOtherStream));
     if (source.external !== undefined) this.#watchWay(request.subject);
@@ -232,7 +231,7 @@ export class Upstream implements DeliveryReceiver {
   #request(deliverSubject: string, start: OriginStart): ConsumerRequest {
     const { source, sink, name, runtime, kind, taker } = this.#options;
     if (source.consumer !== undefined) return resetRequest(source, source.consumer.name);
-    const unique = this.#sourcing ? name : `${name}-${randomToken(() => runtime.random())}`;
+    const unique = this.#sourcing ? name : `${name}-${randomToken(runtime)}`;
     const identity = this.#isOtherStream ? '' : sink.identity();
     return createRequest({
       kind,

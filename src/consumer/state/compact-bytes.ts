@@ -2,13 +2,11 @@
  * Owns the compact binary form of values in progress entries and checkpoint pages. Numbers take seven bits per byte,
  * low bits first, so that small differences between sequences cost one byte.
  */
-import { enlarged } from '../../base/byte-writing.ts';
+import { enlarged, writeVarint } from '../../base/byte-writing.ts';
 import { invariant } from '../../base/errors.ts';
 
 const INITIAL_BYTES = 64;
 const MAX_VARINT_BYTES = 8;
-/** Numbers below this are written with fast bitwise operations. */
-const BITWISE_LIMIT = 0x8000_0000;
 
 /** Appends values to a buffer that doubles its size when full. */
 export class ByteWriter {
@@ -27,17 +25,7 @@ export class ByteWriter {
   /** Writes a non-negative safe integer. */
   number(value: number): void {
     this.#reserve(MAX_VARINT_BYTES);
-    const buffer = this.#buffer;
-    let rest = value;
-    while (rest >= BITWISE_LIMIT) {
-      buffer[this.#length++] = (rest % 128) | 0x80;
-      rest = Math.floor(rest / 128);
-    }
-    while (rest >= 0x80) {
-      buffer[this.#length++] = (rest & 0x7f) | 0x80;
-      rest >>>= 7;
-    }
-    buffer[this.#length++] = rest;
+    this.#length = writeVarint(this.#buffer, this.#length, value);
   }
 
   /** Writes a safe integer of either sign, below 2^52 in magnitude. The lowest bit holds the sign. */

@@ -1,9 +1,9 @@
 /** Owns turning a draft into the options: defaults, and checks that involve more than one option. */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { goDurationText } from '../../base/go-duration.ts';
 import type { OptionsDraft } from './draft.ts';
 import { withDefaultDomains } from './default-domains.ts';
-import { formatDurationMs } from './durations.ts';
 import { checkGateway } from './gateway.ts';
 import { assembleLeafNodes } from './leafnodes.ts';
 import type {
@@ -245,7 +245,7 @@ function check(options: ServerOptions, draft: OptionsDraft, problems: Problems):
     }
   }
   if (options.lameDuckGraceMs >= options.lameDuckDurationMs) {
-    const [grace, duration] = [options.lameDuckGraceMs, options.lameDuckDurationMs].map(formatDurationMs);
+    const [grace, duration] = [options.lameDuckGraceMs, options.lameDuckDurationMs].map(goDurationText);
     problems.error(
       draft.positions.get('lame_duck_grace_period'),
       `lame duck grace period (${grace}) should be strictly lower than lame duck duration (${duration})`,

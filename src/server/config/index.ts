@@ -1,6 +1,5 @@
 /** Public interface of config/: the options of a server. */
 export { emptyOverrides, type FlagOverrides } from './draft.ts';
-export { formatDurationMs } from './durations.ts';
 export { loadOptions, type LoadedOptions, type LoadInputs } from './load.ts';
 export { mappingProblem, mappingsIn } from './mappings.ts';
 export { CONNECTION_TYPES, GLOBAL_ACCOUNT } from './options.ts';

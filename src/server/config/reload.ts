@@ -1,5 +1,5 @@
 /** Owns which options a reload may change. It applies all changes or none. */
-import { formatDurationMs } from './durations.ts';
+import { goDurationText } from '../../base/go-duration.ts';
 import { GLOBAL_ACCOUNT, type ServerOptions } from './options.ts';
 import { describeDialingTls, describeTls } from './tls.ts';
 
@@ -108,10 +108,10 @@ const RULES: readonly ReloadRule[] = [
   secret('leafnodes remotes', ({ leafNodes }) =>
     (leafNodes?.remotes ?? []).map((remote) => ({ ...remote, tls: describeDialingTls(remote.tls) })),
   ),
-  live('leafnodes reconnect', ({ leafNodes }) => leafNodes && formatDurationMs(leafNodes.reconnectMs)),
+  live('leafnodes reconnect', ({ leafNodes }) => leafNodes && goDurationText(leafNodes.reconnectMs)),
   live(
     'leafnodes write_deadline',
-    ({ leafNodes }) => leafNodes?.writeDeadlineMs && formatDurationMs(leafNodes.writeDeadlineMs),
+    ({ leafNodes }) => leafNodes?.writeDeadlineMs && goDurationText(leafNodes.writeDeadlineMs),
   ),
   live('leafnodes tls', (options) => describeTls(options.leafNodes?.listener?.tls)),
   secret('leafnodes authorization', ({ leafNodes }) => {
@@ -133,18 +133,18 @@ const RULES: readonly ReloadRule[] = [
   secret('authorization users', ({ security }) => security.accounts.map(({ name, users }) => [name, users])),
   secret('authorization token', ({ security }) => [security.token, security.tokenPermissions]),
   secret('accounts', ({ security }) => security.accounts.map((account) => ({ ...account, users: undefined }))),
-  live('authorization timeout', (options) => formatDurationMs(options.security.timeoutMs)),
+  live('authorization timeout', (options) => goDurationText(options.security.timeoutMs)),
   live('no_auth_user', ({ security: { anonymous } }) => (anonymous.kind === 'user' ? anonymous.user : undefined)),
   fixed('ClusterAdvertise', (options) => options.cluster?.advertise),
-  live('cluster ping_interval', (options) => options.cluster && formatDurationMs(options.cluster.pingIntervalMs)),
+  live('cluster ping_interval', (options) => options.cluster && goDurationText(options.cluster.pingIntervalMs)),
   live('cluster ping_max', (options) => options.cluster?.pingMax),
   fixed('MaxSubs', (options) => options.maxSubscriptions),
   fixed('MaxSubTokens', (options) => options.maxSubscriptionTokens),
   fixed('NoHeaderSupport', (options) => options.noHeaders),
   fixed('MaxPending', (options) => options.maxPendingBytes),
   fixed('MaxClosedClients', (options) => options.maxClosedClients),
-  fixed('LameDuckDuration', (options) => formatDurationMs(options.lameDuckDurationMs)),
-  fixed('LameDuckGracePeriod', (options) => formatDurationMs(options.lameDuckGraceMs)),
+  fixed('LameDuckDuration', (options) => goDurationText(options.lameDuckDurationMs)),
+  fixed('LameDuckGracePeriod', (options) => goDurationText(options.lameDuckGraceMs)),
   fixed('LogSizeLimit', (options) => options.log.sizeLimitBytes),
   fixed('LogMaxFiles', (options) => options.log.maxFiles),
   secret('cluster routes', (options) => options.cluster?.routes),
@@ -162,9 +162,9 @@ const RULES: readonly ReloadRule[] = [
   live('max_connections', (options) => options.maxConnections),
   live('max_payload', (options) => options.maxPayloadBytes),
   live('max_control_line', (options) => options.maxControlLineBytes),
-  live('ping_interval', (options) => formatDurationMs(options.pingIntervalMs)),
+  live('ping_interval', (options) => goDurationText(options.pingIntervalMs)),
   live('ping_max', (options) => options.pingMax),
-  live('write_deadline', (options) => formatDurationMs(options.writeDeadlineMs)),
+  live('write_deadline', (options) => goDurationText(options.writeDeadlineMs)),
   live('debug', (options) => options.log.debug),
   live('trace', (options) => options.log.trace),
   live('trace_verbose', (options) => options.log.traceVerbose),

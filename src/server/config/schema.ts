@@ -2,6 +2,7 @@
  * Owns the table of all options: names, aliases, types and bounds. Defaults and checks across options are in
  * assemble.ts.
  */
+import { goDurationText } from '../../base/go-duration.ts';
 import type { CipherName } from '../../raft/index.ts';
 import {
   CONSOLE_LEVELS,
@@ -13,7 +14,6 @@ import {
 import { gateway } from './gateway.ts';
 import { leafNodesOption } from './leafnodes.ts';
 import { mappings } from './mappings.ts';
-import { formatDurationMs } from './durations.ts';
 import { operatorRows } from './operator.ts';
 import type { ClusterCredentials } from './options.ts';
 import {
@@ -193,7 +193,7 @@ function clusterPingInterval(draft: ClusterDraft, reading: Reading): void {
   const value = duration({ min: MIN_PING_INTERVAL_MS, seconds: 'allowed' })(reading);
   if (value === undefined) return;
   if (value > MAX_ROUTE_PING_INTERVAL_MS) {
-    const most = formatDurationMs(MAX_ROUTE_PING_INTERVAL_MS);
+    const most = goDurationText(MAX_ROUTE_PING_INTERVAL_MS);
     reading.problems.warn(reading.position, `cluster ping_interval will be ${most}, which is the most for routes`);
   }
   draft.pingIntervalMs = Math.min(value, MAX_ROUTE_PING_INTERVAL_MS);
@@ -237,7 +237,7 @@ function lameDuckDuration(draft: OptionsDraft, reading: Reading): void {
   const value = duration({})(reading);
   if (value === undefined) return;
   if (value < MIN_LAME_DUCK_MS) {
-    const written = formatDurationMs(value);
+    const written = goDurationText(value);
     reading.problems.error(reading.position, `invalid lame_duck_duration of ${written}, minimum is 30 seconds`);
   }
   draft.lameDuckDurationMs = value;

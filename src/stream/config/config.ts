@@ -24,7 +24,7 @@ import {
   ownMetadata,
   storedMetadata,
 } from '../../base/asset.ts';
-import { goDurationText } from '../../base/duration-text.ts';
+import { goDurationText } from '../../base/go-duration.ts';
 import { SubjectOverlap } from '../../base/subject-overlap.ts';
 import { isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
 import { checkRepublish, checkTransform, impliedRepublish } from './mapping-rules.ts';

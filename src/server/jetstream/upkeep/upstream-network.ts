@@ -4,7 +4,7 @@
  */
 import { byteString } from '../../../base/byte-string.ts';
 import type { Runtime } from '../../../base/runtime.ts';
-import { randomToken } from '../../../base/short-hash.ts';
+import { randomToken } from '../../../base/random-token.ts';
 import type { ClusterNode } from '../../../cluster/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { UpstreamPort } from '../../../sourcing/index.ts';
@@ -61,7 +61,7 @@ export class UpstreamNetwork {
     answered: Parameters<UpstreamPort['request']>[1],
   ): () => void {
     const { subject, headers, body, timeoutMs } = request;
-    const reply = REPLY_PREFIX + randomToken(() => this.#runtime.random());
+    const reply = REPLY_PREFIX + randomToken(this.#runtime);
     const finish = (answer: Parameters<typeof answered>[0]): void => {
       cancel();
       answered(answer);

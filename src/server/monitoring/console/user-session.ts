@@ -4,7 +4,7 @@
  */
 import { byteString } from '../../../base/byte-string.ts';
 import type { Runtime } from '../../../base/runtime.ts';
-import { randomToken } from '../../../base/short-hash.ts';
+import { randomToken } from '../../../base/random-token.ts';
 import type { Authenticator, Identity } from '../../client/login/connection-auth.ts';
 import { DEFAULT_OPTIONS, type Credentials } from '../../protocol/index.ts';
 import type { Router } from '../../router/types.ts';
@@ -107,7 +107,7 @@ export class UserSession {
   async #request(message: Outgoing, isAwaited: (answer: ApiAnswer) => boolean): Promise<ApiAnswer> {
     const { account, permissions } = this.identity;
     const { router, runtime } = this.#parts;
-    const reply = INBOX + randomToken(() => runtime.random());
+    const reply = INBOX + randomToken(runtime);
     this.#checkMayPublish(message.subject);
     if (permissions?.maySubscribe(reply, undefined) === false) {
       throw new ConsoleError(403, `The user may not subscribe to ${INBOX}>`);

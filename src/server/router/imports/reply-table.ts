@@ -80,13 +80,15 @@ export class ReplyTable {
 
   close(opened: OpenReply): void {
     this.#open.delete(opened.token);
-    if (this.#open.size > 0) return;
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    if (this.#open.size === 0) this.#cancelTimer();
   }
 
   closeAll(): void {
     this.#open.clear();
+    this.#cancelTimer();
+  }
+
+  #cancelTimer(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
   }
