@@ -17,7 +17,7 @@
  * compacted record keeps its original checksum, so that the next entry still refers to it correctly.
  */
 import { appendChecksum, crc32c } from '../base/checksum.ts';
-import { readSafeInteger, writeSafeInteger } from './safe-integer.ts';
+import { readSafeInteger, writeSafeInteger } from '../base/safe-integer.ts';
 import type { BodySpan, Entry, EntryKind, GroupId, LogIndex, Term } from './types.ts';
 
 export const RECORD_HEADER_BYTES = 40;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Message } from '../../src/server/protocol/index.ts';
-import { FrameBuilder, FrameReader } from '../../src/server/router/nodes/routed-frame.ts';
+import { FrameBuilder, RoutedFrameReader } from '../../src/server/router/nodes/routed-frame.ts';
 
 /** All that the first version looks at before it takes a frame, and the flags that it knows. */
 const FIRST_VERSION = 1;
@@ -30,7 +30,7 @@ test('nodes of the first version deliver traced messages, and drop those that on
     [known, false, false],
     [asking, true, true],
   ] as const) {
-    const reader = new FrameReader();
+    const reader = new RoutedFrameReader();
     const message = new Message();
     assert.ok(reader.open(frame) && reader.next(message));
     assert.deepEqual(

@@ -1,6 +1,6 @@
 /** Owns artificial routing bugs, which the random topologies must find. They change the router in this process. */
 import { LeafPeer } from '../../src/server/router/leaf-peer.ts';
-import { FrameReader } from '../../src/server/router/nodes/routed-frame.ts';
+import { RoutedFrameReader } from '../../src/server/router/nodes/routed-frame.ts';
 import { ORIGINS } from '../../src/server/router/origins.ts';
 import { RECEIVERS } from '../../src/server/router/subscription.ts';
 
@@ -31,7 +31,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
     what: 'a node serves queue groups for which it was not chosen',
     shownBy: 1008,
-    plant: () => replace(FrameReader.prototype, 'names', () => true),
+    plant: () => replace(RoutedFrameReader.prototype, 'names', () => true),
   },
   {
     what: 'a link passes denied subjects to wildcard subscribers',

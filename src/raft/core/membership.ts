@@ -4,6 +4,7 @@
  * effect again.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { FrameReader, FrameWriter } from '../../base/frame-fields.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../record.ts';
 import type { LogIndex } from '../types.ts';
 
@@ -30,7 +31,6 @@ export interface MembershipChange {
 
 const MAX_NODES = 4096;
 const MAX_NODE_ID_BYTES = 1024;
-const GENERATION_BYTES = 4;
 
 function sortedUnique(nodes: readonly NodeId[]): NodeId[] {
   return [...new Set(nodes)].sort();
@@ -75,18 +75,12 @@ function sameNodes(a: readonly NodeId[], b: readonly NodeId[]): boolean {
 
 /** `u16 count, (u16 length, utf-8)*` for each of the three lists, and `u32 generation`. */
 export function encodeMembership(membership: Membership): Buffer {
-  const parts: Buffer[] = [];
+  const writer = new FrameWriter();
   for (const list of [membership.voters, membership.outgoing, membership.learners]) {
-    parts.push(u16(list.length));
-    for (const node of list) {
-      const bytes = Buffer.from(node, 'utf8');
-      parts.push(u16(bytes.length), bytes);
-    }
+    writer.u16(list.length);
+    for (const node of list) writer.u16(Buffer.byteLength(node)).bytes(Buffer.from(node));
   }
-  const generation = Buffer.allocUnsafe(GENERATION_BYTES);
-  generation.writeUInt32BE(membership.generation);
-  parts.push(generation);
-  return Buffer.concat(parts);
+  return writer.u32(membership.generation).finish();
 }
 
 /** A record with the membership as its body, to be appended to the log. */
@@ -97,33 +91,25 @@ export function membershipRecord(membership: Membership): Buffer {
   return record;
 }
 
-function u16(value: number): Buffer {
-  const bytes = Buffer.allocUnsafe(2);
-  bytes.writeUInt16BE(value);
-  return bytes;
-}
-
 /** Undefined if `body` is malformed: it may come from a peer. */
 export function decodeMembership(body: Buffer): Membership | undefined {
-  const lists: NodeId[][] = [];
-  let at = 0;
-  for (let list = 0; list < 3; list++) {
-    if (at + 2 > body.length) return undefined;
-    const count = body.readUInt16BE(at);
-    at += 2;
-    if (count > MAX_NODES) return undefined;
-    const nodes: NodeId[] = [];
-    for (let item = 0; item < count; item++) {
-      const length = at + 2 > body.length ? 0 : body.readUInt16BE(at);
-      if (length === 0 || length > MAX_NODE_ID_BYTES || at + 2 + length > body.length) return undefined;
-      nodes.push(body.toString('utf8', at + 2, at + 2 + length) as NodeId);
-      at += 2 + length;
-    }
-    lists.push(nodes);
+  const reader = new FrameReader(body);
+  const [voters, outgoing, learners] = [readNodes(reader), readNodes(reader), readNodes(reader)];
+  const generation = reader.u32();
+  if (voters === undefined || outgoing === undefined || learners === undefined || !reader.isAtEnd) return undefined;
+  return makeMembership({ voters, outgoing, learners, generation });
+}
+
+function readNodes(reader: FrameReader): NodeId[] | undefined {
+  const count = reader.u16();
+  if (count > MAX_NODES) return undefined;
+  const nodes: NodeId[] = [];
+  while (nodes.length < count) {
+    const length = reader.u16();
+    if (length === 0 || length > MAX_NODE_ID_BYTES) return undefined;
+    nodes.push(reader.text(length) as NodeId);
   }
-  if (at + GENERATION_BYTES !== body.length) return undefined;
-  const generation = body.readUInt32BE(at);
-  return makeMembership({ voters: lists[0]!, outgoing: lists[1]!, learners: lists[2]!, generation });
+  return nodes;
 }
 
 /** The memberships since the snapshot, oldest first; the last one is in effect. */

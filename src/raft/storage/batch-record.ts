@@ -19,7 +19,7 @@
  */
 import { crc32c } from '../../base/checksum.ts';
 import { wholeChecksum } from '../record.ts';
-import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
+import { readSafeInteger, writeSafeInteger } from '../../base/safe-integer.ts';
 
 export const BLOCK_BYTES = 4096;
 export const BATCH_HEADER_BYTES = 28;

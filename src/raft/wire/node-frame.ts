@@ -13,8 +13,8 @@
  *     88  lasting         u32 group | u64 index | u64 term | u32 checksum | u32 pages | page*
  *           page          u16 key bytes | u32 value bytes | key | value
  */
+import { FrameReader, FrameWriter } from '../../base/frame-fields.ts';
 import { recordBytesAt } from '../record.ts';
-import { readSafeInteger, writeSafeInteger } from '../safe-integer.ts';
 import type { LastingPoint } from '../storage/lasting-store.ts';
 import type { GroupId, LogIndex, Term } from '../types.ts';
 
@@ -27,14 +27,9 @@ const JOURNAL = 0x86;
 const DIGEST = 0x87;
 const LASTING = 0x88;
 
-const BEAT_BYTES = 25;
 const CHUNK_HEADER_BYTES = 18;
-const RECORD_HEADER = 13;
-const NOTHING_LEFT_BYTES = 5;
-const JOURNAL_BYTES = 9;
-const DIGEST_BYTES = 18;
-const LASTING_HEADER_BYTES = 29;
-const LASTING_PAGE_HEADER_BYTES = 6;
+const PAGE_ITEM_HEADER_BYTES = 7;
+const ENTRY_ITEM_HEADER_BYTES = 5;
 /** Purposes of a digest notice, ordered by their numbers in the frame. */
 const DIGEST_PURPOSES = ['own', 'wanted', 'verdict', 'undecidable'] as const;
 const PAGE_ITEM = 1;
@@ -128,188 +123,124 @@ export function isNodeFrame(frame: Buffer): boolean {
 }
 
 export function encodeNodeFrame(frame: NodeFrame): Buffer {
+  if (frame.kind === 'chunk') return encodeChunk(frame);
+  const writer = new FrameWriter();
   switch (frame.kind) {
-    case 'beat': {
-      const bytes = Buffer.allocUnsafe(BEAT_BYTES);
-      bytes[0] = BEAT;
-      writeSafeInteger(bytes, frame.incarnation, 1);
-      writeSafeInteger(bytes, frame.receiverIncarnation, 9);
-      writeSafeInteger(bytes, frame.receiverCounter, 17);
-      return bytes;
-    }
-    case 'chunk':
-      return encodeChunk(frame);
+    case 'beat':
+      return writer.u8(BEAT).u64(frame.incarnation).u64(frame.receiverIncarnation).u64(frame.receiverCounter).finish();
     case 'recordWanted':
-      return recordHeader(RECORD_WANTED, frame);
+      return writer.u8(RECORD_WANTED).u32(frame.group).u64(frame.index).finish();
     case 'record':
-      return Buffer.concat([recordHeader(RECORD, frame), frame.record]);
-    case 'journal': {
-      const bytes = Buffer.allocUnsafe(JOURNAL_BYTES);
-      bytes[0] = JOURNAL;
-      writeSafeInteger(bytes, frame.counter, 1);
-      return bytes;
-    }
+      return writer.u8(RECORD).u32(frame.group).u64(frame.index).finish([frame.record]);
+    case 'nothingLeft':
+      return writer.u8(NOTHING_LEFT).u32(frame.group).finish();
+    case 'journal':
+      return writer.u8(JOURNAL).u64(frame.counter).finish();
     case 'digest':
-      return encodeDigest(frame);
-    case 'lasting':
-      return encodeLasting(frame);
-    case 'nothingLeft': {
-      const bytes = Buffer.allocUnsafe(NOTHING_LEFT_BYTES);
-      bytes[0] = NOTHING_LEFT;
-      bytes.writeUInt32BE(frame.group, 1);
-      return bytes;
+      writer.u8(DIGEST).u32(frame.group).u64(frame.index);
+      writer.u32(frame.digest >>> 0);
+      return writer.u8(DIGEST_PURPOSES.indexOf(frame.purpose)).finish();
+    case 'lasting': {
+      const { group, point, pages } = frame;
+      writer.u8(LASTING).u32(group).u64(point.index).u64(point.term).u32(point.checksum).u32(pages.length);
+      for (const [key, value] of pages) writePage(writer, key, value);
+      return writer.finish();
     }
   }
 }
 
-function encodeLasting({ group, point, pages }: LastingNotice): Buffer {
-  const header = Buffer.allocUnsafe(LASTING_HEADER_BYTES);
-  header[0] = LASTING;
-  header.writeUInt32BE(group, 1);
-  writeSafeInteger(header, point.index, 5);
-  writeSafeInteger(header, point.term, 13);
-  header.writeUInt32BE(point.checksum, 21);
-  header.writeUInt32BE(pages.length, 25);
-  const parts: Buffer[] = [header];
-  for (const [key, value] of pages) {
-    const lengths = Buffer.allocUnsafe(LASTING_PAGE_HEADER_BYTES);
-    lengths.writeUInt16BE(key.length, 0);
-    lengths.writeUInt32BE(value.length, 2);
-    parts.push(lengths, key, value);
+function encodeChunk({ group, transfer, number, last, items }: SnapshotChunk): Buffer {
+  const bytes = items.reduce((sum, item) => sum + itemBytes(item), CHUNK_HEADER_BYTES);
+  const writer = new FrameWriter(Buffer.allocUnsafe(bytes));
+  writer.u8(CHUNK).u32(group).u64(transfer).u32(number).u8(Number(last));
+  for (const item of items) {
+    if (item.kind === 'page') writePage(writer.u8(PAGE_ITEM), item.key, item.value);
+    else writer.u8(ENTRY_ITEM).u32(item.record.length).bytes(item.record);
   }
-  return Buffer.concat(parts);
+  return writer.finish();
 }
 
-function encodeDigest({ group, index, digest, purpose }: DigestNotice): Buffer {
-  const bytes = Buffer.allocUnsafe(DIGEST_BYTES);
-  bytes[0] = DIGEST;
-  bytes.writeUInt32BE(group, 1);
-  writeSafeInteger(bytes, index, 5);
-  bytes.writeUInt32BE(digest >>> 0, 13);
-  bytes[17] = DIGEST_PURPOSES.indexOf(purpose);
-  return bytes;
+function itemBytes(item: SnapshotItem): number {
+  if (item.kind === 'entry') return ENTRY_ITEM_HEADER_BYTES + item.record.length;
+  return PAGE_ITEM_HEADER_BYTES + item.key.length + item.value.length;
 }
 
-function recordHeader(kind: number, frame: { readonly group: GroupId; readonly index: LogIndex }): Buffer {
-  const bytes = Buffer.allocUnsafe(RECORD_HEADER);
-  bytes[0] = kind;
-  bytes.writeUInt32BE(frame.group, 1);
-  writeSafeInteger(bytes, frame.index, 5);
-  return bytes;
-}
-
-function encodeChunk(chunk: SnapshotChunk): Buffer {
-  let length = CHUNK_HEADER_BYTES;
-  for (const item of chunk.items) {
-    length += item.kind === 'page' ? 7 + item.key.length + item.value.length : 5 + item.record.length;
-  }
-  const bytes = Buffer.allocUnsafe(length);
-  bytes[0] = CHUNK;
-  bytes.writeUInt32BE(chunk.group, 1);
-  writeSafeInteger(bytes, chunk.transfer, 5);
-  bytes.writeUInt32BE(chunk.number, 13);
-  bytes[17] = chunk.last ? 1 : 0;
-  let at = CHUNK_HEADER_BYTES;
-  for (const item of chunk.items) {
-    if (item.kind === 'page') {
-      at = bytes.writeUInt8(PAGE_ITEM, at);
-      at = bytes.writeUInt16BE(item.key.length, at);
-      at = bytes.writeUInt32BE(item.value.length, at);
-      at += item.key.copy(bytes, at);
-      at += item.value.copy(bytes, at);
-    } else {
-      at = bytes.writeUInt8(ENTRY_ITEM, at);
-      at = bytes.writeUInt32BE(item.record.length, at);
-      at += item.record.copy(bytes, at);
-    }
-  }
-  return bytes;
+function writePage(writer: FrameWriter, key: Buffer, value: Buffer): void {
+  writer.u16(key.length).u32(value.length).bytes(key).bytes(value);
 }
 
 /** Undefined if the frame is malformed. Its buffers are views of `bytes`. */
 export function decodeNodeFrame(bytes: Buffer): NodeFrame | undefined {
-  const kind = bytes[0];
-  if (kind === BEAT) return decodeBeat(bytes);
-  if (kind === CHUNK) return decodeChunk(bytes);
-  if (kind === NOTHING_LEFT && bytes.length === NOTHING_LEFT_BYTES) {
-    return { kind: 'nothingLeft', group: bytes.readUInt32BE(1) as GroupId };
-  }
-  if (kind === DIGEST) return decodeDigest(bytes);
-  if (kind === LASTING) return decodeLasting(bytes);
-  if (kind === JOURNAL && bytes.length === JOURNAL_BYTES) {
-    return { kind: 'journal', counter: readSafeInteger(bytes, 1) };
-  }
-  if ((kind !== RECORD_WANTED && kind !== RECORD) || bytes.length < RECORD_HEADER) return undefined;
-  const group = bytes.readUInt32BE(1) as GroupId;
-  const index = readSafeInteger(bytes, 5) as LogIndex;
-  if (index < 1) return undefined;
-  if (kind === RECORD_WANTED) return { kind: 'recordWanted', group, index };
-  return { kind: 'record', group, index, record: bytes.subarray(RECORD_HEADER) };
+  const reader = new FrameReader(bytes);
+  const frame = readFrame(reader);
+  return reader.isAtEnd ? frame : undefined;
 }
 
-function decodeBeat(bytes: Buffer): Beat | undefined {
-  if (bytes.length !== BEAT_BYTES) return undefined;
-  const incarnation = readSafeInteger(bytes, 1);
-  const receiverIncarnation = readSafeInteger(bytes, 9);
-  const receiverCounter = readSafeInteger(bytes, 17);
+function readFrame(reader: FrameReader): NodeFrame | undefined {
+  const kind = reader.u8();
+  if (kind === BEAT) return readBeat(reader);
+  if (kind === JOURNAL) return { kind: 'journal', counter: reader.u64() };
+  const group = reader.u32() as GroupId;
+  if (kind === NOTHING_LEFT) return { kind: 'nothingLeft', group };
+  if (kind === CHUNK) return readChunk(reader, group);
+  if (kind === LASTING) return readLasting(reader, group);
+  const index = reader.u64() as LogIndex;
+  if (index < 1) return undefined;
+  if (kind === DIGEST) return readDigest(reader, group, index);
+  if (kind === RECORD) return { kind: 'record', group, index, record: reader.rest() };
+  if (kind !== RECORD_WANTED) return undefined;
+  // Bytes after the index are ignored.
+  reader.rest();
+  return { kind: 'recordWanted', group, index };
+}
+
+function readBeat(reader: FrameReader): Beat | undefined {
+  const incarnation = reader.u64();
+  const receiverIncarnation = reader.u64();
+  const receiverCounter = reader.u64();
   if (incarnation < 1 || receiverIncarnation < 0 || receiverCounter < 0) return undefined;
   return { kind: 'beat', incarnation, receiverIncarnation, receiverCounter };
 }
 
-function decodeDigest(bytes: Buffer): DigestNotice | undefined {
-  if (bytes.length !== DIGEST_BYTES) return undefined;
-  const index = readSafeInteger(bytes, 5) as LogIndex;
-  const purpose = DIGEST_PURPOSES[bytes[17]!];
-  if (index < 1 || purpose === undefined) return undefined;
-  return { kind: 'digest', purpose, group: bytes.readUInt32BE(1) as GroupId, index, digest: bytes.readUInt32BE(13) };
+function readDigest(reader: FrameReader, group: GroupId, index: LogIndex): DigestNotice | undefined {
+  const digest = reader.u32();
+  const purpose = DIGEST_PURPOSES[reader.u8()];
+  return purpose && { kind: 'digest', purpose, group, index, digest };
 }
 
-function decodeLasting(bytes: Buffer): LastingNotice | undefined {
-  if (bytes.length < LASTING_HEADER_BYTES) return undefined;
-  const index = readSafeInteger(bytes, 5) as LogIndex;
-  const term = readSafeInteger(bytes, 13) as Term;
-  if (index < 0 || term < 0) return undefined;
+function readLasting(reader: FrameReader, group: GroupId): LastingNotice | undefined {
+  const point = { index: reader.u64() as LogIndex, term: reader.u64() as Term, checksum: reader.u32() };
+  if (point.index < 0 || point.term < 0) return undefined;
   const pages: (readonly [Buffer, Buffer])[] = [];
-  let at = LASTING_HEADER_BYTES;
-  for (let left = bytes.readUInt32BE(25); left > 0; left--) {
-    const keyAt = at + LASTING_PAGE_HEADER_BYTES;
-    if (keyAt > bytes.length) return undefined;
-    const valueAt = keyAt + bytes.readUInt16BE(at);
-    at = valueAt + bytes.readUInt32BE(at + 2);
-    if (at > bytes.length) return undefined;
-    pages.push([bytes.subarray(keyAt, valueAt), bytes.subarray(valueAt, at)]);
-  }
-  if (at !== bytes.length) return undefined;
-  const point = { index, term, checksum: bytes.readUInt32BE(21) };
-  return { kind: 'lasting', group: bytes.readUInt32BE(1) as GroupId, point, pages };
+  for (let left = reader.u32(); left > 0 && !reader.isCut; left--) pages.push(readPage(reader));
+  return { kind: 'lasting', group, point, pages };
 }
 
-function decodeChunk(bytes: Buffer): SnapshotChunk | undefined {
-  if (bytes.length < CHUNK_HEADER_BYTES) return undefined;
+function readChunk(reader: FrameReader, group: GroupId): SnapshotChunk | undefined {
+  const transfer = reader.u64();
+  const number = reader.u32();
+  const last = reader.u8() === 1;
   const items: SnapshotItem[] = [];
-  let at = CHUNK_HEADER_BYTES;
-  while (at < bytes.length) {
-    if (bytes[at] === PAGE_ITEM && at + 7 <= bytes.length) {
-      const valueAt = at + 7 + bytes.readUInt16BE(at + 1);
-      const end = valueAt + bytes.readUInt32BE(at + 3);
-      if (end > bytes.length) return undefined;
-      items.push({ kind: 'page', key: bytes.subarray(at + 7, valueAt), value: bytes.subarray(valueAt, end) });
-      at = end;
-    } else if (bytes[at] === ENTRY_ITEM && at + 5 <= bytes.length) {
-      const length = bytes.readUInt32BE(at + 1);
-      if (recordBytesAt(bytes, at + 5) !== length) return undefined;
-      items.push({ kind: 'entry', record: bytes.subarray(at + 5, at + 5 + length) });
-      at += 5 + length;
-    } else {
-      return undefined;
-    }
+  while (!reader.isAtEnd) {
+    const item = readItem(reader);
+    if (item === undefined || reader.isCut) return undefined;
+    items.push(item);
   }
-  return {
-    kind: 'chunk',
-    group: bytes.readUInt32BE(1) as GroupId,
-    transfer: readSafeInteger(bytes, 5),
-    number: bytes.readUInt32BE(13),
-    last: bytes[17] === 1,
-    items,
-  };
+  return { kind: 'chunk', group, transfer, number, last, items };
+}
+
+function readItem(reader: FrameReader): SnapshotItem | undefined {
+  const kind = reader.u8();
+  if (kind === PAGE_ITEM) {
+    const [key, value] = readPage(reader);
+    return { kind: 'page', key, value };
+  }
+  const record = reader.bytes(reader.u32());
+  return kind === ENTRY_ITEM && recordBytesAt(record, 0) === record.length ? { kind: 'entry', record } : undefined;
+}
+
+function readPage(reader: FrameReader): readonly [key: Buffer, value: Buffer] {
+  const keyBytes = reader.u16();
+  const valueBytes = reader.u32();
+  return [reader.bytes(keyBytes), reader.bytes(valueBytes)];
 }

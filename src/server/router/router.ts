@@ -14,7 +14,7 @@ import type { ImportedSubject } from './imports/stream-imports.ts';
 import type { MatchResult } from './match/match-result.ts';
 import { MessagePath } from './message-path.ts';
 import { RoutePeer, type RoutedTraffic } from './nodes/route-peer.ts';
-import { FrameReader } from './nodes/routed-frame.ts';
+import { RoutedFrameReader } from './nodes/routed-frame.ts';
 import { DeferredReceiver, OwnSubscriber, ServiceReceiver, StreamReceiver } from './own-receivers.ts';
 import { Route } from './route.ts';
 import { Source } from './source.ts';
@@ -69,7 +69,7 @@ export class SubjectRouter implements Router {
   #lastInternalId = 0;
   /** Reusable object for messages that the router creates. Undefined while it is in use: a receiver may publish. */
   #spare: Message | undefined;
-  readonly #frames = new FrameReader();
+  readonly #frames = new RoutedFrameReader();
   readonly #serviceImports: ServiceImports;
   readonly #workers: Workers;
   readonly path: MessagePath;

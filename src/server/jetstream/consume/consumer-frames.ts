@@ -11,17 +11,6 @@ import type { Publisher } from '../../router/types.ts';
 const PREFIX_BYTES = 14;
 const INITIAL_BYTES = 16 * 1024;
 
-/** A forwarded message, as offsets into a frame. The object is reused, so copy what you need after the next read. */
-export interface ForwardedMessage {
-  buffer: Buffer;
-  accountStart: number;
-  subjectStart: number;
-  replyStart: number;
-  headersStart: number;
-  payloadStart: number;
-  end: number;
-}
-
 /** The parts of a message, as offsets into the buffer from which it was parsed. */
 export interface MessageParts {
   readonly buffer: Buffer;
@@ -90,46 +79,26 @@ export class ConsumerFrameWriter {
   }
 }
 
-/** Reads the message at `offset` into `message`. Returns false at the end of the frame, or if it is malformed. */
-export function readForwarded(frame: Buffer, offset: number, message: ForwardedMessage): boolean {
-  if (offset + PREFIX_BYTES > frame.length) return false;
-  const end = offset + frame.readUInt32BE(offset);
-  const accountStart = offset + PREFIX_BYTES;
-  const subjectStart = accountStart + frame.readUInt16BE(offset + 4);
-  const replyStart = subjectStart + frame.readUInt16BE(offset + 6);
-  const headersStart = replyStart + frame.readUInt16BE(offset + 8);
-  const payloadStart = headersStart + frame.readUInt32BE(offset + 10);
-  if (end > frame.length || payloadStart > end) return false;
-  message.buffer = frame;
-  message.accountStart = accountStart;
-  message.subjectStart = subjectStart;
-  message.replyStart = replyStart;
-  message.headersStart = headersStart;
-  message.payloadStart = payloadStart;
-  message.end = end;
-  return true;
-}
-
 /**
- * Reads the messages of a frame from another node. Each step returns the same object, so it is valid only until the
- * next one.
+ * Reads the messages of a frame from another node, up to the first malformed one. Each step returns the same object, so
+ * it is valid only until the next one.
  */
 export function* messagesOf(frame: Buffer, relayed: boolean): Generator<ConsumerMessage> {
-  const at: ForwardedMessage = { buffer: frame, ...NO_OFFSETS };
   const parts = { buffer: frame, ...NO_PARTS };
   const message = { account: '', parts, publisher: undefined, relayed };
-  while (readForwarded(frame, at.end, at)) {
-    message.account = frame.toString('utf8', at.accountStart, at.subjectStart);
-    parts.subjectStart = at.subjectStart;
-    parts.subjectEnd = parts.replyStart = at.replyStart;
-    parts.replyEnd = parts.headersStart = at.headersStart;
-    parts.headersEnd = parts.payloadStart = at.payloadStart;
-    parts.payloadEnd = at.end;
+  for (let at = 0; at + PREFIX_BYTES <= frame.length; at = parts.payloadEnd) {
+    const accountStart = at + PREFIX_BYTES;
+    parts.subjectStart = accountStart + frame.readUInt16BE(at + 4);
+    parts.subjectEnd = parts.replyStart = parts.subjectStart + frame.readUInt16BE(at + 6);
+    parts.replyEnd = parts.headersStart = parts.replyStart + frame.readUInt16BE(at + 8);
+    parts.headersEnd = parts.payloadStart = parts.headersStart + frame.readUInt32BE(at + 10);
+    parts.payloadEnd = at + frame.readUInt32BE(at);
+    if (parts.payloadEnd > frame.length || parts.payloadStart > parts.payloadEnd) return;
+    message.account = frame.toString('utf8', accountStart, parts.subjectStart);
     yield message;
   }
 }
 
-const NO_OFFSETS = { accountStart: 0, subjectStart: 0, replyStart: 0, headersStart: 0, payloadStart: 0, end: 0 };
 const NO_PARTS = {
   subjectStart: 0,
   subjectEnd: 0,

@@ -3,10 +3,9 @@
  * form`. The answer is the results in JSON, or empty if the node can't store dead letters now.
  */
 import type { TimestampUs } from '../../../base/brand.ts';
+import { FrameReader, FrameWriter } from '../../../base/frame-fields.ts';
 import type { DeadLetterBatch, DeadLetterResult } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
-
-const LENGTH_BYTES = 4;
 
 interface Head {
   readonly group: GroupId;
@@ -18,19 +17,14 @@ interface Head {
 export function encodeBatch(group: GroupId, { origin, sinceUs, letters }: DeadLetterBatch): Buffer {
   const head: Head = { group, origin, sinceUs, letters: letters.map(({ seq, message }) => [seq, message.length]) };
   const json = Buffer.from(JSON.stringify(head));
-  const length = Buffer.alloc(LENGTH_BYTES);
-  length.writeUInt32BE(json.length);
-  return Buffer.concat([length, json, ...letters.map(({ message }) => message)]);
+  return new FrameWriter().u32(json.length).finish([json, ...letters.map(({ message }) => message)]);
 }
 
 /** The messages are views of `frame`. */
 export function decodeBatch(frame: Buffer): { readonly group: GroupId; readonly batch: DeadLetterBatch } {
-  let at = LENGTH_BYTES + frame.readUInt32BE(0);
-  const { group, origin, sinceUs, letters } = JSON.parse(frame.toString('utf8', LENGTH_BYTES, at)) as Head;
-  const views = letters.map(([seq, bytes]) => {
-    at += bytes;
-    return { seq, message: frame.subarray(at - bytes, at) };
-  });
+  const reader = new FrameReader(frame);
+  const { group, origin, sinceUs, letters } = JSON.parse(reader.text(reader.u32())) as Head;
+  const views = letters.map(([seq, bytes]) => ({ seq, message: reader.bytes(bytes) }));
   return { group, batch: { origin, sinceUs, letters: views } };
 }
 

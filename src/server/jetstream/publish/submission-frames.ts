@@ -9,6 +9,7 @@
  * for `refused` by `u8 reason`. All numbers are big-endian.
  */
 import type { Seq } from '../../../base/brand.ts';
+import { FrameReader, FrameWriter } from '../../../base/frame-fields.ts';
 import type { GroupId, LogIndex } from '../../../raft/index.ts';
 import type { BatchReply, SubmissionException, SubmissionOutcome } from '../../../stream/index.ts';
 
@@ -23,10 +24,8 @@ export const FIRST_SUBMISSION = 2 ** 31;
 
 const SUBMISSION_HEADER_BYTES = 16;
 const BATCH_REPLY_HEADER_BYTES = 8;
-const KIND_AT = 8;
-const APPLIED_INDEX_AT = 9;
-const OUTCOME_HEADER_BYTES = 17;
-const APPLIED_HEADER_BYTES = 12;
+/** The fields of an `applied` outcome without exceptions. Other outcomes are filled up to this size with zeros. */
+const OUTCOME_BYTES = 29;
 const EXCEPTION_HEADER_BYTES = 9;
 const STORED = 1;
 const UNANSWERED = 2;
@@ -53,102 +52,71 @@ export interface OutcomeFrame {
 export function encodeSubmission({ group, id, count, batchReplies, messages }: SubmissionFrame): Buffer {
   const replies = batchReplies.map(({ reply }) => Buffer.from(reply));
   const replyBytes = replies.reduce((sum, reply) => sum + BATCH_REPLY_HEADER_BYTES + reply.length, 0);
-  const frame = Buffer.allocUnsafeSlow(SUBMISSION_HEADER_BYTES + replyBytes + messages.length);
-  frame.writeUInt32BE(group, 0);
-  frame.writeUInt32BE(id, 4);
-  frame.writeUInt32BE(count, 8);
-  let at = frame.writeUInt32BE(replies.length, 12);
-  batchReplies.forEach(({ ordinal }, i) => {
-    at = frame.writeUInt32BE(ordinal, at);
-    at = frame.writeUInt32BE(replies[i]!.length, at);
-    at += replies[i]!.copy(frame, at);
-  });
-  messages.copy(frame, at);
-  return frame;
+  const writer = new FrameWriter(Buffer.allocUnsafeSlow(SUBMISSION_HEADER_BYTES + replyBytes + messages.length));
+  writer.u32(group).u32(id).u32(count).u32(replies.length);
+  replies.forEach((reply, i) => writer.u32(batchReplies[i]!.ordinal).u32(reply.length).bytes(reply));
+  return writer.bytes(messages).finish();
 }
 
 /** Returns undefined if the frame is not a submission. The messages are checked when they are read. */
 export function decodeSubmission(frame: Buffer): SubmissionFrame | undefined {
-  if (frame.length < SUBMISSION_HEADER_BYTES) return undefined;
+  const reader = new FrameReader(frame);
+  const group = reader.u32() as GroupId;
+  const id = reader.u32();
+  const count = reader.u32();
   const batchReplies: BatchReply[] = [];
-  let at = SUBMISSION_HEADER_BYTES;
-  for (let left = frame.readUInt32BE(12); left > 0; left--) {
-    if (at + BATCH_REPLY_HEADER_BYTES > frame.length) return undefined;
-    const end = at + BATCH_REPLY_HEADER_BYTES + frame.readUInt32BE(at + 4);
-    if (end > frame.length) return undefined;
-    const reply = frame.toString('utf8', at + BATCH_REPLY_HEADER_BYTES, end);
-    batchReplies.push({ ordinal: frame.readUInt32BE(at), reply });
-    at = end;
+  for (let left = reader.u32(); left > 0 && !reader.isCut; left--) {
+    batchReplies.push({ ordinal: reader.u32(), reply: reader.text(reader.u32()) });
   }
-  return {
-    group: frame.readUInt32BE(0) as GroupId,
-    id: frame.readUInt32BE(4),
-    count: frame.readUInt32BE(8),
-    batchReplies,
-    messages: frame.subarray(at),
-  };
+  return reader.isCut ? undefined : { group, id, count, batchReplies, messages: reader.rest() };
 }
 
 export function encodeOutcome({ group, id, outcome, appliedIndex }: OutcomeFrame): Buffer {
   const exceptions = outcome.kind === 'applied' ? outcome.exceptions : [];
   const replies = exceptions.map((exception) => Buffer.from(exception.reply ?? ''));
-  const replyBytes = replies.reduce((sum, reply) => sum + EXCEPTION_HEADER_BYTES + reply.length, 0);
-  const frame = Buffer.alloc(OUTCOME_HEADER_BYTES + APPLIED_HEADER_BYTES + replyBytes);
-  frame.writeUInt32BE(group, 0);
-  frame.writeUInt32BE(id, 4);
-  frame.writeUInt8(KINDS.indexOf(outcome.kind), KIND_AT);
-  frame.writeDoubleBE(appliedIndex, APPLIED_INDEX_AT);
-  if (outcome.kind === 'refused') frame.writeUInt8(REASONS.indexOf(outcome.reason), OUTCOME_HEADER_BYTES);
-  if (outcome.kind !== 'applied') return frame;
-  let at = frame.writeDoubleBE(outcome.firstSeq, OUTCOME_HEADER_BYTES);
-  at = frame.writeUInt32BE(exceptions.length, at);
-  exceptions.forEach((exception, i) => {
-    at = frame.writeUInt32BE(exception.ordinal, at);
-    at = frame.writeUInt8((exception.stored ? STORED : 0) | (exception.reply === undefined ? UNANSWERED : 0), at);
-    at = frame.writeUInt32BE(replies[i]!.length, at);
-    at += replies[i]!.copy(frame, at);
+  const frame = Buffer.alloc(replies.reduce((sum, reply) => sum + EXCEPTION_HEADER_BYTES + reply.length, OUTCOME_BYTES));
+  const writer = new FrameWriter(frame).u32(group).u32(id).u8(KINDS.indexOf(outcome.kind)).f64(appliedIndex);
+  if (outcome.kind === 'refused') writer.u8(REASONS.indexOf(outcome.reason));
+  if (outcome.kind === 'applied') writer.f64(outcome.firstSeq).u32(exceptions.length);
+  exceptions.forEach(({ ordinal, stored, reply }, i) => {
+    const flags = (stored ? STORED : 0) | (reply === undefined ? UNANSWERED : 0);
+    writer.u32(ordinal).u8(flags).u32(replies[i]!.length).bytes(replies[i]!);
   });
   return frame;
 }
 
 /** Returns undefined if the frame is not an outcome. */
 export function decodeOutcome(frame: Buffer): OutcomeFrame | undefined {
-  if (frame.length < OUTCOME_HEADER_BYTES + APPLIED_HEADER_BYTES) return undefined;
-  const header = {
-    group: frame.readUInt32BE(0) as GroupId,
-    id: frame.readUInt32BE(4),
-    appliedIndex: frame.readDoubleBE(APPLIED_INDEX_AT) as LogIndex,
-  };
-  const kind = KINDS[frame.readUInt8(KIND_AT)];
-  if (kind === undefined) return undefined;
+  if (frame.length < OUTCOME_BYTES) return undefined;
+  const reader = new FrameReader(frame);
+  const group = reader.u32() as GroupId;
+  const id = reader.u32();
+  const kind = KINDS[reader.u8()];
+  const appliedIndex = reader.f64() as LogIndex;
+  const outcome = kind && readOutcome(reader, kind);
+  return outcome === undefined || reader.isCut ? undefined : { group, id, appliedIndex, outcome };
+}
+
+function readOutcome(reader: FrameReader, kind: SubmissionOutcome['kind']): SubmissionOutcome | undefined {
   switch (kind) {
     case 'unknown':
-      return { ...header, outcome: { kind: 'unknown' } };
+      return { kind };
     case 'refused': {
-      const reason = REASONS[frame.readUInt8(OUTCOME_HEADER_BYTES)];
-      return reason === undefined ? undefined : { ...header, outcome: { kind: 'refused', reason } };
+      const reason = REASONS[reader.u8()];
+      return reason && { kind, reason };
     }
-    case 'applied': {
-      const firstSeq = frame.readDoubleBE(OUTCOME_HEADER_BYTES) as Seq;
-      const exceptions = decodeExceptions(frame, OUTCOME_HEADER_BYTES + 8);
-      return exceptions && { ...header, outcome: { kind: 'applied', firstSeq, exceptions } };
-    }
+    case 'applied':
+      return { kind, firstSeq: reader.f64() as Seq, exceptions: readExceptions(reader) };
   }
 }
 
-function decodeExceptions(frame: Buffer, start: number): SubmissionException[] | undefined {
-  const count = frame.readUInt32BE(start);
+function readExceptions(reader: FrameReader): SubmissionException[] {
   const exceptions: SubmissionException[] = [];
-  let at = start + 4;
-  for (let i = 0; i < count; i++) {
-    if (at + EXCEPTION_HEADER_BYTES > frame.length) return undefined;
-    const end = at + EXCEPTION_HEADER_BYTES + frame.readUInt32BE(at + 5);
-    if (end > frame.length) return undefined;
-    const flags = frame.readUInt8(at + 4);
-    const text = frame.toString('utf8', at + EXCEPTION_HEADER_BYTES, end);
-    const reply = (flags & UNANSWERED) === 0 ? text : undefined;
-    exceptions.push({ ordinal: frame.readUInt32BE(at), stored: (flags & STORED) !== 0, reply });
-    at = end;
+  for (let left = reader.u32(); left > 0 && !reader.isCut; left--) {
+    const ordinal = reader.u32();
+    const flags = reader.u8();
+    const text = reader.text(reader.u32());
+    exceptions.push({ ordinal, stored: (flags & STORED) !== 0, reply: (flags & UNANSWERED) === 0 ? text : undefined });
   }
   return exceptions;
 }

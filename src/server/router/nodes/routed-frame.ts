@@ -122,7 +122,7 @@ export class FrameBuilder {
 }
 
 /** Reads the messages in a frame. It comes from another server, so every length is checked against the frame's end. */
-export class FrameReader {
+export class RoutedFrameReader {
   /** The current frame and message, as the receiver sees them. */
   account = '';
   subjectStart = 0;

@@ -4,6 +4,7 @@
  */
 import { CONSUMER_EXISTS } from '../../../../base/api-errors.ts';
 import { NoRoomError, UnavailableError } from '../../../../base/errors.ts';
+import { FrameReader, FrameWriter } from '../../../../base/frame-fields.ts';
 import type { ClusterNode, StreamAssignment } from '../../../../cluster/index.ts';
 import type { GroupId } from '../../../../raft/index.ts';
 import { readArchivedConsumer, type ApiBackend } from '../../../api/index.ts';
@@ -19,8 +20,6 @@ const PATIENCE_MS = 15_000;
 
 const PART_MESSAGES = 1;
 const PART_CONSUMER = 2;
-/** `u8 part | f64 group | u16 name length | name | body`. */
-const FRAME_HEADER_BYTES = 11;
 const DONE = Buffer.from('+');
 /** This node can't answer, but another one may. */
 const RETRY = Buffer.from('?');
@@ -98,27 +97,15 @@ export class RestoreTarget {
   }
 }
 
+/** `u8 part | f64 group | u16 name length | name | body`. */
 function encodePart(group: GroupId, { consumer, body }: ArchivePart): Buffer {
   const name = Buffer.from(consumer);
-  const header = Buffer.allocUnsafe(FRAME_HEADER_BYTES);
-  header.writeUInt8(consumer === '' ? PART_MESSAGES : PART_CONSUMER, 0);
-  header.writeDoubleBE(group, 1);
-  header.writeUInt16BE(name.length, 9);
-  return Buffer.concat([header, name, body]);
+  const kind = consumer === '' ? PART_MESSAGES : PART_CONSUMER;
+  return new FrameWriter().u8(kind).f64(group).u16(name.length).finish([name, body]);
 }
 
 /** Decodes the result of `encodePart` from a node of the same cluster. */
-function decodePart(frame: Buffer): {
-  readonly kind: number;
-  readonly group: GroupId;
-  readonly name: string;
-  readonly body: Buffer;
-} {
-  const nameEnd = FRAME_HEADER_BYTES + frame.readUInt16BE(9);
-  return {
-    kind: frame.readUInt8(0),
-    group: frame.readDoubleBE(1) as GroupId,
-    name: frame.toString('utf8', FRAME_HEADER_BYTES, nameEnd),
-    body: frame.subarray(nameEnd),
-  };
+function decodePart(frame: Buffer): { kind: number; group: GroupId; name: string; body: Buffer } {
+  const reader = new FrameReader(frame);
+  return { kind: reader.u8(), group: reader.f64() as GroupId, name: reader.text(reader.u16()), body: reader.rest() };
 }
