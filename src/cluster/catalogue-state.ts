@@ -3,12 +3,11 @@
  * them. Deterministic: it uses no clock, no randomness, and no node's own view of which nodes are online.
  */
 import type { NodeId, TimestampUs } from '../base/brand.ts';
-import type { JsonObject } from '../base/json-fields.ts';
 import { lowerBound } from '../base/lower-bound.ts';
 import type { GroupId } from '../raft/index.ts';
 import { META_GROUP } from '../raft/index.ts';
 import { StreamSubjects } from './stream-subjects.ts';
-import type { Catalogue, CatalogueListener, CatalogueResult, StreamAssignment } from './types.ts';
+import type { Catalogue, CatalogueConfig, CatalogueListener, CatalogueResult, StreamAssignment } from './types.ts';
 
 /** One decided change, as stored in a log entry. The leader has made all choices in it. */
 export type CatalogueRecord =
@@ -17,7 +16,7 @@ export type CatalogueRecord =
       readonly op: 'update';
       readonly account: string;
       readonly name: string;
-      readonly config: JsonObject;
+      readonly config: CatalogueConfig;
       /** Default: the members don't change. */
       readonly members?: readonly NodeId[];
       /** The leader's time. */
@@ -74,7 +73,7 @@ export class Load {
     }
     this.#led.set(assignment.firstLeader, this.led(assignment.firstLeader) + change);
     const { storage, members, config } = assignment;
-    const maxBytes = Number(config['maxBytes'] ?? 0);
+    const maxBytes = config.maxBytes ?? 0;
     if (maxBytes <= 0) return;
     for (const node of members) {
       this.#reserved[storage].set(node, this.reservedBytes(node, storage) + change * maxBytes);
@@ -282,7 +281,7 @@ function isSame(a: StreamAssignment, b: StreamAssignment): boolean {
 
 export function updated(
   existing: StreamAssignment,
-  change: { readonly config: JsonObject; readonly members?: readonly NodeId[]; readonly atUs: TimestampUs },
+  change: { readonly config: CatalogueConfig; readonly members?: readonly NodeId[]; readonly atUs: TimestampUs },
 ): StreamAssignment {
   const { members = existing.members, config } = change;
   const next = {

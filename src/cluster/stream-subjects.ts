@@ -26,5 +26,5 @@ export class StreamSubjects {
 
 /** Returns the subjects in a stream's configuration. A mirror has none. */
 export function subjectsOf({ config }: Pick<StreamAssignment, 'config'>): readonly string[] {
-  return (config['subjects'] as readonly string[] | undefined) ?? NO_SUBJECTS;
+  return config.subjects ?? NO_SUBJECTS;
 }

@@ -1,11 +1,10 @@
 /**
  * Owns the types that the cluster shares with its users: nodes, the catalogue of streams, and the links between nodes.
- * The cluster doesn't know what a stream is: configurations are opaque JSON here, and state machines come from the
+ * The cluster doesn't know what a stream is: it reads little of a configuration, and state machines come from the
  * caller.
  */
 import type { NodeId, TimestampUs } from '../base/brand.ts';
 import type { MemoryPressure } from '../base/memory-pressure.ts';
-import type { JsonObject } from '../base/json-fields.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
 
 export interface NodeInfo {
@@ -35,11 +34,17 @@ export interface NodeInfo {
   readonly limits?: { readonly file: number | undefined; readonly memory: number | undefined };
 }
 
+/** The members of a stream's configuration that the cluster reads. It stores all other members unseen, as JSON. */
+export interface CatalogueConfig {
+  readonly subjects?: readonly string[];
+  readonly maxBytes?: number;
+}
+
 /** A change of members in progress. It is complete when the group has committed exactly the new members. */
 export interface Reconfiguration {
   readonly startedUs: TimestampUs;
   /** The stream's state before the change, which is restored if the change is cancelled. */
-  readonly origin: { readonly members: readonly NodeId[]; readonly config: JsonObject };
+  readonly origin: { readonly members: readonly NodeId[]; readonly config: CatalogueConfig };
   /** All nodes that may hold a replica until then, sorted. */
   readonly holders: readonly NodeId[];
 }
@@ -59,9 +64,9 @@ export interface StreamAssignment {
   readonly generation: number;
   readonly firstLeader: NodeId;
   /** The stream's configuration with defaults filled in, as plain data. */
-  readonly config: JsonObject;
+  readonly config: CatalogueConfig;
   /** The configuration with which the group's log starts, on every replica. Missing if it never changed. */
-  readonly firstConfig?: JsonObject | undefined;
+  readonly firstConfig?: CatalogueConfig | undefined;
   /** Increases with each change of `config` or `members`. */
   readonly revision: number;
   readonly createdUs: TimestampUs;
@@ -94,7 +99,7 @@ export type CatalogueChange =
       readonly kind: 'createStream';
       readonly account: string;
       readonly name: string;
-      readonly config: JsonObject;
+      readonly config: CatalogueConfig;
       readonly storage: 'file' | 'memory';
       readonly replicas: number;
       readonly maxBytes?: number;
@@ -104,7 +109,7 @@ export type CatalogueChange =
       readonly kind: 'updateStream';
       readonly account: string;
       readonly name: string;
-      readonly config: JsonObject;
+      readonly config: CatalogueConfig;
       /** Default: the members don't change. */
       readonly members?: readonly NodeId[];
       readonly expectedRevision: number;

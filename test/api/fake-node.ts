@@ -24,7 +24,7 @@ import type {
   LocalStream,
   ServerLimits,
 } from '../../src/server/api/index.ts';
-import { overlapWith, type StreamConfig, type StreamInstance, type StreamState } from '../../src/stream/index.ts';
+import { overlapWith, type StreamInstance, type StreamState } from '../../src/stream/index.ts';
 
 export const UNLIMITED: AccountLimits = {
   maxMemoryBytes: -1,
@@ -82,10 +82,10 @@ export class FakeCluster {
   }
 
   create(change: Extract<CatalogueChange, { kind: 'createStream' }>): CatalogueResult {
-    const overlaps = overlapWith(change.config as unknown as StreamConfig);
+    const overlaps = overlapWith(assignedConfig(change));
     const conflict = [...this.assignments.values()].find(
       ({ account, name, config }) =>
-        account === change.account && (name === change.name || overlaps(config as unknown as StreamConfig)),
+        account === change.account && (name === change.name || overlaps(assignedConfig({ config }))),
     );
     if (conflict !== undefined) return { kind: 'conflict', existing: conflict };
     const members = [...this.nodes.keys()].slice(0, change.replicas);
@@ -150,7 +150,7 @@ export class FakeNode implements ApiBackend {
       reservedBytes: (node, storage) =>
         [...assignments.values()]
           .filter((assignment) => assignment.storage === storage && assignment.members.includes(node))
-          .reduce((sum, { config }) => sum + Math.max(0, (config as unknown as StreamConfig).maxBytes), 0),
+          .reduce((sum, { config }) => sum + Math.max(0, assignedConfig({ config }).maxBytes), 0),
       accounts: () => [...new Set([...assignments.values()].map(({ account }) => account))],
       nodes: () => [...this.#cluster.nodes.keys()],
       wasRemoved: () => false,
@@ -333,7 +333,7 @@ export class FakeNode implements ApiBackend {
           catchingUp: false,
         })),
     };
-    const config = assignment.config as unknown as StreamConfig;
+    const config = assignedConfig(assignment);
     return {
       config,
       status,

@@ -34,8 +34,8 @@ export function streamInfoJson(
 }
 
 /** Returns the configuration of a stream in the catalogue. Only the API stores it there, so it always has this type. */
-export function assignedConfig(assignment: StreamAssignment): StreamConfig {
-  return assignment.config as unknown as StreamConfig;
+export function assignedConfig({ config }: Pick<StreamAssignment, 'config'>): StreamConfig {
+  return config as StreamConfig;
 }
 
 /** A replica's view of its group. */
@@ -113,7 +113,7 @@ function isCurrentHere({ role, current, lastApplied, commitIndex }: GroupStatus)
 function desiredJson(backend: ApiBackend, assignment: StreamAssignment, status: GroupStatus): object | undefined {
   const { reconfiguration, members } = assignment;
   if (reconfiguration === undefined) return undefined;
-  const { numReplicas, placement } = reconfiguration.origin.config as unknown as StreamConfig;
+  const { numReplicas, placement } = assignedConfig(reconfiguration.origin);
   return {
     created: formatRfc3339(reconfiguration.startedUs),
     name: backend.clusterName,

@@ -38,7 +38,7 @@ interface ReplicaStanding {
 export function reconfigurationOf(assignment: StreamAssignment): 'none' | 'move' | 'scale' {
   const { reconfiguration } = assignment;
   if (reconfiguration === undefined) return 'none';
-  const { numReplicas } = reconfiguration.origin.config as unknown as StreamConfig;
+  const { numReplicas } = assignedConfig(reconfiguration.origin);
   return numReplicas === assignedConfig(assignment).numReplicas ? 'move' : 'scale';
 }
 

@@ -13,7 +13,6 @@ import {
 } from '../../base/api-errors.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
-import type { StreamConfig } from '../../stream/index.ts';
 import { decodeOptionalBody, failure } from './call.ts';
 import type { Answer, Call, Endpoint } from './call.ts';
 import { list, text } from './decoder.ts';
@@ -122,7 +121,7 @@ async function cancel(call: Call, account: string, name: string): Promise<Answer
     const { origin } = assignment.reconfiguration;
     const gone = origin.members.find((node) => backend.catalogue.wasRemoved(node));
     if (gone !== undefined) return { ok: false, error: noSuitablePeers(`${gone} was removed from the cluster`) };
-    const { numReplicas, placement } = origin.config as unknown as StreamConfig;
+    const { numReplicas, placement } = assignedConfig(origin);
     return reassign(backend, assignment, { ...assignedConfig(assignment), numReplicas, placement }, origin.members);
   });
   return cancelled.ok ? answerWithInfo(call, cancelled.assignment, {}) : failure(cancelled.error);

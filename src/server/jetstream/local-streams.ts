@@ -16,10 +16,10 @@ import {
   type BatchLimits,
   type CreatedStream,
   type StoreGate,
-  type StreamConfig,
   type StreamInstance,
 } from '../../stream/index.ts';
 import { StreamSourcing } from '../../sourcing/index.ts';
+import { assignedConfig } from '../api/index.ts';
 import type { Router } from '../router/types.ts';
 import { newestRulesAreKnown } from './apply-rules.ts';
 import { RouterOutlet } from './consume/consumer-outlet.ts';
@@ -192,7 +192,7 @@ export class LocalStreams {
     const { instance, machine }: CreatedStream = createStream({
       account: assignment.account,
       // Not the current configuration: the log starts with the first one, and contains all later changes.
-      config: (assignment.firstConfig ?? assignment.config) as unknown as StreamConfig,
+      config: assignedConfig({ config: assignment.firstConfig ?? assignment.config }),
       revision: FIRST_REVISION,
       createdUs: assignment.createdUs,
       domain,
@@ -282,10 +282,10 @@ export class LocalStreams {
   #configureIfOutdated(group: GroupId): void {
     const local = this.#open.get(group);
     if (local === undefined || !local.instance.status.ready) return;
-    const { config, revision } = local.assignment;
+    const { revision } = local.assignment;
     if (local.instance.configRevision >= revision) return;
     local.instance
-      .execute({ op: 'configure', config: config as unknown as StreamConfig, revision })
+      .execute({ op: 'configure', config: assignedConfig(local.assignment), revision })
       .then(() => {
         this.#wake(group);
       })

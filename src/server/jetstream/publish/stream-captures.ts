@@ -7,6 +7,7 @@ import { waitAtMost, type Runtime } from '../../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { StreamConfig } from '../../../stream/index.ts';
+import { assignedConfig } from '../../api/index.ts';
 import type { RefusalCounts } from '../../client/refusal-counts.ts';
 import type { Router } from '../../router/types.ts';
 import type { LeaderRoute } from '../leader-route.ts';
@@ -87,7 +88,7 @@ export class StreamCaptures {
   }
 
   #update(assignment: StreamAssignment): void {
-    const config = assignment.config as unknown as StreamConfig;
+    const config = assignedConfig(assignment);
     const capture = this.#captures.get(assignment.group);
     if (capture === undefined) {
       this.#add(assignment, config);
@@ -123,7 +124,7 @@ export class StreamCaptures {
   }
 
   #subjectsOf({ account, config }: StreamAssignment): readonly string[] {
-    return this.#hasJetStream(account) ? capturedSubjects(config as unknown as StreamConfig) : [];
+    return this.#hasJetStream(account) ? capturedSubjects(assignedConfig({ config })) : [];
   }
 
   #withdraw(group: GroupId): void {

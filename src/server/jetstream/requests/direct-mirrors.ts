@@ -8,6 +8,7 @@
  */
 import type { Catalogue, ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
 import type { StreamConfig, StreamInstance, StreamSource } from '../../../stream/index.ts';
+import { assignedConfig } from '../../api/index.ts';
 import type { LocalStream, LocalStreams } from '../local-streams.ts';
 
 const NO_MIRRORS: readonly StreamAssignment[] = [];
@@ -45,7 +46,7 @@ export class DirectMirrors {
   of(account: string, origin: string): readonly StreamAssignment[] {
     const mirrors = this.#all(account, origin);
     const assignment = mirrors.length === 0 ? undefined : this.#catalogue.stream(account, origin);
-    return assignment !== undefined && configOf(assignment).linearizableReads === true ? NO_MIRRORS : mirrors;
+    return assignment !== undefined && assignedConfig(assignment).linearizableReads === true ? NO_MIRRORS : mirrors;
   }
 
   #all(account: string, origin: string): readonly StreamAssignment[] {
@@ -72,12 +73,12 @@ export class DirectMirrors {
 
   #originAnswers(account: string, origin: string): boolean {
     const assignment = this.#catalogue.stream(account, origin);
-    if (assignment === undefined || !configOf(assignment).allowDirect) return false;
+    if (assignment === undefined || !assignedConfig(assignment).allowDirect) return false;
     return this.#cluster.nodes().some(({ node, up }) => up && assignment.members.includes(node));
   }
 
   #add(assignment: StreamAssignment): void {
-    const origin = originOf(configOf(assignment));
+    const origin = originOf(assignedConfig(assignment));
     if (origin === undefined) return;
     const { account } = assignment;
     const origins = this.#byOrigin.get(account) ?? new Map<string, readonly StreamAssignment[]>();
@@ -85,7 +86,7 @@ export class DirectMirrors {
   }
 
   #remove(assignment: StreamAssignment): void {
-    const origin = originOf(configOf(assignment));
+    const origin = originOf(assignedConfig(assignment));
     const origins = this.#byOrigin.get(assignment.account);
     if (origin === undefined || origins === undefined) return;
     const others = this.#all(assignment.account, origin).filter(({ group }) => group !== assignment.group);
@@ -93,10 +94,6 @@ export class DirectMirrors {
     else origins.delete(origin);
     if (origins.size === 0) this.#byOrigin.delete(assignment.account);
   }
-}
-
-function configOf({ config }: StreamAssignment): StreamConfig {
-  return config as unknown as StreamConfig;
 }
 
 /** Returns the stream for which a mirror answers direct gets. Undefined: for none. */
