@@ -59,6 +59,7 @@ export function stream(name: string, more: Partial<StreamFacts> = {}): StreamFac
     firstSeq: 1,
     lastSeq: 5,
     consumerCount: 1,
+    maxBytes: 0,
     info: () => ({
       created: '2026-01-01T00:00:00Z',
       config: { name, max_bytes: -1 },

@@ -1,4 +1,5 @@
 /** Owns the document `/jsz`: JetStream's usage, and on request accounts, streams and consumers. */
+import { sumByStorage } from '../jetstream/stream-summary.ts';
 import { accountTitle } from './account-titles.ts';
 import { LazyList } from './document-text.ts';
 import { formatTime } from './format.ts';
@@ -143,13 +144,12 @@ function accountDetail(
   detail: Detail,
 ) {
   const own = streams.filter((stream) => stream.account === name).toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const stored = (storage: 'file' | 'memory'): number =>
-    own.reduce((total, stream) => total + (stream.storage === storage ? stream.bytes : 0), 0);
+  const stored = sumByStorage(own, ({ bytes }) => bytes);
   return {
     name: title,
     id: name,
-    memory: stored('memory'),
-    storage: stored('file'),
+    memory: stored.memory,
+    storage: stored.file,
     // Differs from the reference server, which writes "unlimited" as 2^64-1. Dashboards and clients with fixed integer
     // types can't read that.
     reserved_memory: Math.max(0, bounds.maxMemoryBytes),

@@ -5,6 +5,7 @@
  */
 import type { StoreUsage } from '../../raft/index.ts';
 import type { LoginRefusal, PublishRefusal } from '../client/refusal-counts.ts';
+import type { StreamCounts } from '../jetstream/stream-summary.ts';
 import type { ConnectionFacts } from './connection-facts.ts';
 
 export interface LoadSources {
@@ -85,15 +86,10 @@ export interface StreamLoad {
   readonly replica: ReplicaLoad | undefined;
 }
 
-export interface ReplicaLoad {
+export interface ReplicaLoad extends StreamCounts {
   readonly role: ReplicaRole;
   /** Why the replica is not healthy. Undefined: it is. */
   readonly problem: string | undefined;
-  readonly messages: number;
-  readonly bytes: number;
-  readonly firstSeq: number;
-  readonly lastSeq: number;
-  readonly consumerCount: number;
   /** 0: no limit. */
   readonly maxMessages: number;
   readonly maxBytes: number;

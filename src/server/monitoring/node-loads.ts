@@ -6,6 +6,7 @@ import type { ConsumerInfo } from '../../consumer/index.ts';
 import type { GroupId, GroupStatus, Role } from '../../raft/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
+import { summaryOf } from '../jetstream/stream-summary.ts';
 import { contactProblem, replicaProblem } from './group-contact.ts';
 import { jobLoad } from './job-load.ts';
 import type {
@@ -151,23 +152,22 @@ function streamLoad(
 
 function replicaLoad({ cluster, nowUs }: Surroundings, local: LocalStream, status: GroupStatus): ReplicaLoad {
   const { instance, consumers } = local;
-  const state = instance.state();
-  const { maxMsgs, maxBytes, discard } = instance.config;
-  const leads = status.role === 'leader';
+  const { leads, messages, bytes, firstSeq, lastSeq, consumerCount, maxBytes } = summaryOf(local);
+  const { maxMsgs, discard } = instance.config;
   return {
     role: ROLES[status.role],
     problem: replicaProblem(cluster, status),
-    messages: state.messages,
-    bytes: state.bytes,
-    firstSeq: state.firstSeq,
-    lastSeq: state.lastSeq,
-    consumerCount: state.consumerCount,
+    messages,
+    bytes,
+    firstSeq,
+    lastSeq,
+    consumerCount,
     maxMessages: Math.max(0, maxMsgs),
-    maxBytes: Math.max(0, maxBytes),
+    maxBytes,
     refusesWhenFull: discard === 'new',
     followers: leads && status.peers.length > 0 ? followerLoads(cluster, status) : NO_FOLLOWERS,
     origins: leads ? originLoads(local) : NO_ORIGINS,
-    consumers: state.consumerCount === 0 ? noConsumers : () => consumerLoads(consumers, nowUs()),
+    consumers: consumerCount === 0 ? noConsumers : () => consumerLoads(consumers, nowUs()),
   };
 }
 

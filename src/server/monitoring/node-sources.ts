@@ -9,6 +9,7 @@ import type { ClusterOptions, ServerOptions } from '../config/index.ts';
 import { GLOBAL_ACCOUNT } from '../config/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
+import { summaryOf, sumByStorage } from '../jetstream/stream-summary.ts';
 import { connectionFacts, connectionSubscriptions, openConnection } from './connection-facts.ts';
 import { contactProblem, HEALTHY_LAG, replicaProblem } from './group-contact.ts';
 import { consumerDocument, streamDocument } from './info-documents.ts';
@@ -235,27 +236,18 @@ function jetStreamFacts(parts: NodeParts): JetStreamFacts | undefined {
   const { jetStream: configured, cluster: clusterOptions } = parts.options();
   const { budget } = parts;
   if (budget === undefined || configured === undefined) return undefined;
-  const usage = { memory: 0, file: 0, reservedMemory: 0, reservedFile: 0 };
-  for (const { instance } of running?.service.streams.all() ?? []) {
-    const { storage, maxBytes } = instance.config;
-    const { bytes } = instance.state();
-    if (storage === 'memory') {
-      usage.memory += bytes;
-      usage.reservedMemory += Math.max(0, maxBytes);
-    } else {
-      usage.file += bytes;
-      usage.reservedFile += Math.max(0, maxBytes);
-    }
-  }
+  const streams = Array.from(running?.service.streams.all() ?? [], summaryOf);
+  const used = sumByStorage(streams, ({ bytes }) => bytes);
+  const reserved = sumByStorage(streams, ({ maxBytes }) => maxBytes);
   const { total, errors, inflight } = running?.service.api.totals() ?? NO_CALLS;
   return {
     storeDir: configured.storeDir,
     maxMemoryBytes: budget.maxMemoryBytes,
     maxFileBytes: budget.maxFileBytes,
-    usedMemoryBytes: usage.memory,
-    usedFileBytes: usage.file,
-    reservedMemoryBytes: usage.reservedMemory,
-    reservedFileBytes: usage.reservedFile,
+    usedMemoryBytes: used.memory,
+    usedFileBytes: used.file,
+    reservedMemoryBytes: reserved.memory,
+    reservedFileBytes: reserved.file,
     apiLevel: API_LEVEL,
     apiTotal: total,
     apiErrors: errors,
@@ -323,20 +315,11 @@ function replicaFacts(cluster: ClusterNode, status: GroupStatus, node: string): 
 }
 
 function streamFacts(running: RunningJetStream, local: LocalStream): StreamFacts {
-  const { assignment, instance, consumers } = local;
-  const state = instance.state();
+  const { assignment, consumers } = local;
   return {
-    account: assignment.account,
-    name: assignment.name,
+    ...summaryOf(local),
     groupName: assignment.groupName,
-    storage: assignment.storage,
     replicated: assignment.members.length > 1,
-    leads: instance.status.role === 'leader',
-    messages: state.messages,
-    bytes: state.bytes,
-    firstSeq: state.firstSeq,
-    lastSeq: state.lastSeq,
-    consumerCount: consumers.consumerCount(),
     info: () => streamDocument(running, local),
     *consumers() {
       for (const name of consumers.names()) {

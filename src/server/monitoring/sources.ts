@@ -5,6 +5,7 @@
 import type { AccountOptions, ServerOptions } from '../config/index.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { MemoryPressure } from '../../base/memory-pressure.ts';
+import type { StreamSummary } from '../jetstream/stream-summary.ts';
 import type { ConnectionFacts, SubscriptionFacts } from './connection-facts.ts';
 import type { LoadSources } from './loads.ts';
 
@@ -198,19 +199,9 @@ export interface ReplicaFacts {
   readonly lag: number;
 }
 
-export interface StreamFacts {
-  readonly account: string;
-  readonly name: string;
+export interface StreamFacts extends StreamSummary {
   readonly groupName: string;
-  readonly storage: 'file' | 'memory';
   readonly replicated: boolean;
-  /** Whether this server is the stream's leader. */
-  readonly leads: boolean;
-  readonly messages: number;
-  readonly bytes: number;
-  readonly firstSeq: number;
-  readonly lastSeq: number;
-  readonly consumerCount: number;
   /** Returns `{ created, config, state, cluster, mirror?, sources? }` as in `STREAM.INFO`. */
   info(): WireObject;
   /**

@@ -8,6 +8,7 @@ import type { ClusterNode } from '../../../cluster/index.ts';
 import { META_GROUP } from '../../../raft/index.ts';
 import type { ServerLimits } from '../../api/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
+import { summaryOf, sumByStorage } from '../stream-summary.ts';
 import type { Storage } from './store-ledger.ts';
 
 const LOOK_MS = 2_000;
@@ -59,7 +60,9 @@ export class NodeSpace {
     this.#wasLow = isLow;
     const meta = cluster.host.group(META_GROUP);
     if (isLow && meta?.status.role === 'leader') void meta.transferLeadership();
-    const taken = this.#taken();
+    // A stream takes what it stores or what it reserves, whichever is more.
+    const streams = Array.from(this.#options.streams.all(), summaryOf);
+    const taken = sumByStorage(streams, ({ bytes, maxBytes }) => Math.max(bytes, maxBytes));
     const fileBytes = isLow ? 0 : Math.max(0, maxFileBytes - taken.file);
     const memoryBytes = Math.max(0, maxMemoryBytes - taken.memory);
     const [filesFull, memoryFull] = [isFull('file'), isFull('memory')];
@@ -79,15 +82,5 @@ export class NodeSpace {
       fileLimitBytes: maxFileBytes,
       memoryLimitBytes: maxMemoryBytes,
     });
-  }
-
-  /** For each stream on this node, what it stores or what it may reserve, whichever is more. */
-  #taken(): { readonly file: number; readonly memory: number } {
-    const taken = { file: 0, memory: 0 };
-    for (const { instance } of this.#options.streams.all()) {
-      const { storage, maxBytes } = instance.config;
-      taken[storage] += Math.max(maxBytes, instance.state().bytes);
-    }
-    return taken;
   }
 }

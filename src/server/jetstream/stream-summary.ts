@@ -1,0 +1,38 @@
+/** Owns the summary of a replica on this node, from which monitoring, usage and free space take their figures. */
+import type { LocalStream } from './local-streams.ts';
+
+export interface StreamCounts {
+  readonly messages: number;
+  readonly bytes: number;
+  readonly firstSeq: number;
+  readonly lastSeq: number;
+  readonly consumerCount: number;
+}
+
+export interface StreamSummary extends StreamCounts {
+  readonly account: string;
+  readonly name: string;
+  readonly storage: 'file' | 'memory';
+  /** Whether this node is the stream's leader. */
+  readonly leads: boolean;
+  /** The limit of bytes, which the stream reserves on this node. 0: no limit. */
+  readonly maxBytes: number;
+}
+
+export function summaryOf({ assignment, instance }: LocalStream): StreamSummary {
+  const { account, name, storage } = assignment;
+  const { messages, bytes, firstSeq, lastSeq, consumerCount } = instance.state();
+  const leads = instance.status.role === 'leader';
+  const maxBytes = Math.max(0, instance.config.maxBytes);
+  return { account, name, storage, leads, messages, bytes, firstSeq, lastSeq, consumerCount, maxBytes };
+}
+
+/** Adds up a figure of the streams, for each kind of storage. */
+export function sumByStorage(
+  streams: readonly StreamSummary[],
+  figure: (stream: StreamSummary) => number,
+): Record<StreamSummary['storage'], number> {
+  const sums = { file: 0, memory: 0 };
+  for (const stream of streams) sums[stream.storage] += figure(stream);
+  return sums;
+}
