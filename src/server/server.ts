@@ -347,7 +347,7 @@ export class Server {
       systemAccount: this.#state.options.security.systemAccount,
       running: () => {
         const node = this.#node;
-        return node && { cluster: node.cluster, rescue: node.service.rescue, balancer: node.service.balancer };
+        return node && { cluster: node.cluster, rescue: node.service.rescue, balancer: node.service.holder.balancer };
       },
       drain: () => {
         if (!this.#state.lameDuck) void this.lameDuck().then(this.#parts.drained);
@@ -413,7 +413,7 @@ export class Server {
   }
 
   async #transferLeaderships(): Promise<void> {
-    this.#node?.service.balancer.declineLeaderships();
+    this.#node?.service.holder.balancer.declineLeaderships();
     const groups = [...(this.#cluster?.host.groups() ?? [])].filter(({ status }) => status.role === 'leader');
     await Promise.all(groups.map((group) => group.transferLeadership()));
   }
@@ -430,11 +430,11 @@ export class Server {
     this.#routeWatch?.stop();
     this.#console.stop();
     this.#logins.operator?.stop();
-    await node?.service.publishesAnswered();
+    await node?.service.requests.publishesAnswered();
     node?.service.stop();
     await this.#frontEnd.closeOnceAnswered();
     this.#webSocket?.close();
-    await node?.service.publishesAnswered();
+    await node?.service.requests.publishesAnswered();
     await node?.service.acksRecorded();
     await this.#routing.router.lateReplies?.settled();
     this.#leafNodes?.close();

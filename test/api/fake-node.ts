@@ -18,7 +18,7 @@ import type { GroupId, GroupStatus, LogIndex, Term } from '../../src/raft/index.
 import { Api } from '../../src/server/api/index.ts';
 import type {
   AccountLimits,
-  ApiBackend,
+  ApiBackend, ApiReplicas,
   ApiRequest,
   JsonResponse,
   LocalStream,
@@ -108,7 +108,8 @@ export class FakeCluster {
   }
 }
 
-export class FakeNode implements ApiBackend {
+export class FakeNode implements ApiBackend, ApiReplicas {
+  readonly replicas: ApiReplicas = this;
   readonly runtime = new SystemRuntime();
   readonly clusterName = 'C';
   readonly serverVersion = '1.2.3';

@@ -19,7 +19,9 @@ function threeNodes() {
       onTraffic: (_kind: number, listener: Listener) => listeners.set(node, listener),
       send: (to: string, _kind: number, frame: Buffer) => listeners.get(to)?.(node, frame),
     } as unknown as ClusterNode;
-    return new AwaitedStreams(cluster, clock as unknown as Runtime, (group) => preferred.push(`${node} ${group}`));
+    const awaited = new AwaitedStreams(cluster, clock as unknown as Runtime);
+    awaited.onAwaited((group) => preferred.push(`${node} ${group}`));
+    return awaited;
   });
   return { awaited: first!, clock, listeners, preferred };
 }

@@ -21,7 +21,6 @@ class Node {
     this.guard = new MemoryGuard({
       runtime: this.#runtime,
       logger: silentLogger,
-      changed: () => this.changes.push(this.guard.pressure),
       meter: {
         limits: { process: 256 * MIB, heap: 100 * MIB },
         read: () => ({ process: amount('process'), heap: amount('heap') }),
@@ -32,6 +31,7 @@ class Node {
         },
       },
     });
+    this.guard.onChange(() => this.changes.push(this.guard.pressure));
     this.guard.start();
   }
 

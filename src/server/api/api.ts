@@ -97,12 +97,12 @@ export class Api {
   #directGetNode(account: string, name: string, assignment: StreamAssignment | undefined): NodeId | undefined {
     const backend = this.#backend;
     if (assignment !== undefined && hasLinearizableGets(assignment)) return this.#linearizableGetNode(assignment);
-    if (backend.directGetReplica(account, name) !== undefined) return backend.node;
+    if (backend.replicas.directGetReplica(account, name) !== undefined) return backend.node;
     if (assignment !== undefined && answersDirectGets(assignment)) {
       const replica = this.#replicaFor(account, assignment);
       if (replica !== undefined) return replica;
     }
-    for (const mirror of backend.directMirrorsOf(account, name)) {
+    for (const mirror of backend.replicas.directMirrorsOf(account, name)) {
       const replica = this.#replicaFor(account, mirror);
       // A mirror's replica on this node would have been found above if it could answer.
       if (replica !== undefined && replica !== backend.node) return replica;
@@ -115,7 +115,7 @@ export class Api {
     const backend = this.#backend;
     const leader = backend.leaderOf(assignment);
     if (leader === undefined || !backend.isUp(leader)) return undefined;
-    return backend.directGetReplica(assignment.account, assignment.name) === undefined ? leader : backend.node;
+    return backend.replicas.directGetReplica(assignment.account, assignment.name) === undefined ? leader : backend.node;
   }
 
   /**
@@ -126,12 +126,12 @@ export class Api {
     const found = findEndpoint(subject);
     if (found?.endpoint.place !== 'anyReplica') return undefined;
     const assignment = this.#backend.catalogue.stream(account, found.args[0]!);
-    return assignment && !hasLinearizableGets(assignment) ? this.#backend.toldProgress(assignment) : undefined;
+    return assignment && !hasLinearizableGets(assignment) ? this.#backend.replicas.toldProgress(assignment) : undefined;
   }
 
   #replicaFor(account: string, assignment: StreamAssignment | undefined): NodeId | undefined {
     if (assignment === undefined) return undefined;
-    if (this.#backend.localStream(account, assignment.name) !== undefined) return this.#backend.node;
+    if (this.#backend.replicas.localStream(account, assignment.name) !== undefined) return this.#backend.node;
     // Nodes that are joining the group may not have the stream's data yet.
     if (assignment.reconfiguration !== undefined) return this.#backend.leaderOf(assignment);
     const up = assignment.members.filter((member) => member !== this.#backend.node && this.#backend.isUp(member));
@@ -183,10 +183,10 @@ export class Api {
   async #handleOnReplica(endpoint: Exclude<Endpoint, StreamEndpoint>, call: Call): Promise<ApiResponse> {
     if (this.#backend.accountLimits(call.account) === undefined) return NO_RESPONDERS;
     const { notBefore } = call.request;
-    if (notBefore !== undefined && !(await this.#backend.caughtUp(call.account, call.args[0]!, notBefore))) {
+    if (notBefore !== undefined && !(await this.#backend.replicas.caughtUp(call.account, call.args[0]!, notBefore))) {
       return NO_RESPONDERS;
     }
-    const confirming = this.#backend.confirmRead(call.request, call.args[0]!);
+    const confirming = this.#backend.replicas.confirmRead(call.request, call.args[0]!);
     const outcome = confirming && (await confirming);
     if (outcome === 'refused') return NO_RESPONDERS;
     if (outcome === 'noReplica' || this.#isCatchingUp(call.account, call.args[0]!)) return LEADERLESS;
@@ -199,7 +199,7 @@ export class Api {
    */
   #isCatchingUp(account: string, name: string): boolean {
     const { catalogue, node } = this.#backend;
-    if (this.#backend.directGetReplica(account, name) !== undefined) return false;
+    if (this.#backend.replicas.directGetReplica(account, name) !== undefined) return false;
     const assignment = catalogue.stream(account, name);
     return assignment !== undefined && answersDirectGets(assignment) && assignment.members.includes(node);
   }
@@ -227,9 +227,9 @@ export class Api {
     const name = call.args[0]!;
     const assignment = await this.#findStream(call.account, name);
     if (assignment === undefined) return this.#missing();
-    const settling = endpoint.sees && this.#backend.localStream(call.account, name)?.consumers.settled(endpoint.sees);
+    const settling = endpoint.sees && this.#backend.replicas.localStream(call.account, name)?.consumers.settled(endpoint.sees);
     if (settling !== undefined) await settling;
-    const local = this.#backend.localStream(call.account, name);
+    const local = this.#backend.replicas.localStream(call.account, name);
     if (local !== undefined && local.stream.status.role === 'leader' && local.stream.status.ready) {
       const answer = await endpoint.handle({ ...call, ...local, assignment });
       if (answer.kind === 'raw') return answer;

@@ -139,7 +139,32 @@ export interface ApiMemory {
   lend<T>(bytes: number, task: () => Promise<T>): Promise<T> | undefined;
 }
 
+/** The replicas on this node, as far as they may answer calls. */
+export interface ApiReplicas {
+  /** Undefined if this node has no replica, or one that is not up to date yet. */
+  localStream(account: string, name: string): LocalStream | undefined;
+  /**
+   * The replica on this node that answers direct gets for the stream: its own, otherwise one of a mirror; undefined if
+   * there is none.
+   */
+  directGetReplica(account: string, name: string): StreamInstance | undefined;
+  /**
+   * Waits until this node's replica of the stream has applied log entry `index`. Resolves with false after a timeout.
+   */
+  caughtUp(account: string, name: string, index: LogIndex): Promise<boolean>;
+  /**
+   * Makes a direct get at this node's replica linearizable. Undefined: the stream doesn't ask for that, or this node
+   * holds the leader's lease.
+   */
+  confirmRead(request: ApiRequest, name: string): Promise<ReadOutcome> | undefined;
+  /** Index of the latest log entry whose effects clients of this node have seen; 0 if none. */
+  toldProgress(assignment: StreamAssignment): LogIndex;
+  /** Mirrors that may answer direct gets for the stream, on any node. */
+  directMirrorsOf(account: string, name: string): readonly StreamAssignment[];
+}
+
 export interface ApiBackend {
+  readonly replicas: ApiReplicas;
   readonly runtime: Runtime;
   readonly node: NodeId;
   readonly clusterName: string;
@@ -192,26 +217,6 @@ export interface ApiBackend {
   /** Publishes an advisory that a stream was created, changed or deleted. */
   announce(account: string, stream: string, action: StreamAction): void;
 
-  /** Undefined if this node has no replica, or one that is not up to date yet. */
-  localStream(account: string, name: string): LocalStream | undefined;
-  /**
-   * The replica on this node that answers direct gets for the stream: its own, otherwise one of a mirror; undefined if
-   * there is none.
-   */
-  directGetReplica(account: string, name: string): StreamInstance | undefined;
-  /**
-   * Waits until this node's replica of the stream has applied log entry `index`. Resolves with false after a timeout.
-   */
-  caughtUp(account: string, name: string, index: LogIndex): Promise<boolean>;
-  /**
-   * Makes a direct get at this node's replica linearizable. Undefined: the stream doesn't ask for that, or this node
-   * holds the leader's lease.
-   */
-  confirmRead(request: ApiRequest, name: string): Promise<ReadOutcome> | undefined;
-  /** Index of the latest log entry whose effects clients of this node have seen; 0 if none. */
-  toldProgress(assignment: StreamAssignment): LogIndex;
-  /** Mirrors that may answer direct gets for the stream, on any node. */
-  directMirrorsOf(account: string, name: string): readonly StreamAssignment[];
   /** The stream's leader, as far as this node knows. */
   leaderOf(assignment: StreamAssignment): NodeId | undefined;
   /**

@@ -4,11 +4,13 @@
  */
 import type { StreamAssignment } from '../../cluster/index.ts';
 import { consumerReplicas, type ConsumerInfo } from '../../consumer/index.ts';
+import type { GroupStatus } from '../../raft/index.ts';
 import type { ApiBackend } from './backend.ts';
 import {
   assignedConfig,
   clusterInfoJson,
   replicasJson,
+  type NodeView,
   type ReplicaJson,
   type ReplicaView,
 } from './stream-info-json.ts';
@@ -25,7 +27,7 @@ export function consumerClusterJson({ backend, assignment, view }: ConsumerPlace
   const stream = assignedConfig(assignment);
   const count = consumerReplicas(config, stream);
   if (count === 1 || config.direct) return { name: backend.clusterName, leader: view.status.leader };
-  const others = replicasOf({ backend, assignment, view }, count).filter(({ name }) => name !== view.status.leader);
+  const others = replicasOf(backend, assignment, view.status, count).filter(({ name }) => name !== view.status.leader);
   return {
     ...clusterInfoJson(backend, assignment, view),
     raft_group: consumerGroupName(assignment, info),
@@ -41,8 +43,8 @@ export function consumerGroupName(assignment: StreamAssignment, { name, config }
 }
 
 /** The leader and `count - 1` other replicas, sorted by name. */
-export function replicasOf({ backend, assignment, view }: ConsumerPlace, count: number): ReplicaJson[] {
-  const all = replicasJson(backend, assignment, view.status);
-  const others = all.filter(({ name }) => name !== view.status.leader).slice(0, count - 1);
-  return all.filter((replica) => replica.name === view.status.leader || others.includes(replica));
+export function replicasOf(cluster: NodeView, assignment: StreamAssignment, status: GroupStatus, count: number): ReplicaJson[] {
+  const all = replicasJson(cluster, assignment, status);
+  const others = all.filter(({ name }) => name !== status.leader).slice(0, count - 1);
+  return all.filter((replica) => replica.name === status.leader || others.includes(replica));
 }

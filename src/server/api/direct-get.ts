@@ -36,7 +36,7 @@ export const DIRECT_GET_LAST: Endpoint = {
 
 /** `lastBySubject`: subject from the call's own subject. The body must then select nothing. */
 async function answer(call: Call, lastBySubject: string | undefined): Promise<Answer> {
-  const stream = call.backend.directGetReplica(call.account, call.args[0]!);
+  const stream = call.backend.replicas.directGetReplica(call.account, call.args[0]!);
   if (stream === undefined) return { kind: 'raw', response: { kind: 'noResponders' } };
   const level = headerValue(call.request.headers, 'Nats-Required-Api-Level');
   if (level !== undefined && !isSupportedLevel(level)) return raw([LEVEL_REQUIRED]);

@@ -71,24 +71,27 @@ export interface ReplicaJson {
   readonly [member: string]: unknown;
 }
 
+/** The answering node, and its knowledge of the others. */
+export type NodeView = Pick<ApiBackend, 'node' | 'nodes'>;
+
 /** Returns all members of a stream's group, including its leader and members that are still joining, sorted by name. */
-export function replicasJson(backend: ApiBackend, assignment: StreamAssignment, status: GroupStatus): ReplicaJson[] {
-  return peersJson(backend, [...status.voters, ...status.learners, ...assignment.members], status);
+export function replicasJson(cluster: NodeView, assignment: StreamAssignment, status: GroupStatus): ReplicaJson[] {
+  return peersJson(cluster, [...status.voters, ...status.learners, ...assignment.members], status);
 }
 
 /** Returns the state of the given members of a group, sorted by name. */
-export function peersJson(backend: ApiBackend, members: readonly NodeId[], status: GroupStatus): ReplicaJson[] {
-  return [...new Set(members)].sort().map((member) => replicaJson(backend, status, member));
+export function peersJson(cluster: NodeView, members: readonly NodeId[], status: GroupStatus): ReplicaJson[] {
+  return [...new Set(members)].sort().map((member) => replicaJson(cluster, status, member));
 }
 
-function replicaJson(backend: ApiBackend, status: GroupStatus, member: NodeId): ReplicaJson {
+function replicaJson(cluster: NodeView, status: GroupStatus, member: NodeId): ReplicaJson {
   const peer = status.peers.find(({ node }) => node === member);
-  const info = backend.nodes().find(({ node }) => node === member);
+  const info = cluster.nodes().find(({ node }) => node === member);
   const isUp = info?.up === true;
-  const heardMs = peer?.lastContactMs ?? (member === backend.node ? 0 : info?.lastContactMs);
+  const heardMs = peer?.lastContactMs ?? (member === cluster.node ? 0 : info?.lastContactMs);
   return {
     name: member,
-    current: member === backend.node ? isCurrentHere(status) : isUp && isCurrent(peer),
+    current: member === cluster.node ? isCurrentHere(status) : isUp && isCurrent(peer),
     offline: !isUp || undefined,
     active: msToNanos(heardMs ?? 0),
     lag: peer?.lag || undefined,

@@ -50,7 +50,7 @@ export const STREAM_INFO: Endpoint = {
 
   /** Without a leader, any member can answer with its own state. */
   leaderless(call, assignment): Answer {
-    const local = call.backend.localStream(call.account, assignment.name);
+    const local = call.backend.replicas.localStream(call.account, assignment.name);
     if (local === undefined) return failure(JETSTREAM_UNAVAILABLE);
     return success({ ...NO_PAGE, ...streamInfoJson(call.backend, assignment, local, {}) });
   },

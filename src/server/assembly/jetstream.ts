@@ -12,7 +12,8 @@ import type {
   ServerOptions,
   StorageBudget,
 } from '../config/index.ts';
-import { JetStreamService, WHOLE_API } from '../jetstream/jetstream-service.ts';
+import { JetStreamService } from '../jetstream/jetstream-service.ts';
+import { WHOLE_API } from '../jetstream/request-side.ts';
 import { ProcessMemory } from '../jetstream/upkeep/process-memory.ts';
 import type { ServerLogger } from '../logging/log.ts';
 import type { OpenNode } from './node.ts';

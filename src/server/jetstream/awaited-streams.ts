@@ -17,18 +17,21 @@ type Cluster = Pick<ClusterNode, 'node' | 'catalogue' | 'send' | 'onTraffic'>;
 export class AwaitedStreams {
   readonly #cluster: Cluster;
   readonly #runtime: Runtime;
-  readonly #prefer: (group: GroupId) => void;
+  #prefer: ((group: GroupId) => void) | undefined;
   readonly #announced = new Set<GroupId>();
   #announcedSinceMs = -Infinity;
 
-  /** `prefer` is called when a client of any node waits for a stream with a replica on this one. */
-  constructor(cluster: Cluster, runtime: Runtime, prefer: (group: GroupId) => void) {
+  constructor(cluster: Cluster, runtime: Runtime) {
     this.#cluster = cluster;
     this.#runtime = runtime;
-    this.#prefer = prefer;
     cluster.onTraffic(TRAFFIC.awaitedStream, (_from, notice) => {
-      if (notice.length === NOTICE_BYTES) prefer(notice.readUInt32BE(0) as GroupId);
+      if (notice.length === NOTICE_BYTES) this.#prefer?.(notice.readUInt32BE(0) as GroupId);
     });
+  }
+
+  /** `prefer` is called when a client of any node waits for a stream with a replica on this one. */
+  onAwaited(prefer: (group: GroupId) => void): void {
+    this.#prefer = prefer;
   }
 
   /** Call this repeatedly while a client of this node waits for the group's leader. */
@@ -43,7 +46,7 @@ export class AwaitedStreams {
     const notice = Buffer.allocUnsafe(NOTICE_BYTES);
     notice.writeUInt32BE(group);
     for (const member of this.#cluster.catalogue.streamOfGroup(group)?.members ?? []) {
-      if (member === this.#cluster.node) this.#prefer(group);
+      if (member === this.#cluster.node) this.#prefer?.(group);
       else this.#cluster.send(member, TRAFFIC.awaitedStream, notice);
     }
   }

@@ -11,7 +11,7 @@ export function streamDocument({ service }: RunningJetStream, local: LocalStream
   const { assignment, instance, consumers, sourcing, leaderSinceUs } = local;
   const view = { stream: instance, consumers, origins: () => sourcing.info(), leaderSinceUs };
   return {
-    ...streamInfoJson(service.backend, assignment, view, {}),
+    ...streamInfoJson(service.requests.backend, assignment, view, {}),
     name: assignment.name,
     created: formatRfc3339(assignment.createdUs),
   };

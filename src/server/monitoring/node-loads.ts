@@ -55,14 +55,14 @@ export function createLoadSources(parts: NodeParts): LoadSources {
         disk: storage.space,
         usage: () => cluster.host.usage(),
         limitBytes: { file: budget.maxFileBytes, memory: budget.maxMemoryBytes },
-        isFull: { file: service.isFull('file'), memory: service.isFull('memory') },
+        isFull: { file: service.holder.limits.isFull('file'), memory: service.holder.limits.isFull('memory') },
       };
     },
     memory: () => {
-      const guard = running()?.service.memory;
+      const guard = running()?.service.holder.memory;
       return guard && { used: guard.used(), limits: guard.limits };
     },
-    accountQuotas: () => [...(running()?.service.accountUsage() ?? [])],
+    accountQuotas: () => [...(running()?.service.holder.quotas.usage() ?? [])],
     nodes: () => {
       const cluster = running()?.cluster;
       if (cluster?.clustered !== true) return [];
@@ -81,9 +81,9 @@ export function createLoadSources(parts: NodeParts): LoadSources {
       const role = running()?.cluster.metaStatus()?.role;
       return role && ROLES[role];
     },
-    apiCalls: () => running()?.service.api.totals() ?? { total: 0, errors: 0 },
+    apiCalls: () => running()?.service.requests.api.totals() ?? { total: 0, errors: 0 },
     linearizableGets: () =>
-      running()?.service.backend.confirmations.counts ?? { confirmed: 0, refused: 0, questions: 0 },
+      running()?.service.requests.backend.replicas.confirmations.counts ?? { confirmed: 0, refused: 0, questions: 0 },
     streams: () => streamLoads(running(), () => parts.runtime.wallUs()),
     stream: (id) => {
       const jetStream = running();

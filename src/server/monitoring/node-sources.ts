@@ -239,7 +239,7 @@ function jetStreamFacts(parts: NodeParts): JetStreamFacts | undefined {
   const streams = Array.from(running?.service.streams.all() ?? [], summaryOf);
   const used = sumByStorage(streams, ({ bytes }) => bytes);
   const reserved = sumByStorage(streams, ({ maxBytes }) => maxBytes);
-  const { total, errors, inflight } = running?.service.api.totals() ?? NO_CALLS;
+  const { total, errors, inflight } = running?.service.requests.api.totals() ?? NO_CALLS;
   return {
     storeDir: configured.storeDir,
     maxMemoryBytes: budget.maxMemoryBytes,
@@ -254,7 +254,7 @@ function jetStreamFacts(parts: NodeParts): JetStreamFacts | undefined {
     apiInflight: inflight,
     meta: clusterOptions && metaFacts(running?.cluster, clusterOptions),
     apiOf: (account) => {
-      const own = running?.service.api.totals(account) ?? NO_CALLS;
+      const own = running?.service.requests.api.totals(account) ?? NO_CALLS;
       return { total: own.total, errors: own.errors };
     },
     streams: () =>
@@ -382,7 +382,7 @@ function readiness(parts: NodeParts): Readiness {
     missingListeners: missingListeners(parts),
     jetStream: !configured ? 'off' : running === undefined ? 'down' : 'running',
     meta: metaReadiness(running),
-    memoryPressure: running?.service.memory.pressure,
+    memoryPressure: running?.service.holder.memory.pressure,
     assets: () => (running === undefined ? [] : assetReadiness(running)),
   };
 }

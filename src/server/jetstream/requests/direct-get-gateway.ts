@@ -41,12 +41,12 @@ export class DirectGetGateway {
     const nameEnd = endOfName(request);
     if (backend.accountLimits(account) === undefined || !isSimple(request, nameEnd)) return false;
     const name = nameOf(request, nameEnd);
-    const stream = backend.currentReplica(account, name);
+    const stream = backend.replicas.currentReplica(account, name);
     if (stream !== undefined) return this.#answerFrom(stream, request, nameEnd, account);
-    const local = backend.linearizableReplica(account, name);
+    const local = backend.replicas.linearizableReplica(account, name);
     if (local?.instance.hasReadLease() === true) return this.#answerFrom(local.instance, request, nameEnd, account);
     if (local !== undefined) {
-      backend.confirmations.add(local.assignment.group, new WaitingGet(request, publisher, this.#settle));
+      backend.replicas.confirmations.add(local.assignment.group, new WaitingGet(request, publisher, this.#settle));
       return true;
     }
     const assignment = backend.catalogue.stream(account, name);
@@ -66,7 +66,7 @@ export class DirectGetGateway {
     const { account } = publisher;
     const nameEnd = endOfName(get);
     const local =
-      outcome === 'confirmed' ? this.#backend.linearizableReplica(account, nameOf(get, nameEnd)) : undefined;
+      outcome === 'confirmed' ? this.#backend.replicas.linearizableReplica(account, nameOf(get, nameEnd)) : undefined;
     if (local === undefined || !this.#answerFrom(local.instance, get, nameEnd, account)) this.#callApi(get, publisher);
   };
 

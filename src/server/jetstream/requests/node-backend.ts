@@ -12,27 +12,11 @@ import type {
   PlacementWish,
   StreamAssignment,
 } from '../../../cluster/index.ts';
-import { META_GROUP, type GroupId, type LogIndex, type Term } from '../../../raft/index.ts';
-import type { StreamInstance } from '../../../stream/index.ts';
-import type {
-  AccountLimits,
-  AccountUsage,
-  Api,
-  ApiBackend,
-  ApiMemory,
-  ApiRequest,
-  ApiResponse,
-  JsonResponse,
-  LocalStream,
-  ReadOutcome,
-  RestoreRequest,
-  ServerLimits,
-  SnapshotRequest,
-  StreamAction,
-} from '../../api/index.ts';
-import { assignedConfig, sumOfUsage, tierName } from '../../api/index.ts';
+import { META_GROUP, type GroupId, type Term } from '../../../raft/index.ts';
+import type { AccountLimits, AccountUsage, Api, ApiBackend, ApiMemory, ApiRequest, ApiResponse, JsonResponse, LocalStream, RestoreRequest, ServerLimits, SnapshotRequest, StreamAction } from '../../api/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
+import type { ClusterUsage } from '../upkeep/cluster-usage.ts';
 import {
   decodeApiRequest,
   decodeApiResponse,
@@ -41,26 +25,19 @@ import {
   type ApiEnvelope,
 } from './api-frames.ts';
 import { ArchiveService } from './archives/archive-service.ts';
-import { DirectMirrors } from './direct-mirrors.ts';
 import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import { newestRulesAreKnown } from '../apply-rules.ts';
-import type { LocalStream as OpenStream, LocalStreams } from '../local-streams.ts';
-import { ReadConfirmations } from './read-confirmations.ts';
+import type { LocalStreams } from '../local-streams.ts';
 import type { LeaderBalancer } from '../upkeep/leader-balancer.ts';
+import { ReadableReplicas } from './readable-replicas.ts';
 import type { ToldProgress } from './told-progress.ts';
 import { VisibleCatalogue } from './visible-catalogue.ts';
 
 /** Name of the request between nodes. */
 export const API_SERVICE = 'api';
-const USAGE_SERVICE = 'usage';
-const USAGE_TIMEOUT_MS = 2_000;
 /** How long a node waits for a stream to become ready before it reports that it can't answer. */
 const READY_PATIENCE_MS = 1_000;
-/**
- * How long a read waits for a replica that is not up to date: longer than an election, and shorter than clients wait.
- */
-const CATCH_UP_PATIENCE_MS = 4_000;
 
 const NO_ANSWER: ApiResponse = { kind: 'none' };
 
@@ -76,6 +53,7 @@ export interface NodeBackendOptions {
   readonly streams: LocalStreams;
   readonly advisories: Advisories;
   readonly told: ToldProgress;
+  readonly usage: ClusterUsage;
   readonly balancer: LeaderBalancer;
   readonly runtime: Runtime;
   readonly router: Router;
@@ -99,15 +77,14 @@ export class NodeBackend implements ApiBackend {
   readonly serverLimits: ServerLimits;
   readonly memory: ApiMemory;
   readonly catalogue: Catalogue;
-  readonly confirmations: ReadConfirmations;
+  readonly replicas: ReadableReplicas;
   readonly #archives: ArchiveService;
-  readonly #mirrors: DirectMirrors;
   readonly #accounts: ReadonlyMap<string, AccountLimits | undefined>;
   readonly #cluster: ClusterNode;
   readonly #route: LeaderRoute;
   readonly #streams: LocalStreams;
   readonly #advisories: Advisories;
-  readonly #told: ToldProgress;
+  readonly #usage: ClusterUsage;
   readonly #balancer: LeaderBalancer;
   #api: Api | undefined;
 
@@ -124,14 +101,10 @@ export class NodeBackend implements ApiBackend {
     this.#route = options.route;
     this.#streams = options.streams;
     this.#advisories = options.advisories;
-    this.#told = options.told;
+    this.#usage = options.usage;
     this.#balancer = options.balancer;
     this.catalogue = new VisibleCatalogue(options.cluster.catalogue);
-    this.#mirrors = new DirectMirrors({ ...options, catalogue: this.catalogue });
-    this.confirmations = new ReadConfirmations({
-      ...options,
-      replica: (group) => (this.#streams.isReadable(group) ? this.#streams.get(group)?.instance : undefined),
-    });
+    this.replicas = new ReadableReplicas({ ...options, catalogue: this.catalogue });
     this.#archives = new ArchiveService({ ...options, backend: this });
   }
 
@@ -139,17 +112,11 @@ export class NodeBackend implements ApiBackend {
   serve(api: Api): void {
     this.#api = api;
     this.#cluster.serve(API_SERVICE, (_from, body) => this.#answerPeer(api, body));
-    this.#cluster.serve(USAGE_SERVICE, (_from, body) =>
-      Promise.resolve(Buffer.from(JSON.stringify(this.localUsage(body.toString())))),
-    );
   }
 
   /** Call it when the cluster has started. */
   start(): void {
-    this.#mirrors.start();
-    this.#cluster.onCatalogueChange(({ previous, current }) => {
-      if (previous !== undefined && previous.group !== current?.group) this.#told.forget(previous.group);
-    });
+    this.replicas.start();
     this.#archives.start();
   }
 
@@ -178,18 +145,8 @@ export class NodeBackend implements ApiBackend {
     return this.#accounts.get(account);
   }
 
-  async accountUsage(account: string): Promise<AccountUsage> {
-    return sumOfUsage([this.localUsage(account), await this.usageElsewhere(account)]);
-  }
-
-  /** The sum over all other nodes that answer. */
-  async usageElsewhere(account: string): Promise<AccountUsage> {
-    const others = this.#cluster.nodes().filter(({ node, up }) => up && node !== this.node);
-    const answers = others.map(({ node }) =>
-      this.#cluster.request(node, USAGE_SERVICE, Buffer.from(account), USAGE_TIMEOUT_MS),
-    );
-    const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
-    return sumOfUsage(answered.map(({ value }) => JSON.parse(value.toString()) as AccountUsage));
+  accountUsage(account: string): Promise<AccountUsage> {
+    return this.#usage.total(account);
   }
 
   isUp(node: NodeId): boolean {
@@ -236,61 +193,6 @@ export class NodeBackend implements ApiBackend {
 
   announce(account: string, stream: string, action: StreamAction): void {
     this.#advisories.streamAction(account, stream, action);
-  }
-
-  localStream(account: string, name: string): LocalStream | undefined {
-    const local = this.#streams.find(account, name);
-    if (local === undefined || !this.#streams.isReadable(local.assignment.group)) return undefined;
-    const { instance, consumers, sourcing, leaderSinceUs } = local;
-    return { stream: instance, consumers, origins: () => sourcing.info(), leaderSinceUs };
-  }
-
-  directGetReplica(account: string, name: string): StreamInstance | undefined {
-    const own = this.localStream(account, name)?.stream;
-    return own?.config.allowDirect === true ? own : this.#mirrors.local(account, name);
-  }
-
-  /**
-   * A replica on this node that is as recent as anything that clients of this node have seen of the stream; undefined
-   * if there is none, or if the stream has linearizable reads.
-   */
-  currentReplica(account: string, name: string): StreamInstance | undefined {
-    const local = this.#streams.find(account, name);
-    if (local === undefined) return this.#mirrors.local(account, name);
-    const { assignment, instance } = local;
-    const isCurrent = instance.appliedIndex >= this.#told.of(assignment.group);
-    return isCurrent && this.#answersDirectGets(local) && !readsLinearizably(local) ? instance : undefined;
-  }
-
-  /** This node's replica, if it answers direct gets and these must be confirmed first. */
-  linearizableReplica(account: string, name: string): OpenStream | undefined {
-    const local = this.#streams.find(account, name);
-    return local !== undefined && readsLinearizably(local) && this.#answersDirectGets(local) ? local : undefined;
-  }
-
-  #answersDirectGets({ assignment, instance }: OpenStream): boolean {
-    return instance.config.allowDirect && this.#streams.isReadable(assignment.group);
-  }
-
-  confirmRead({ account, headers, body }: ApiRequest, name: string): Promise<ReadOutcome> | undefined {
-    const local = this.linearizableReplica(account, name);
-    if (local === undefined || local.instance.hasReadLease()) return undefined;
-    return new Promise((settle) => {
-      this.confirmations.add(local.assignment.group, { bytes: headers.length + body.length, settle });
-    });
-  }
-
-  caughtUp(account: string, name: string, index: LogIndex): Promise<boolean> {
-    const replica = this.localStream(account, name)?.stream;
-    return replica?.whenApplied(index, CATCH_UP_PATIENCE_MS) ?? Promise.resolve(true);
-  }
-
-  toldProgress({ group }: StreamAssignment): LogIndex {
-    return this.#told.of(group);
-  }
-
-  directMirrorsOf(account: string, name: string): readonly StreamAssignment[] {
-    return this.#mirrors.of(account, name);
   }
 
   leaderOf(assignment: StreamAssignment): NodeId | undefined {
@@ -340,26 +242,4 @@ export class NodeBackend implements ApiBackend {
     if (decoded.envelope.group === 0) return encodeApiResponse(await api.handle(decoded.request));
     return encodeApiResponse((await this.#answerWhenReady(decoded)) ?? { kind: 'leaderless' });
   }
-
-  /** The usage on this node only. */
-  localUsage(account: string): AccountUsage {
-    const parts: AccountUsage[] = [];
-    for (const { instance, consumers } of this.#streams.all()) {
-      if (instance.account !== account) continue;
-      const { bytes } = instance.state();
-      const { storage, numReplicas } = instance.config;
-      const usage = {
-        memoryBytes: storage === 'memory' ? bytes : 0,
-        storageBytes: storage === 'file' ? bytes : 0,
-        consumers: instance.status.role === 'leader' ? consumers.consumerCount() : 0,
-      };
-      parts.push({ ...usage, tiers: { [tierName(numReplicas)]: usage } });
-    }
-    return sumOfUsage(parts);
-  }
-}
-
-/** An edit reaches the catalogue and the replica at different times. The earlier of the two switches the rule on. */
-function readsLinearizably({ assignment, instance }: OpenStream): boolean {
-  return instance.config.linearizableReads === true || assignedConfig(assignment).linearizableReads === true;
 }

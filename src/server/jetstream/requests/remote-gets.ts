@@ -16,7 +16,7 @@ import type { GroupId, LogIndex } from '../../../raft/index.ts';
 import type { StreamReader } from '../../../stream/index.ts';
 import { assignedConfig } from '../../api/index.ts';
 import type { Router } from '../../router/types.ts';
-import type { NodeBackend } from './node-backend.ts';
+import type { ReadableReplicas } from './readable-replicas.ts';
 import { endOfName, isDirectGet, isSimple, SimpleAnswer } from './simple-gets.ts';
 import type { WaitingGet } from './waiting-get.ts';
 
@@ -36,7 +36,7 @@ const NO_ANSWERS = Buffer.alloc(0);
 
 export interface RemoteGetsOptions {
   readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'isUp' | 'request' | 'serve'>;
-  readonly backend: Pick<NodeBackend, 'caughtUp' | 'currentReplica' | 'toldProgress'>;
+  readonly replicas: Pick<ReadableReplicas, 'caughtUp' | 'currentReplica' | 'toldProgress'>;
   readonly router: Pick<Router, 'publishReplies' | 'flushSoon'>;
   readonly runtime: Runtime;
 }
@@ -77,10 +77,10 @@ export class RemoteGets {
   };
 
   async #send(assignment: StreamAssignment, gets: readonly WaitingGet[]): Promise<void> {
-    const { cluster, backend, runtime } = this.#options;
+    const { cluster, replicas, runtime } = this.#options;
     const replicas = assignment.members.filter((member) => cluster.isUp(member));
     const replica = replicas[Math.floor(runtime.random() * replicas.length)];
-    const question = encodeQuestion(assignment.group, backend.toldProgress(assignment), gets);
+    const question = encodeQuestion(assignment.group, replicas.toldProgress(assignment), gets);
     // The normal path handles whatever failed.
     const asking = replica && cluster.request(replica, SERVICE, question, ANSWER_TIMEOUT_MS).catch(() => undefined);
     const answers = await asking;
@@ -102,14 +102,14 @@ export class RemoteGets {
   }
 
   async #answerPeer(question: Buffer): Promise<Buffer> {
-    const { cluster, backend } = this.#options;
+    const { cluster, replicas } = this.#options;
     if (question.length < QUESTION_HEADER_BYTES) return NO_ANSWERS;
     const assignment = cluster.catalogue.streamOfGroup(readUint32(question, 0) as GroupId);
     if (assignment?.members.includes(cluster.node) !== true) return NO_ANSWERS;
     const { account, name, group } = assignment;
     const index = question.readDoubleBE(4) as LogIndex;
-    await backend.caughtUp(account, name, index);
-    const stream = backend.currentReplica(account, name);
+    await replicas.caughtUp(account, name, index);
+    const stream = replicas.currentReplica(account, name);
     // The stream may have left this node meanwhile, or have been created again. A mirror's indexes are its own.
     const isSame = stream?.config.name === name && cluster.catalogue.stream(account, name)?.group === group;
     return isSame && stream.appliedIndex >= index ? this.#answersOf(stream, question) : NO_ANSWERS;

@@ -31,8 +31,6 @@ export interface MemoryGuardOptions {
   readonly meter: MemoryMeter;
   readonly runtime: Runtime;
   readonly logger: Logger;
-  /** Called when `pressure` has changed. */
-  readonly changed: () => void;
 }
 
 export class MemoryGuard {
@@ -44,6 +42,7 @@ export class MemoryGuard {
   #collected = { atMs: -Infinity, tookMs: 0, depth: 0 };
   /** Bytes promised to requests in progress. */
   #lentBytes = 0;
+  #changed: (() => void) | undefined;
   #timer: Timer | undefined;
 
   constructor(options: MemoryGuardOptions) {
@@ -62,6 +61,11 @@ export class MemoryGuard {
 
   used(): MemoryAmounts {
     return this.#options.meter.read();
+  }
+
+  /** `listener` is called when `pressure` has changed. */
+  onChange(listener: () => void): void {
+    this.#changed = listener;
   }
 
   start(): void {
@@ -134,7 +138,7 @@ export class MemoryGuard {
   #change(pressure: MemoryPressure, used: MemoryAmounts): void {
     if (pressure === this.#pressure) return;
     this.#pressure = pressure;
-    const { logger, changed } = this.#options;
+    const { logger } = this.#options;
     const fields = {
       usedBytes: used.process,
       limitBytes: this.limits.process,
@@ -143,6 +147,6 @@ export class MemoryGuard {
     };
     if (pressure === 'normal') logger.info(fields, 'memory.normal');
     else logger.warn(fields, pressure === 'high' ? 'memory.high' : 'memory.critical');
-    changed();
+    this.#changed?.();
   }
 }

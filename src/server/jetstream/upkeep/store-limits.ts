@@ -25,8 +25,6 @@ export interface StoreLimitsOptions {
   readonly lowOnSpace: () => boolean;
   /** The highest memory pressure among the connected members of a stream. */
   readonly pressureOf: (group: GroupId) => MemoryPressure;
-  /** Returns true if another member with room is about to lead the stream. */
-  readonly seekRoom: (group: GroupId, storage: Storage) => boolean;
 }
 
 export class StoreLimits {
@@ -47,6 +45,8 @@ export class StoreLimits {
     readonly group: GroupId;
     readonly storage: Storage;
     readonly replicas: () => number;
+    /** Returns true if another member with room is about to lead the stream. */
+    readonly seekRoom: () => boolean;
   }): StoreGate {
     const { account, group, storage } = stream;
     const { pressureOf } = this.#options;
@@ -59,15 +59,12 @@ export class StoreLimits {
         const isLow = this.#isLow(storage);
         const roomBytes = isLow ? 0 : this.#roomBytes(storage);
         // A stream that removes as much as it stores needs no additional room.
-        if (isLow || (bytes > 0 && bytes > roomBytes)) return this.#seekRoom(group, storage, roomBytes);
+        if (isLow || (bytes > 0 && bytes > roomBytes)) {
+ return stream.seekRoom() ? { kind: 'moving' } : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes };
+}
         return this.#options.quotas.shortage(account, storage, { bytes, replicas: stream.replicas() });
       },
     };
-  }
-
-  #seekRoom(group: GroupId, storage: Storage, roomBytes: number): Shortage {
-    if (this.#options.seekRoom(group, storage)) return { kind: 'moving' };
-    return { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes };
   }
 
   #isLow(storage: Storage): boolean {

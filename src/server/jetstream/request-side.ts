@@ -1,0 +1,95 @@
+/** Owns the side of JetStream that takes the requests of clients, for streams on all nodes: publishes, acks and calls. */
+import type { Timer } from '../../base/runtime.ts';
+import { Api, type ApiMemory } from '../api/index.ts';
+import type { SharedParts } from './service-parts.ts';
+import type { StreamHolder } from './stream-holder.ts';
+import { ApiGateway } from './requests/api-gateway.ts';
+import { ConsumerGateway } from './consume/consumer-gateway.ts';
+import { DomainGateway, domainPrefix } from './requests/domain-gateway.ts';
+import { PATIENCE_MS } from './leader-route.ts';
+import { RemoteGets } from './requests/remote-gets.ts';
+import { NodeBackend } from './requests/node-backend.ts';
+import { StreamCaptures } from './publish/stream-captures.ts';
+import { SubmissionExchange } from './publish/submission-exchange.ts';
+import { ToldProgress } from './requests/told-progress.ts';
+
+/** Within this time, a publish is answered, or refused because there is no leader. */
+const ANSWER_PATIENCE_MS = PATIENCE_MS + 500;
+export const WHOLE_API = '$JS.API.>';
+
+export class RequestSide {
+  readonly api: Api;
+  readonly backend: NodeBackend;
+  readonly #parts: SharedParts;
+  readonly #captures: StreamCaptures;
+  readonly #consumers: ConsumerGateway;
+  readonly #gateway: ApiGateway;
+  readonly #served = new Set<string>();
+  /** By account: removes the account's own API, if it has one. */
+  readonly #ownApis = new Map<string, () => void>();
+
+  constructor(parts: SharedParts, holder: StreamHolder) {
+    this.#parts = parts;
+    const { cluster, streams, accounts, logger } = parts;
+    const told = new ToldProgress();
+    const captures = new StreamCaptures({
+      ...parts,
+      exchange: new SubmissionExchange({ cluster, localStream: (group) => streams.get(group)?.instance, told }),
+      hasJetStream: (account) => accounts.get(account) !== undefined,
+    });
+    const consumers = new ConsumerGateway({ ...parts, localConsumers: (group) => streams.get(group)?.consumers });
+    const memory: ApiMemory = {
+      pressureOf: (member) => holder.pressure.ofNode(member),
+      lend: (bytes, task) => holder.memory.lend(bytes, task),
+    };
+    const backend = new NodeBackend({ ...parts, memory, told, usage: holder.usage, balancer: holder.balancer });
+    const api = new Api(backend, logger);
+    backend.serve(api);
+    const remoteGets = new RemoteGets({ ...parts, replicas: backend.replicas });
+    this.#gateway = new ApiGateway({ ...parts, api, backend, consumers, captures, told, remoteGets });
+    this.api = api;
+    this.backend = backend;
+    this.#captures = captures;
+    this.#consumers = consumers;
+    cluster.onCatalogueChange(({ previous, current }) => {
+      if (previous !== undefined && previous.group !== current?.group) consumers.forget(previous.group);
+    });
+  }
+
+  /** From now on, messages are captured for streams on all nodes. */
+  startCapturing(): void {
+    this.#captures.start();
+  }
+
+  /** Call this after the start, when the account's limits or imports have changed. */
+  accountChanged(account: string): void {
+    this.serve(account);
+    this.#captures.accountChanged(account);
+  }
+
+  /** Subscribes to the account's acks and calls. An account that imports another one's API loses its own. */
+  serve(account: string): void {
+    const { router, domain, importsApi } = this.#parts;
+    if (!this.#served.has(account)) {
+      this.#served.add(account);
+      router.addService(account, '$JS.ACK.>', this.#consumers);
+      router.addService(account, '$JS.FC.>', this.#consumers);
+      if (domain !== '') router.addService(account, `${domainPrefix(domain)}>`, new DomainGateway(router, domain));
+    }
+    const removeApi = this.#ownApis.get(account);
+    if (importsApi.has(account)) {
+      removeApi?.();
+      this.#ownApis.delete(account);
+    } else if (removeApi === undefined) {
+      this.#ownApis.set(account, router.addService(account, WHOLE_API, this.#gateway));
+    }
+  }
+
+  /** Resolves once all publishes that arrived at this node are answered, or no answer can be expected any more. */
+  async publishesAnswered(): Promise<void> {
+    let timer: Timer | undefined;
+    const patience = new Promise<void>((resolve) => (timer = this.#parts.runtime.after(ANSWER_PATIENCE_MS, resolve)));
+    await Promise.race([this.#captures.allSettled(), patience]);
+    timer?.cancel();
+  }
+}

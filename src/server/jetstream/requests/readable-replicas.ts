@@ -1,0 +1,115 @@
+/** Owns choosing the replica on this node that may answer a read, and waiting until it is recent enough. */
+import type { Runtime } from '../../../base/runtime.ts';
+import type { Catalogue, ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
+import type { LogIndex } from '../../../raft/index.ts';
+import type { StreamInstance } from '../../../stream/index.ts';
+import type { ApiReplicas, ApiRequest, LocalStream, ReadOutcome } from '../../api/index.ts';
+import { assignedConfig } from '../../api/index.ts';
+import { DirectMirrors } from './direct-mirrors.ts';
+import type { LeaderRoute } from '../leader-route.ts';
+import type { LocalStream as OpenStream, LocalStreams } from '../local-streams.ts';
+import { ReadConfirmations } from './read-confirmations.ts';
+import type { ToldProgress } from './told-progress.ts';
+
+/**
+ * How long a read waits for a replica that is not up to date: longer than an election, and shorter than clients wait.
+ */
+const CATCH_UP_PATIENCE_MS = 4_000;
+
+export interface ReadableReplicasOptions {
+  readonly cluster: ClusterNode;
+  /** The streams that clients can see. */
+  readonly catalogue: Catalogue;
+  readonly route: LeaderRoute;
+  readonly runtime: Runtime;
+  readonly streams: LocalStreams;
+  readonly told: ToldProgress;
+}
+
+export class ReadableReplicas implements ApiReplicas {
+  readonly confirmations: ReadConfirmations;
+  readonly #cluster: ClusterNode;
+  readonly #mirrors: DirectMirrors;
+  readonly #streams: LocalStreams;
+  readonly #told: ToldProgress;
+
+  constructor(options: ReadableReplicasOptions) {
+    const { streams } = options;
+    this.#cluster = options.cluster;
+    this.#streams = streams;
+    this.#told = options.told;
+    this.#mirrors = new DirectMirrors(options);
+    this.confirmations = new ReadConfirmations({
+      ...options,
+      replica: (group) => (streams.isReadable(group) ? streams.get(group)?.instance : undefined),
+    });
+  }
+
+  /** Call it when the cluster has started. */
+  start(): void {
+    this.#mirrors.start();
+    this.#cluster.onCatalogueChange(({ previous, current }) => {
+      if (previous !== undefined && previous.group !== current?.group) this.#told.forget(previous.group);
+    });
+  }
+
+  localStream(account: string, name: string): LocalStream | undefined {
+    const local = this.#streams.find(account, name);
+    if (local === undefined || !this.#streams.isReadable(local.assignment.group)) return undefined;
+    const { instance, consumers, sourcing, leaderSinceUs } = local;
+    return { stream: instance, consumers, origins: () => sourcing.info(), leaderSinceUs };
+  }
+
+  directGetReplica(account: string, name: string): StreamInstance | undefined {
+    const own = this.localStream(account, name)?.stream;
+    return own?.config.allowDirect === true ? own : this.#mirrors.local(account, name);
+  }
+
+  /**
+   * A replica on this node that is as recent as anything that clients of this node have seen of the stream; undefined
+   * if there is none, or if the stream has linearizable reads.
+   */
+  currentReplica(account: string, name: string): StreamInstance | undefined {
+    const local = this.#streams.find(account, name);
+    if (local === undefined) return this.#mirrors.local(account, name);
+    const { assignment, instance } = local;
+    const isCurrent = instance.appliedIndex >= this.#told.of(assignment.group);
+    return isCurrent && this.#answersDirectGets(local) && !readsLinearizably(local) ? instance : undefined;
+  }
+
+  /** This node's replica, if it answers direct gets and these must be confirmed first. */
+  linearizableReplica(account: string, name: string): OpenStream | undefined {
+    const local = this.#streams.find(account, name);
+    return local !== undefined && readsLinearizably(local) && this.#answersDirectGets(local) ? local : undefined;
+  }
+
+  #answersDirectGets({ assignment, instance }: OpenStream): boolean {
+    return instance.config.allowDirect && this.#streams.isReadable(assignment.group);
+  }
+
+  confirmRead({ account, headers, body }: ApiRequest, name: string): Promise<ReadOutcome> | undefined {
+    const local = this.linearizableReplica(account, name);
+    if (local === undefined || local.instance.hasReadLease()) return undefined;
+    return new Promise((settle) => {
+      this.confirmations.add(local.assignment.group, { bytes: headers.length + body.length, settle });
+    });
+  }
+
+  caughtUp(account: string, name: string, index: LogIndex): Promise<boolean> {
+    const replica = this.localStream(account, name)?.stream;
+    return replica?.whenApplied(index, CATCH_UP_PATIENCE_MS) ?? Promise.resolve(true);
+  }
+
+  toldProgress({ group }: StreamAssignment): LogIndex {
+    return this.#told.of(group);
+  }
+
+  directMirrorsOf(account: string, name: string): readonly StreamAssignment[] {
+    return this.#mirrors.of(account, name);
+  }
+}
+
+/** An edit reaches the catalogue and the replica at different times. The earlier of the two switches the rule on. */
+function readsLinearizably({ assignment, instance }: OpenStream): boolean {
+  return instance.config.linearizableReads === true || assignedConfig(assignment).linearizableReads === true;
+}

@@ -1,0 +1,46 @@
+/** Owns adding up an account's stored bytes and consumers over the replicas on all nodes. */
+import type { ClusterNode } from '../../../cluster/index.ts';
+import { sumOfUsage, tierName, type AccountUsage } from '../../api/index.ts';
+import type { LocalStreams } from '../local-streams.ts';
+import { summaryOf } from '../stream-summary.ts';
+
+const SERVICE = 'usage';
+const TIMEOUT_MS = 2_000;
+
+export class ClusterUsage {
+  readonly #cluster: ClusterNode;
+  readonly #streams: LocalStreams;
+
+  constructor(cluster: ClusterNode, streams: LocalStreams) {
+    this.#cluster = cluster;
+    this.#streams = streams;
+    cluster.serve(SERVICE, (_from, body) => Promise.resolve(Buffer.from(JSON.stringify(this.#here(body.toString())))));
+  }
+
+  async total(account: string): Promise<AccountUsage> {
+    return sumOfUsage([this.#here(account), await this.elsewhere(account)]);
+  }
+
+  /** The sum over all other nodes that answer. */
+  async elsewhere(account: string): Promise<AccountUsage> {
+    const others = this.#cluster.nodes().filter(({ node, up }) => up && node !== this.#cluster.node);
+    const answers = others.map(({ node }) => this.#cluster.request(node, SERVICE, Buffer.from(account), TIMEOUT_MS));
+    const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
+    return sumOfUsage(answered.map(({ value }) => JSON.parse(value.toString()) as AccountUsage));
+  }
+
+  #here(account: string): AccountUsage {
+    const parts: AccountUsage[] = [];
+    for (const local of this.#streams.all()) {
+      if (local.instance.account !== account) continue;
+      const { storage, bytes, leads, consumerCount } = summaryOf(local);
+      const usage = {
+        memoryBytes: storage === 'memory' ? bytes : 0,
+        storageBytes: storage === 'file' ? bytes : 0,
+        consumers: leads ? consumerCount : 0,
+      };
+      parts.push({ ...usage, tiers: { [tierName(local.instance.config.numReplicas)]: usage } });
+    }
+    return sumOfUsage(parts);
+  }
+}
