@@ -34,8 +34,9 @@ export interface NodeInfo {
   readonly limits?: { readonly file: number | undefined; readonly memory: number | undefined };
 }
 
-/** The members of a stream's configuration that the cluster reads. It stores all other members unseen, as JSON. */
+/** The members of a stream's configuration that the cluster knows. It stores all other members unseen, as JSON. */
 export interface CatalogueConfig {
+  readonly name?: string;
   readonly subjects?: readonly string[];
   readonly maxBytes?: number;
 }

@@ -15,7 +15,7 @@ import type {
 } from '../../src/cluster/index.ts';
 import type { ConsumerSet } from '../../src/consumer/index.ts';
 import type { GroupId, GroupStatus, LogIndex, Term } from '../../src/raft/index.ts';
-import { Api } from '../../src/server/api/index.ts';
+import { Api, assignedConfig } from '../../src/server/api/index.ts';
 import type {
   AccountLimits,
   ApiBackend, ApiReplicas,

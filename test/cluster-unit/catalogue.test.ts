@@ -165,15 +165,15 @@ test('an update must name the current revision, and may follow another that is s
     expectedRevision,
   });
   const results = await Promise.all([
-    meta.writer.change(update(1, { v: 2 })),
-    meta.writer.change(update(2, { v: 3 })),
-    meta.writer.change(update(1, { v: 4 })),
+    meta.writer.change(update(1, { maxBytes: 2 })),
+    meta.writer.change(update(2, { maxBytes: 3 })),
+    meta.writer.change(update(1, { maxBytes: 4 })),
   ]);
   assert.deepEqual(
     results.map(({ kind }) => kind),
     ['applied', 'applied', 'conflict'],
   );
-  assert.deepEqual(meta.catalogue.stream('A', 'S')?.config, { v: 3 });
+  assert.deepEqual(meta.catalogue.stream('A', 'S')?.config, { maxBytes: 3 });
   const moved = await applied(meta.writer.change({ ...update(3, {}), members: [NODES[1]!] } as CatalogueChange));
   assert.deepEqual([moved.members, moved.revision], [['n2'], 4]);
   assert.deepEqual(await meta.writer.change({ kind: 'deleteStream', account: 'A', name: 'T' }), { kind: 'notFound' });
@@ -298,8 +298,8 @@ const HISTORY: readonly (readonly CatalogueRecord[])[] = [
     { op: 'create', assignment: assignment('S', 2) },
     { op: 'create', assignment: assignment('T', 3) },
   ],
-  [{ op: 'update', account: 'A', name: 'S', config: { v: 2 }, members: [NODES[1]!], atUs: AT, expectedRevision: 1 }],
-  [{ op: 'update', account: 'A', name: 'S', config: { v: 3 }, atUs: AT, expectedRevision: 1 }],
+  [{ op: 'update', account: 'A', name: 'S', config: { maxBytes: 2 }, members: [NODES[1]!], atUs: AT, expectedRevision: 1 }],
+  [{ op: 'update', account: 'A', name: 'S', config: { maxBytes: 3 }, atUs: AT, expectedRevision: 1 }],
   [{ op: 'delete', account: 'A', name: 'T' }],
   [{ op: 'remove', node: NODES[1]! }],
   [{ op: 'create', assignment: assignment('U', 4) }],
