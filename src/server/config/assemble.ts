@@ -6,6 +6,7 @@ import type { OptionsDraft } from './draft.ts';
 import { withDefaultDomains } from './default-domains.ts';
 import { checkGateway } from './gateway.ts';
 import { assembleLeafNodes } from './leafnodes.ts';
+import { assembleLimits, type LimitOptions } from './limits.ts';
 import type {
   ClusterOptions,
   ConsoleOptions,
@@ -23,19 +24,9 @@ import { assembleWebSocket } from './websocket.ts';
 
 const DEFAULT_PORT = 4222;
 const DEFAULT_HOST = '0.0.0.0';
-const DEFAULT_MAX_CONNECTIONS = 65_536;
-const DEFAULT_MAX_PAYLOAD_BYTES = 1024 * 1024;
 /** Above this size, a message may delay all later ones on its connection. */
 const LARGE_PAYLOAD_BYTES = 8 * 1024 * 1024;
-const DEFAULT_MAX_PENDING_BYTES = 64 * 1024 * 1024;
-const DEFAULT_MAX_CONTROL_LINE_BYTES = 4096;
-const DEFAULT_MAX_CLOSED_CLIENTS = 10_000;
-const DEFAULT_PING_INTERVAL_MS = 120_000;
-const DEFAULT_PING_MAX = 2;
 const DEFAULT_ROUTE_PING_INTERVAL_MS = 30_000;
-const DEFAULT_WRITE_DEADLINE_MS = 10_000;
-const DEFAULT_LAME_DUCK_DURATION_MS = 120_000;
-const DEFAULT_LAME_DUCK_GRACE_MS = 10_000;
 
 /** Where the configuration came from. */
 export interface ConfigSource {
@@ -52,6 +43,7 @@ export function assemble(draft: OptionsDraft, source: ConfigSource, problems: Pr
     position: draft.positions.get('default_js_domain'),
     problems,
   });
+  const limits = assembleLimits(draft);
   const singleUser = draft.security.user !== undefined;
   const options: ServerOptions = {
     // An empty name counts as none. The server's id then takes its place.
@@ -64,12 +56,12 @@ export function assemble(draft: OptionsDraft, source: ConfigSource, problems: Pr
     allowNonTls: draft.allowNonTls ?? false,
     monitoring: monitoring(draft, { tls, security }, problems),
     jetStream: jetStream(draft, problems),
-    cluster: cluster(draft, problems),
+    cluster: cluster(draft, limits, problems),
     webSocket: assembleWebSocket(draft.webSocket, { security, singleUser }, problems),
     leafNodes: assembleLeafNodes(draft.leafNodes, security, problems),
     security,
     defaultDomains,
-    ...limits(draft),
+    ...limits,
     log: log(draft),
     pidFile: draft.pidFile,
     portsFileDir: draft.portsFileDir,
@@ -81,25 +73,6 @@ export function assemble(draft: OptionsDraft, source: ConfigSource, problems: Pr
   };
   check(options, draft, problems);
   return deepFreeze(options);
-}
-
-function limits(draft: OptionsDraft) {
-  return {
-    maxConnections:
-      draft.maxConnections === 0 ? DEFAULT_MAX_CONNECTIONS : (draft.maxConnections ?? DEFAULT_MAX_CONNECTIONS),
-    maxSubscriptions: Math.max(0, draft.maxSubscriptions ?? 0),
-    maxSubscriptionTokens: draft.maxSubscriptionTokens ?? 0,
-    maxPayloadBytes: draft.maxPayloadBytes ?? DEFAULT_MAX_PAYLOAD_BYTES,
-    maxPendingBytes: draft.maxPendingBytes ?? DEFAULT_MAX_PENDING_BYTES,
-    noHeaders: draft.noHeaders ?? false,
-    maxControlLineBytes: draft.maxControlLineBytes ?? DEFAULT_MAX_CONTROL_LINE_BYTES,
-    maxClosedClients: draft.maxClosedClients ?? DEFAULT_MAX_CLOSED_CLIENTS,
-    pingIntervalMs: draft.pingIntervalMs ?? DEFAULT_PING_INTERVAL_MS,
-    pingMax: draft.pingMax ?? DEFAULT_PING_MAX,
-    writeDeadlineMs: draft.writeDeadlineMs ?? DEFAULT_WRITE_DEADLINE_MS,
-    lameDuckDurationMs: draft.lameDuckDurationMs ?? DEFAULT_LAME_DUCK_DURATION_MS,
-    lameDuckGraceMs: draft.lameDuckGraceMs ?? DEFAULT_LAME_DUCK_GRACE_MS,
-  };
 }
 
 function log(draft: OptionsDraft): LogOptions {
@@ -211,7 +184,7 @@ function unlessNegative(limit: number | undefined): number | undefined {
 }
 
 /** Returns the options of the cluster. It needs a listener; routes alone are not enough. */
-function cluster(draft: OptionsDraft, problems: Problems): ClusterOptions | undefined {
+function cluster(draft: OptionsDraft, limits: LimitOptions, problems: Problems): ClusterOptions | undefined {
   const given = draft.cluster;
   if (given.port === undefined || given.port === 0) {
     if (given.routes !== undefined && given.routes.length > 0) {
@@ -230,7 +203,7 @@ function cluster(draft: OptionsDraft, problems: Problems): ClusterOptions | unde
     advertise: given.advertise,
     noAdvertise: given.noAdvertise ?? false,
     pingIntervalMs: given.pingIntervalMs ?? DEFAULT_ROUTE_PING_INTERVAL_MS,
-    pingMax: given.pingMax ?? draft.pingMax ?? DEFAULT_PING_MAX,
+    pingMax: given.pingMax ?? limits.pingMax,
   };
 }
 

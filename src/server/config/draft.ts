@@ -1,10 +1,12 @@
 /** Owns the options while they are being read: as written, without defaults and without checks across options. */
 import type { CipherName } from '../../raft/index.ts';
-import type { ClusterCredentials, FeatureFlags, RouteAddress } from './options.ts';
+import type { LimitOptions } from './limits.ts';
+import type { ClusterCredentials, FeatureFlags } from './options.ts';
 import type { GatewayDraft } from './gateway.ts';
 import type { LeafNodesDraft } from './leafnodes.ts';
 import type { OperatorDraft } from './operator.ts';
 import type { Position } from './problems.ts';
+import type { RouteAddress } from './readers.ts';
 import { emptySecurity, type SecurityDraft } from './security.ts';
 import type { Draft } from './section.ts';
 import type { TlsOptions } from './tls-options.ts';
@@ -14,7 +16,7 @@ import type { WebSocketDraft } from './websocket.ts';
 export const CONSOLE_LEVELS = ['off', 'view', 'messages', 'actions'] as const;
 export type ConsoleLevel = (typeof CONSOLE_LEVELS)[number];
 
-export type OptionsDraft = Draft<{
+type GeneralDraft = Draft<{
   serverName: string;
   host: string;
   port: number;
@@ -31,19 +33,6 @@ export type OptionsDraft = Draft<{
   /** Features that the web console offers; see `ConsoleOptions`. */
   console: ConsoleLevel;
   storeDir: string;
-  maxConnections: number;
-  maxSubscriptions: number;
-  maxSubscriptionTokens: number;
-  maxPayloadBytes: number;
-  maxPendingBytes: number;
-  noHeaders: boolean;
-  maxControlLineBytes: number;
-  maxClosedClients: number;
-  pingIntervalMs: number;
-  pingMax: number;
-  writeDeadlineMs: number;
-  lameDuckDurationMs: number;
-  lameDuckGraceMs: number;
   debug: boolean;
   trace: boolean;
   traceVerbose: boolean;
@@ -60,7 +49,9 @@ export type OptionsDraft = Draft<{
   serverMetadata: Readonly<Record<string, string>>;
   featureFlags: FeatureFlags;
   defaultDomains: Readonly<Record<string, string>>;
-}> & {
+}>;
+
+export interface OptionsDraft extends GeneralDraft, Draft<LimitOptions> {
   readonly jetStream: JetStreamDraft;
   readonly cluster: ClusterDraft;
   readonly security: SecurityDraft;
@@ -70,7 +61,7 @@ export type OptionsDraft = Draft<{
   readonly gateway: GatewayDraft;
   /** Positions in the file of options that are checked against others. */
   readonly positions: Map<string, Position>;
-};
+}
 
 export type JetStreamDraft = Draft<{
   enabled: boolean;

@@ -28,7 +28,6 @@ export type {
   OperatorOptions,
   PermissionOptions,
   ResponseOptions,
-  RouteAddress,
   SecurityOptions,
   ServerOptions,
   ServiceResponse,
@@ -46,3 +45,4 @@ export type { ExportDraft, ImportDraft } from './sharing.ts';
 export { storageBudget, type StorageBudget } from './storage-budget.ts';
 export { CIPHER_SUITES, CURVE_NAMES } from './tls-names.ts';
 export type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls-options.ts';
+export type { RouteAddress } from './readers.ts';

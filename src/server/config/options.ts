@@ -1,11 +1,13 @@
 /** Owns the options of a server, after file, flags and defaults were combined. They are frozen, and read once. */
 import type { EncryptionOptions } from '../../raft/index.ts';
+import type { LimitOptions } from './limits.ts';
+import type { RouteAddress } from './readers.ts';
 import type { DialingTlsOptions, TlsOptions } from './tls-options.ts';
 
 /** Account of clients that belong to no other one. */
 export const GLOBAL_ACCOUNT = '$G';
 
-export interface ServerOptions {
+export interface ServerOptions extends LimitOptions {
   /** Undefined: the server's id is also its name. */
   readonly serverName: string | undefined;
   readonly host: string;
@@ -25,26 +27,6 @@ export interface ServerOptions {
   readonly security: SecurityOptions;
   /** See `default-domains.ts`. */
   readonly defaultDomains: Readonly<Record<string, string>>;
-
-  /** -1: unlimited. */
-  readonly maxConnections: number;
-  /** Per connection; 0: unlimited. */
-  readonly maxSubscriptions: number;
-  /** Tokens of a subscription's subject; 0: unlimited. */
-  readonly maxSubscriptionTokens: number;
-  readonly maxPayloadBytes: number;
-  /** Most bytes that may be pending for a client before it counts as a slow consumer. */
-  readonly maxPendingBytes: number;
-  readonly maxControlLineBytes: number;
-  /** Whether clients can neither send nor receive headers. */
-  readonly noHeaders: boolean;
-  /** How many closed connections are kept for `/connz?state=closed`. */
-  readonly maxClosedClients: number;
-  readonly pingIntervalMs: number;
-  readonly pingMax: number;
-  readonly writeDeadlineMs: number;
-  readonly lameDuckDurationMs: number;
-  readonly lameDuckGraceMs: number;
 
   readonly log: LogOptions;
   readonly pidFile: string | undefined;
@@ -498,14 +480,6 @@ export interface ClusterCredentials {
   readonly user: string;
   readonly password: string;
   readonly timeoutMs: number;
-}
-
-/** Address of another node, through which this one joins the cluster. */
-export interface RouteAddress {
-  readonly host: string;
-  readonly port: number;
-  readonly user: string | undefined;
-  readonly password: string | undefined;
 }
 
 export interface LogOptions {

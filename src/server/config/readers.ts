@@ -3,7 +3,6 @@
  * reports the problem and returns undefined.
  */
 import { parseDurationMs } from '../../base/go-duration.ts';
-import type { RouteAddress } from './options.ts';
 import type { Position, Problems } from './problems.ts';
 import { kindName, type ConfigValue } from './values.ts';
 
@@ -16,6 +15,14 @@ export interface Reading {
 }
 
 export type Reader<T> = (reading: Reading) => T | undefined;
+
+/** Address of another node, through which this one joins the cluster. */
+export interface RouteAddress {
+  readonly host: string;
+  readonly port: number;
+  readonly user: string | undefined;
+  readonly password: string | undefined;
+}
 
 export interface Address {
   readonly host: string | undefined;

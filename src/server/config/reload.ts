@@ -1,5 +1,6 @@
 /** Owns which options a reload may change. It applies all changes or none. */
 import { goDurationText } from '../../base/go-duration.ts';
+import { LIMIT_ROWS } from './limits.ts';
 import { GLOBAL_ACCOUNT, type ServerOptions } from './options.ts';
 import { describeDialingTls, describeTls } from './tls.ts';
 
@@ -56,6 +57,11 @@ function growing(name: string, limit: (options: ServerOptions) => number | undef
     },
   };
 }
+
+const LIMIT_RULES = LIMIT_ROWS.map(([key, row]) => {
+  const show = (options: ServerOptions): unknown => row.show?.(options[key]) ?? options[key];
+  return row.fixedAs === undefined ? live(row.names[0], show) : fixed(row.fixedAs, show);
+});
 
 const RULES: readonly ReloadRule[] = [
   fixed('ServerName', (options) => options.serverName),
@@ -138,13 +144,7 @@ const RULES: readonly ReloadRule[] = [
   fixed('ClusterAdvertise', (options) => options.cluster?.advertise),
   live('cluster ping_interval', (options) => options.cluster && goDurationText(options.cluster.pingIntervalMs)),
   live('cluster ping_max', (options) => options.cluster?.pingMax),
-  fixed('MaxSubs', (options) => options.maxSubscriptions),
-  fixed('MaxSubTokens', (options) => options.maxSubscriptionTokens),
-  fixed('NoHeaderSupport', (options) => options.noHeaders),
-  fixed('MaxPending', (options) => options.maxPendingBytes),
-  fixed('MaxClosedClients', (options) => options.maxClosedClients),
-  fixed('LameDuckDuration', (options) => goDurationText(options.lameDuckDurationMs)),
-  fixed('LameDuckGracePeriod', (options) => goDurationText(options.lameDuckGraceMs)),
+  ...LIMIT_RULES.filter(({ reloadable }) => !reloadable),
   fixed('LogSizeLimit', (options) => options.log.sizeLimitBytes),
   fixed('LogMaxFiles', (options) => options.log.maxFiles),
   secret('cluster routes', (options) => options.cluster?.routes),
@@ -159,12 +159,7 @@ const RULES: readonly ReloadRule[] = [
   live('cluster no_advertise', (options) => options.cluster?.noAdvertise),
   live('client_advertise', (options) => options.clientAdvertise),
   live('console', ({ monitoring }) => monitoring?.console),
-  live('max_connections', (options) => options.maxConnections),
-  live('max_payload', (options) => options.maxPayloadBytes),
-  live('max_control_line', (options) => options.maxControlLineBytes),
-  live('ping_interval', (options) => goDurationText(options.pingIntervalMs)),
-  live('ping_max', (options) => options.pingMax),
-  live('write_deadline', (options) => goDurationText(options.writeDeadlineMs)),
+  ...LIMIT_RULES.filter(({ reloadable }) => reloadable),
   live('debug', (options) => options.log.debug),
   live('trace', (options) => options.log.trace),
   live('trace_verbose', (options) => options.log.traceVerbose),

@@ -1,6 +1,6 @@
 /**
  * Owns the table of all options: names, aliases, types and bounds. Defaults and checks across options are in
- * assemble.ts.
+ * assemble.ts. The limits of connections have a table of their own in limits.ts.
  */
 import { goDurationText } from '../../base/go-duration.ts';
 import type { CipherName } from '../../raft/index.ts';
@@ -13,6 +13,7 @@ import {
 } from './draft.ts';
 import { gateway } from './gateway.ts';
 import { leafNodesOption } from './leafnodes.ts';
+import { LIMIT_ROWS, MIN_PING_INTERVAL_MS } from './limits.ts';
 import { mappings } from './mappings.ts';
 import { operatorRows } from './operator.ts';
 import type { ClusterCredentials } from './options.ts';
@@ -37,10 +38,6 @@ import { tls } from './tls.ts';
 import { kindName } from './values.ts';
 import { webSocket } from './websocket.ts';
 
-const MAX_PAYLOAD_BYTES = 2 ** 31 - 1;
-/** Shortest interval of pings. More frequent ones would only waste time. */
-const MIN_PING_INTERVAL_MS = 10;
-const MIN_LAME_DUCK_MS = 30_000;
 const MAX_ROUTE_PING_INTERVAL_MS = 30_000;
 const DEFAULT_CLUSTER_AUTH_TIMEOUT_MS = 2000;
 
@@ -233,15 +230,10 @@ function consoleLevel(reading: Reading): ConsoleLevel | undefined {
   return level;
 }
 
-function lameDuckDuration(draft: OptionsDraft, reading: Reading): void {
-  const value = duration({})(reading);
-  if (value === undefined) return;
-  if (value < MIN_LAME_DUCK_MS) {
-    const written = goDurationText(value);
-    reading.problems.error(reading.position, `invalid lame_duck_duration of ${written}, minimum is 30 seconds`);
-  }
-  draft.lameDuckDurationMs = value;
-}
+const limitRows = LIMIT_ROWS.map(([key, { names, read }]) => {
+  const handler = set<Partial<Record<typeof key, number | boolean>>, typeof key>(key, read);
+  return [names.join(' '), located(handler, names[0])] as const;
+});
 
 /** Reads feature flags. Unknown names belong to other versions and are ignored. */
 function featureFlags(draft: OptionsDraft, { name, value, position, problems }: Reading): void {
@@ -282,19 +274,7 @@ export const topLevel = section<OptionsDraft>([
     ),
   ],
   ['websocket ws', nested(webSocket, (draft: OptionsDraft, position) => Object.assign(draft.webSocket, { position }))],
-  ['max_connections max_conn', set('maxConnections', integer({ min: -1 }))],
-  ['max_subscriptions max_subs', set('maxSubscriptions', integer({ min: -1 }))],
-  ['max_sub_tokens max_subscription_tokens', set('maxSubscriptionTokens', integer({ min: 0, max: 255 }))],
-  ['max_payload', located(set('maxPayloadBytes', integer({ min: 1, max: MAX_PAYLOAD_BYTES })), 'max_payload')],
-  ['no_header_support', set('noHeaders', flag)],
-  ['max_pending', set('maxPendingBytes', integer({ min: 1 }))],
-  ['max_control_line', set('maxControlLineBytes', integer({ min: 1, max: MAX_PAYLOAD_BYTES }))],
-  ['max_closed_clients', set('maxClosedClients', integer({}))],
-  ['ping_interval', set('pingIntervalMs', duration({ min: MIN_PING_INTERVAL_MS, seconds: 'allowed' }))],
-  ['ping_max', set('pingMax', integer({ min: 1 }))],
-  ['write_deadline', set('writeDeadlineMs', duration({ min: 1, seconds: 'allowed' }))],
-  ['lame_duck_duration', lameDuckDuration],
-  ['lame_duck_grace_period', located(set('lameDuckGraceMs', duration({})), 'lame_duck_grace_period')],
+  ...limitRows,
   ['debug', set('debug', flag)],
   ['trace', setIfOn('trace')],
   ['trace_verbose', setIfOn('trace', 'traceVerbose')],
