@@ -14,7 +14,7 @@ export interface BenchCase {
   readonly stream?: Partial<StreamConfig>;
   readonly consumers?: readonly ConsumerRequest[];
   readonly at?: 'leader' | 'follower' | 'webSocket';
-  /** What the table shows; rates by default. */
+  /** The quantity in the table; rates by default. */
   readonly shows?: 'latency';
   /**
    * Arguments of the load generator without the port; the last command's figures count. `OTHER_NODE` becomes the port of

@@ -2,7 +2,7 @@
 import { RetentionPolicy } from 'nats';
 import type { BenchCase, ConsumerRequest } from './cases.ts';
 
-/** What clients set for a key-value bucket. */
+/** The settings that clients use for a key-value bucket. */
 export const BUCKET = { max_msgs_per_subject: 1, allow_direct: true };
 const KEYS = '1000';
 /** Consumers, where one stream has many. */
@@ -36,7 +36,7 @@ function pushed(consumers: readonly ConsumerRequest[]): readonly ConsumerRequest
   }));
 }
 
-/** What clients make to watch a whole bucket. */
+/** The consumers that clients create to watch a whole bucket. */
 const WATCHERS = many((number) => ({
   name: `W${number}`,
   deliver_subject: `_PUSH.${number}`,

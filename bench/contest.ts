@@ -10,7 +10,7 @@ import { connect, type JetStreamManager, type NatsConnection } from 'nats';
 import { startServers, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
 
-/** What was measured, and its value in words. */
+/** A measured quantity, and its value in words. */
 export type Result = readonly [quantity: string, value: string];
 
 export interface Contestant {

@@ -16,7 +16,7 @@ interface Case {
   /** One operation, repeated `count` times. */
   readonly operation: string;
   readonly count: number;
-  /** What a second connection subscribes to, and how many bytes each message is for it. */
+  /** The subject to which a second connection subscribes, and how many bytes each message is for it. */
   readonly subscribe?: string;
   readonly bytesPerMessage?: number;
 }

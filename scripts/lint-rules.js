@@ -12,7 +12,7 @@ const LANGUAGE = `
   prefer-const prefer-rest-params prefer-spread preserve-caught-error require-yield use-isnan valid-typeof
 `;
 
-/** What the compiler finds by itself in TypeScript files. */
+/** Rules for mistakes that the compiler finds by itself in TypeScript files. */
 const JAVASCRIPT = `
   constructor-super getter-return no-class-assign no-const-assign no-dupe-class-members no-dupe-keys no-func-assign
   no-import-assign no-new-native-nonconstructor no-obj-calls no-redeclare no-setter-return no-this-before-super

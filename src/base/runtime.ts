@@ -57,7 +57,7 @@ const originsUs = new WeakMap<Runtime, number>();
 
 /**
  * The time of day at which the monotonic clock showed `monotonicMs`, according to the system clock's current setting.
- * The same moment gives the same time in every call, until the system clock is set.
+ * Every call returns the same time for the same moment, until the system clock is set.
  */
 export function wallUsAt(runtime: Runtime, monotonicMs: number): TimestampUs {
   const measuredUs = runtime.wallUs() - Math.round(runtime.monotonicMs() * 1000);

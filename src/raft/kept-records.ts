@@ -12,7 +12,7 @@ export interface KeptRecords {
   readonly indexBytes: number;
   /** Oldest first, as of the last applied entry. Every later state has each of them, or one that covers it. */
   readonly erasures: readonly Erasure[];
-  /** What the last durable checkpoint needs of the entries from `from` on, as far as one small read tells. */
+  /** The entries from `from` on that the last durable checkpoint needs, as far as one small read tells. */
   needed(from: LogIndex): NeededEntries;
   /** Returns the entries of which durable checkpoints need notably less than at the last call. */
   takeReleased(): IndexRanges;

@@ -333,7 +333,7 @@ export interface GroupOptions {
   readonly machine: StateMachineFactory;
 }
 
-/** What the groups of a node take. */
+/** Disk space and memory that the groups of a node take. */
 export interface StoreUsage {
   /** Size of the batch log and its index on disk. */
   readonly fileBytes: number;

@@ -5,7 +5,7 @@ import type { Runtime, Timer } from '../base/runtime.ts';
 
 /** Shortest time between two attempts. */
 const MIN_PAUSE_MS = 2_000;
-/** The same when the way to the origin has changed. */
+/** Shortest time between two attempts after the route to the origin has changed. */
 const MIN_PAUSE_AFTER_CHANGE_MS = 1_000;
 /** Additional pause for each consecutive failure. */
 const FAILURE_PAUSE_MS = 10_000;

@@ -60,7 +60,7 @@ const EMPTY_STATE: StreamState = {
 /** The progress of every stream that all nodes have been told. */
 export const TOLD_INDEX = 5 as LogIndex;
 
-/** What the nodes of a test have in common. */
+/** The state that the nodes of a test share. */
 export class FakeCluster {
   readonly nodes = new Map<NodeId, FakeNode>();
   readonly assignments = new Map<string, StreamAssignment>();

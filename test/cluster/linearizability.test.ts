@@ -54,7 +54,7 @@ test('the linearizability check detects lost, duplicated and reordered writes, a
 class Worker {
   readonly node: number;
   readonly #kv: KV;
-  /** The same bucket, but with reads answered by the leader. */
+  /** The bucket under test, with reads answered by the leader. */
   readonly #leaderKv: KV;
   readonly #random: Random;
   readonly #name: string;

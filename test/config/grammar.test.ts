@@ -4,7 +4,7 @@ import fc from '../harness/properties.ts';
 import { ConfigError } from '../../src/server/config/index.ts';
 import { load, problemsOf, type World } from './fixture.ts';
 
-/** What one option became, for texts that set the server's name or port. */
+/** Returns the value of one option, for texts that set the server's name or port. */
 function nameIn(text: string, world?: World): string | undefined {
   return load(text, world).options.serverName;
 }

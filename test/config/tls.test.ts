@@ -121,7 +121,7 @@ test('an invalid tls block is refused with the reason', { skip }, () => {
   for (const [text, expected] of cases) assert.match(read(text).errors, expected, text);
 });
 
-/** What the server would run with, or what it says instead. */
+/** Returns the server's TLS options, or its complaint. */
 function started(...words: string[]): { readonly tls: TlsOptions | undefined; readonly stderr: string } {
   const command = parseCommandLine(['node', 'nats-server', ...words], {});
   if (command.kind === 'run') return { tls: command.options.tls, stderr: '' };

@@ -1,4 +1,4 @@
-/** What clients notice when users and accounts of the configuration change while they are connected. */
+/** Tests the effects on clients when users and accounts of the configuration change while they are connected. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

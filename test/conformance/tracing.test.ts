@@ -58,7 +58,7 @@ after(async () => {
   await servers.stop();
 });
 
-/** What the node of `client`, the first, says of one message; `steps` leave out what differs from run to run. */
+/** Returns the trace of one message at the node of `client`; `steps` leave out what differs from run to run. */
 async function traced(
   client: RawClient,
   subject: string,

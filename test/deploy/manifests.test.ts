@@ -1,4 +1,4 @@
-/** What `kubectl` and `helm` made of deploy/ (scripts/render-manifests.ts): valid, consistent, and fit for the server. */
+/** Tests that the manifests rendered from deploy/ (scripts/render-manifests.ts) are valid and fit the server. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

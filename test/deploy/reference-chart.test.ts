@@ -1,4 +1,4 @@
-/** What the reference server's Helm chart makes for its own image: JSON with variables and units in it. */
+/** Tests the configuration from the reference server's Helm chart: JSON with variables and units in it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { emptyOverrides, loadOptions } from '../../src/server/config/index.ts';

@@ -22,7 +22,7 @@ interface Kinds {
 
 const { kinds, types } = JSON.parse(readFileSync(join(import.meta.dirname, 'schemas', 'kinds.json'), 'utf8')) as Kinds;
 
-/** What is wrong with a resource, each with its place. */
+/** Returns the problems of a resource, each with its place. */
 export function schemaProblems(resource: { readonly apiVersion: string; readonly kind: string }): string[] {
   const type = kinds[`${resource.apiVersion} ${resource.kind}`];
   if (type === undefined) return [`${resource.apiVersion} ${resource.kind} is not among the kinds that are known`];

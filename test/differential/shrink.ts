@@ -6,7 +6,7 @@ import type { Outcome } from './trial.ts';
 /** Runs programs side by side, and returns their outcomes in the same order. */
 export type RunPrograms = (programs: readonly Program[]) => Promise<readonly Outcome[]>;
 
-/** What differs, without positions and names: findings with the same symptom probably have the same cause. */
+/** Describes a difference without positions and names: findings with the same symptom probably have the same cause. */
 export function symptomOf({ program, finding }: Outcome): string | undefined {
   if (finding === undefined) return undefined;
   const kind = program.steps.find(({ position }) => position === finding.position)?.step.kind ?? 'the end';

@@ -7,7 +7,7 @@ export interface SideOptions {
   readonly title: string;
   readonly binary: string;
   readonly nodes: number;
-  /** What a `restart` step does. `crash`: kills one node after the other, and at times all of them. */
+  /** The effect of a `restart` step. `crash`: kills one node after the other, and at times all of them. */
   readonly restarts: 'never' | 'stop' | 'crash';
 }
 

@@ -1,4 +1,4 @@
-/** What happens to tasks for a stream's leader while there is none, or while it changes. */
+/** Tests the tasks for a stream's leader while there is none, or while it changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';

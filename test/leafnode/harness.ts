@@ -19,7 +19,7 @@ export class TestCluster {
   readonly #members = new Map<NodeId, FrontEnd>();
   /** By node and name of the service. */
   readonly #services = new Map<string, RequestHandler>();
-  /** What nodes say to one another, in order, while the network is held. */
+  /** The messages between nodes, in order, while the network is held. */
   #held: (() => void)[] | undefined;
 
   constructor(name: string) {

@@ -1,4 +1,4 @@
-/** What tools read from the documents of a real cluster, and what clients are told when its servers come and go. */
+/** Tests the monitoring documents of a real cluster, and the notices to clients when its servers come and go. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';

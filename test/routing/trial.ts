@@ -56,7 +56,7 @@ export class Trial {
     return this.#rounds.at(-1)!.every(({ armed, outcome }) => agrees(outcome, armed.wanted));
   }
 
-  /** What disagrees in the last two rounds. */
+  /** The probes that disagree in the last two rounds. */
   get disagreements(): { readonly probe: Probe; readonly wanted: Wanted; readonly outcome: Outcome }[] {
     const wrong = this.#rounds.flat().filter(({ armed, outcome }) => !agrees(outcome, armed.wanted));
     return wrong.map(({ armed: { probe, wanted }, outcome }) => ({ probe, wanted, outcome }));

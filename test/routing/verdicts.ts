@@ -2,7 +2,7 @@
 import { areCopies, deadLetterCopies, type Difference, type Expectation, expectation } from './model.ts';
 import { apiOf, type Call, FORBIDDEN, type Probe, type Receiver, type World } from './topology.ts';
 
-/** What became of one message or call. */
+/** The outcome of one message or call. */
 export interface Outcome {
   /** Each `receiver subject`. */
   readonly deliveries: string[];

@@ -14,7 +14,7 @@ interface Snapshot {
   readonly strings: readonly string[];
 }
 
-/** What V8 keeps for compiling and optimising grows for a long time, but not without end. */
+/** The memory that V8 keeps for compiling and optimising grows for a long time, but not without end. */
 const IGNORED_TYPES: ReadonlySet<string> = new Set(['code', 'hidden', 'object shape']);
 
 /** Includes the contents of buffers. */

@@ -19,7 +19,7 @@ const HASTY_TIMEOUT_MS = 500;
 const PATIENT_TIMEOUT_MS = 30_000;
 const BODY = 'x'.repeat(1000);
 
-/** What the server has promised. */
+/** The promises that the server has made. */
 interface Promised {
   readonly stored: Set<number>;
   readonly deleted: Set<number>;

@@ -95,7 +95,7 @@ export class StreamCluster extends HostCluster {
     return found;
   }
 
-  /** What the stream counts for its live messages. */
+  /** The bytes that the stream counts for its live messages. */
   liveBytes(node: TestNode): number {
     return this.#streams.get(node)!.state().bytes;
   }

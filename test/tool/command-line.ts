@@ -146,7 +146,7 @@ export class CommandLine {
   }
 }
 
-/** What a running command has printed. */
+/** The output of a running command. */
 class Transcript {
   text = '';
   /** Resolves at the first text. */

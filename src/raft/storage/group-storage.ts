@@ -27,7 +27,7 @@ const SLABS_PER_REPLACEMENT = 2;
 export interface Staged {
   /** Index of that checkpoint. */
   readonly index: number;
-  /** Of these entries, this node has all that the checkpoint needs. */
+  /** Ranges in which this node has every entry that the checkpoint needs. */
   readonly entries: IndexRanges;
 }
 

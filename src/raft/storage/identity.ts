@@ -27,7 +27,7 @@ export const LOG_DIRECTORY = 'log';
 const FORMAT = 4;
 /** Format 4 with encrypted values. */
 const ENCRYPTED_FORMAT = 5;
-/** The same two without packs and blocks. A store gets the newer number when it is opened, before it has any. */
+/** Both formats without packs and blocks. A store gets the newer number when it is opened, before it has any. */
 const FORMER_FORMAT = 2;
 const FORMER_ENCRYPTED_FORMAT = 3;
 

@@ -28,7 +28,7 @@ const CHURN_KEY = Buffer.from([SPACE, 6]);
 const COUNT = 1;
 const CONTENTS = 5;
 const SEGMENT_KEY_BYTES = 6;
-/** What the database stores for a change, beside its key and value. */
+/** Bytes that the database stores for a change, beside its key and value. */
 const CHANGE_OVERHEAD_BYTES = 16;
 /** Length of an encoded position in the log. Large values are always longer. */
 const PLACE_BYTES = 16;

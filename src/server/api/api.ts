@@ -31,7 +31,7 @@ const NONE: ApiResponse = { kind: 'none' };
 const NO_RESPONDERS: ApiResponse = { kind: 'noResponders' };
 const LEADERLESS: ApiResponse = { kind: 'leaderless' };
 const INTERNAL_ERROR = streamFailed('internal error');
-/** The same for direct gets, whose errors are status messages. */
+/** The internal error for direct gets, whose errors are status messages. */
 const INTERNAL_ERROR_STATUS: ApiResponse = { kind: 'messages', runs: [statusReply('500 Internal Error')] };
 
 type StreamEndpoint = Extract<Endpoint, { place: 'streamLeader' }>;

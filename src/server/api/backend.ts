@@ -99,7 +99,7 @@ export interface ServerLimits {
 
 /** The sum over all replicas in the cluster. It may be seconds old. */
 export interface AccountUsage extends TierUsage {
-  /** The same by the number of replicas, as `R1` or `R3`. Nodes of the first version don't report it. */
+  /** The usage by the number of replicas, as `R1` or `R3`. Nodes of the first version don't report it. */
   readonly tiers?: Readonly<Record<string, TierUsage>>;
 }
 

@@ -21,7 +21,7 @@ import {
 } from '../config/index.ts';
 import { permissionClaims } from './permission-claims.ts';
 
-/** What an account with tiers shows as its general limits. They apply to no stream. */
+/** The general limits that an account with tiers shows. They apply to no stream. */
 const BESIDE_TIERS: AccountJetStreamOptions = {
   maxMemoryBytes: 0,
   maxStorageBytes: 0,

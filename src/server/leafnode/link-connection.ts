@@ -302,7 +302,7 @@ export class LinkConnection implements Flushable {
     this.#parser.setBounds(this.#bounds());
   }
 
-  /** What a client may publish must also pass when a server has added to it. */
+  /** The largest message of a client must still pass after a server has added to it. */
   #bounds(): LinkBounds {
     const { maxPayload, maxControlLine } = this.limits;
     return {

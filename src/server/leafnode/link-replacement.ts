@@ -12,7 +12,7 @@ const NOTICE_TIMEOUT_MS = 2_000;
 const DUPLICATE = 'Duplicate Remote LeafNode Connection';
 const NO_BODY = Buffer.alloc(0);
 
-/** What distinguishes an accepted link from others. */
+/** The properties that distinguish an accepted link from others. */
 interface LinkKey {
   /** The name and cluster of the other server, and the accounts on both sides. */
   readonly route: string;

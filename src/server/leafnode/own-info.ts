@@ -9,7 +9,7 @@ import type { GateRules } from './subject-gate.ts';
  */
 const PROTOCOL = 1;
 
-/** What this server does beyond the protocol. Other servers ignore members that they don't know. */
+/** This server's abilities beyond the protocol. Other servers ignore members that they don't know. */
 const ABILITIES = { skips_oversized: true, sends_receipts: true };
 
 export interface OwnFacts {
@@ -30,7 +30,7 @@ export interface OwnFacts {
   readonly tlsVerify: boolean;
   /** `host:port` of the leaf node listeners in this cluster. */
   readonly leafUrls: readonly string[];
-  /** The same for the listeners for WebSockets that take leaf links. */
+  /** `host:port` of the WebSocket listeners in this cluster that take leaf links. */
   readonly webSocketUrls: readonly string[];
 }
 

@@ -26,7 +26,7 @@ const NONE: readonly never[] = [];
  */
 export class Members {
   readonly local: Subscription[] = [];
-  /** What other nodes were last told. */
+  /** The value that was last announced to other nodes. */
   announced = 0;
   announcedLeafs: string | undefined;
   #handlers: Subscription<Handler>[] | undefined;

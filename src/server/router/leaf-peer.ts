@@ -23,7 +23,7 @@ export class LeafPeer implements LinkPeer {
   readonly isHub: boolean;
   /** Cluster of the other server. If it is in no cluster, this is the server's name. */
   readonly cluster: string;
-  /** The same, if the other server is a spoke. Empty for a hub. */
+  /** Equals `cluster` if the other server is a spoke. Empty for a hub. */
   readonly spokeCluster: string;
   /** Whether the server must not learn of the interest of spokes. */
   readonly isolated: boolean;

@@ -17,7 +17,7 @@ export interface CheckpointedBlock {
   readonly page: Buffer;
   readonly removals: Buffer | undefined;
   readonly through: number;
-  /** What the stream counts for a message beyond subject, headers and payload, at least. */
+  /** Fewest bytes that the stream counts for a message beyond subject, headers and payload. */
   readonly countedExtraBytes: number;
   readonly compresses: boolean;
 }

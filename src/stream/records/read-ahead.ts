@@ -17,7 +17,7 @@ const MAX_BYTES = 2 * 1024 * 1024;
 const MAX_RECORDS = 256;
 /** Number of records that a reader without filter loads singly before it is expected to continue. */
 const WAITS_OF_ALL = 1;
-/** The same for a reader with a filter. It is higher, because many of these look for only a few messages. */
+/** `WAITS_OF_ALL` for a reader with a filter. It is higher, because many such readers look for only a few messages. */
 const WAITS_OF_SOME = 4;
 
 interface Asked {

@@ -9,7 +9,7 @@ import { GROUP_BITS, IDS_PER_GROUP, type GroupMatch, type SubjectGroup } from '.
 
 const WORDS_PER_GROUP = IDS_PER_GROUP / 32;
 
-/** What the walk needs of the subject index. */
+/** The part of the subject index that the walk needs. */
 export interface Subjects {
   readonly idLimit: number;
   readonly groups: readonly (SubjectGroup | undefined)[];

@@ -6,7 +6,7 @@ import type { ClusterNode } from '../../../cluster/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { MemoryGuard } from './memory-guard.ts';
 
-/** What other nodes have reported is looked up at most this often. */
+/** The reports of other nodes are looked up at most this often. */
 const FRESH_MS = 20;
 
 export class ClusterPressure {

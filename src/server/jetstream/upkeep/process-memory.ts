@@ -19,7 +19,7 @@ export interface MemoryAmounts {
 
 export interface MemoryMeter {
   readonly limits: MemoryAmounts;
-  /** What is in use now, including garbage. */
+  /** The memory in use now, including garbage. */
   read(): MemoryAmounts;
   /** Resolves after a full collection, most of which runs in small steps. */
   collect(): Promise<unknown>;
