@@ -18,8 +18,9 @@ const MAY_IMPORT = {
 const FOLDERS = [...Object.keys(MAY_IMPORT), 'server', 'tool'];
 
 /**
- * Allowed imports between the folders of src/server/, so that none of them depends on itself by way of others. The files beside them,
- * and `assembly`, put the server together: they may import all of these, and none of these imports them.
+ * Allowed imports between the folders of src/server/, so that none of them depends on itself by way of others. The
+ * files beside them, and `assembly`, put the server together: they may import all of these, and none of these imports
+ * them.
  */
 const SERVER_MAY_IMPORT = {
   config: [],

@@ -160,7 +160,7 @@ async function run(): Promise<void> {
     },
   });
   const consumers = createConsumers(stream, { runtime, outlet: client, logger: silentLogger });
-  stream.extension = consumers;
+  stream.consumerMachine = consumers;
   client.consumers = consumers;
   stream.status = {
     ...STATUS_FOLLOWER,

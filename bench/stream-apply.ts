@@ -14,7 +14,7 @@ import {
   storedMessageBytes,
   writeMessagePrefix,
   type StreamConfig,
-  type StreamExtension,
+  type ConsumerMachine,
 } from '../src/stream/index.ts';
 import { baseConfig as config } from '../test/stream/stream-fixture.ts';
 
@@ -23,7 +23,7 @@ const ENTRIES = 4_000;
 const PAYLOAD_BYTES = 128;
 
 const nothing = (): void => undefined;
-const extension: StreamExtension = {
+const consumerMachine: ConsumerMachine = {
   applyOperation: nothing,
   applyProgress: nothing,
   messagesStored: nothing,
@@ -95,7 +95,7 @@ function measure(
     group,
     runtime: new SystemRuntime(),
     logger: silentLogger,
-    createExtension: () => extension,
+    createConsumerMachine: () => consumerMachine,
   });
   let spentNs = 0n;
   for (let index = 1; index <= ENTRIES; index++) {

@@ -65,7 +65,7 @@ const GREET = {
 const ATTACH = { ...GREET, path: '/millrace.Peer/Attach', responseStream: true };
 
 /** A stream that a peer opened, to which this node writes. */
-export interface Outlet {
+export interface GrpcOutlet {
   write(packet: Buffer, written: () => void): void;
   /** Ends the stream and sends `reason` to the peer. `ended` is not called afterwards. */
   end(reason: string): void;
@@ -82,7 +82,7 @@ export interface Intake {
 /** Result of an accepted handshake: this node's description, and callbacks for the stream. */
 export interface Acceptance {
   readonly welcome: Description;
-  open(outlet: Outlet): void;
+  open(outlet: GrpcOutlet): void;
   ended(): void;
 }
 

@@ -22,7 +22,7 @@ import {
   SeqList,
   subjectFilter,
   type ApplyContext,
-  type ExtensionHost,
+  type ConsumerHost,
   type StreamConfig,
 } from '../stream/index.ts';
 import { stepsOf, type Replica } from './state/apply-steps.ts';
@@ -44,7 +44,7 @@ import type { ConsumerConfig, ConsumerResult } from './types.ts';
 import { allowedReplicas, checkConsumerUpdate, consumerConfigsEqual, withPause } from './config/index.ts';
 
 /** Effect of an operation on a consumer. `restarted`: its state was replaced by one with another start position. */
-export interface Change {
+export interface RegistryChange {
   readonly kind: 'added' | 'configured' | 'restarted' | 'deleted';
   readonly member: Member;
 }
@@ -52,11 +52,11 @@ export interface Change {
 /** `change` is undefined if the operation was refused, or changed nothing. */
 export interface Applied {
   readonly result: ConsumerResult<string | number | undefined>;
-  readonly change: Change | undefined;
+  readonly change: RegistryChange | undefined;
 }
 
 export class ConsumerRegistry {
-  readonly #host: ExtensionHost;
+  readonly #host: ConsumerHost;
   readonly #clock: ReplicatedClock;
   readonly #pages: CheckpointPages;
   readonly #digest = new RunningDigest();
@@ -78,7 +78,7 @@ export class ConsumerRegistry {
   #sourcing = 0;
   #lastId = 0;
 
-  constructor(host: ExtensionHost, clock: ReplicatedClock) {
+  constructor(host: ConsumerHost, clock: ReplicatedClock) {
     this.#host = host;
     this.#clock = clock;
     this.#sweep = new InterestSweep(host, { tracking: this.#tracking, index: this.index });
@@ -130,8 +130,8 @@ export class ConsumerRegistry {
   }
 
   /** Changes the `num_replicas` of consumers for which the stream's configuration no longer allows it. */
-  fitReplicas(stream: StreamConfig): Change[] {
-    const changes: Change[] = [];
+  fitReplicas(stream: StreamConfig): RegistryChange[] {
+    const changes: RegistryChange[] = [];
     for (const member of this.#members.values()) {
       const { config } = member.replicated;
       const numReplicas = allowedReplicas(config.numReplicas, stream);
@@ -201,7 +201,7 @@ export class ConsumerRegistry {
     return undefined;
   }
 
-  #addNew(config: ConsumerConfig, timestampUs: TimestampUs, sentTimes: readonly string[] = []): Change {
+  #addNew(config: ConsumerConfig, timestampUs: TimestampUs, sentTimes: readonly string[] = []): RegistryChange {
     const start = startPosition(this.#host, config, subjectFilter(config.filterSubjects));
     const replicated = this.#create(config, timestampUs, start.seq);
     replicated.initial = start.initial;
@@ -214,7 +214,7 @@ export class ConsumerRegistry {
     return new ReplicatedConsumer({ id: ++this.#lastId, name: config.name, createdUs }, config, startSeq);
   }
 
-  #add(replicated: ReplicatedConsumer): Change {
+  #add(replicated: ReplicatedConsumer): RegistryChange {
     const member: Member = { replicated, filter: subjectFilter(replicated.config.filterSubjects) };
     this.#register(member);
     this.#pages.created(replicated);
@@ -223,7 +223,7 @@ export class ConsumerRegistry {
     return { kind: 'added', member };
   }
 
-  #update(member: Member, config: ConsumerConfig): Change {
+  #update(member: Member, config: ConsumerConfig): RegistryChange {
     const { replicated } = member;
     this.#pages.willChange(replicated);
     this.index.remove(member);
@@ -452,7 +452,7 @@ export class ConsumerRegistry {
     }
   }
 
-  /** See `StreamExtension.concernedBy`. */
+  /** See `ConsumerMachine.concernedBy`. */
   concernedBy(subject: Buffer): number {
     return this.#tracking.size + this.index.unfiltered.size + this.index.filteredFor(subject, 0, subject.length).length;
   }
@@ -525,7 +525,7 @@ export class ConsumerRegistry {
   }
 }
 
-function done(value: string | number | undefined, change: Change | undefined): Applied {
+function done(value: string | number | undefined, change: RegistryChange | undefined): Applied {
   return { result: { ok: true, value }, change };
 }
 

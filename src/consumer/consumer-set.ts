@@ -8,7 +8,7 @@ import { UnavailableError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupStatus, LastingPages, PageSink } from '../raft/index.ts';
-import { LEVEL_3, subjectFilter, type ApplyContext, type ExtensionHost, type StreamConfig } from '../stream/index.ts';
+import { LEVEL_3, subjectFilter, type ApplyContext, type ConsumerHost, type StreamConfig } from '../stream/index.ts';
 import { parseAckTokens, type AckTokens } from './acks/ack-subject.ts';
 import { flowControlAck } from './acks/flow-control-ack.ts';
 import { replySubjects } from './acks/reply-subjects.ts';
@@ -56,12 +56,12 @@ export interface ConsumerSetOptions {
   readonly lost?: (name: string, replicas: number) => void;
 }
 
-export function createConsumers(host: ExtensionHost, options: ConsumerSetOptions): ConsumerSet {
+export function createConsumers(host: ConsumerHost, options: ConsumerSetOptions): ConsumerSet {
   return new StreamConsumers(host, options);
 }
 
 class StreamConsumers implements ConsumerSet {
-  readonly #host: ExtensionHost;
+  readonly #host: ConsumerHost;
   readonly #options: ConsumerSetOptions;
   readonly #registry: ConsumerRegistry;
   readonly #clock: ReplicatedClock;
@@ -75,7 +75,7 @@ class StreamConsumers implements ConsumerSet {
   /** Undefined unless this node leads the stream. */
   #term: LeaderTerm | undefined;
 
-  constructor(host: ExtensionHost, options: ConsumerSetOptions) {
+  constructor(host: ConsumerHost, options: ConsumerSetOptions) {
     const { runtime, outlet, logger, domain } = options;
     const place = { domain, account: host.account, stream: host.config.name };
     this.#host = host;

@@ -4,7 +4,7 @@
  * the log, so that every replica removes the same messages, and no step blocks the event loop for long.
  */
 import type { Seq } from '../base/brand.ts';
-import type { ExtensionHost } from '../stream/index.ts';
+import type { ConsumerHost } from '../stream/index.ts';
 import type { Member, MemberIndex } from './member.ts';
 
 /** Number of sequences checked per step. */
@@ -18,13 +18,13 @@ interface Consumers {
 }
 
 export class InterestSweep {
-  readonly #stream: ExtensionHost;
+  readonly #stream: ConsumerHost;
   readonly #consumers: Consumers;
   /** The sweep still has to check the sequences [next, through]. */
   next = 0;
   through = 0;
 
-  constructor(stream: ExtensionHost, consumers: Consumers) {
+  constructor(stream: ConsumerHost, consumers: Consumers) {
     this.#stream = stream;
     this.#consumers = consumers;
   }

@@ -1,7 +1,7 @@
 /** Owns the types that a consumer shares with its users: configuration, state, and the outlet for its messages. */
 import type { ConsumerSeq, Seq, TimestampUs } from '../base/brand.ts';
 import type { ApiError } from '../base/api-errors.ts';
-import type { StoredMessage, StreamExtension } from '../stream/index.ts';
+import type { StoredMessage, ConsumerMachine } from '../stream/index.ts';
 
 /** A consumer's configuration with defaults filled in. A duration of 0 means off. */
 export interface ConsumerConfig {
@@ -300,7 +300,7 @@ export type ConsumerResult<T> =
 export type ConsumerWork = 'deliveries' | 'removals' | 'progress';
 
 /** All consumers of one stream on this node. Calls that change something need the stream's leader. */
-export interface ConsumerSet extends StreamExtension {
+export interface ConsumerSet extends ConsumerMachine {
   /**
    * Creates or updates a consumer. `action`: `create` fails if it exists with another configuration, `update` fails if
    * it doesn't exist, '' does either. `sentTimes`: see `ConsumerInfo`. The caller has validated the configuration.

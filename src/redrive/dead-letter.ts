@@ -20,7 +20,7 @@ export interface StreamMessage {
   readonly payload: Buffer;
 }
 
-export class DeadLetter {
+export class StoredDeadLetter {
   /** The dead letter as its stream holds it. */
   readonly message: StreamMessage;
   readonly #headers: readonly Header[];
@@ -31,8 +31,8 @@ export class DeadLetter {
   }
 
   /** Undefined: `message` is no dead letter. */
-  static from(message: StreamMessage): DeadLetter | undefined {
-    return message.headers.includes(`\n${DEAD_SUBJECT}:`) ? new DeadLetter(message) : undefined;
+  static from(message: StreamMessage): StoredDeadLetter | undefined {
+    return message.headers.includes(`\n${DEAD_SUBJECT}:`) ? new StoredDeadLetter(message) : undefined;
   }
 
   get originalSubject(): string {

@@ -6,7 +6,7 @@
 import { byteString } from '../base/byte-string.ts';
 import { messageRange, type MessageQuery } from '../base/message-range.ts';
 import { isLiteralSubject, isSubjectSubset } from '../base/subjects.ts';
-import { DeadLetter, headersOf, type Header, type StreamMessage } from './dead-letter.ts';
+import { StoredDeadLetter, headersOf, type Header, type StreamMessage } from './dead-letter.ts';
 
 const MSG_ID = 'Nats-Msg-Id';
 const EXPECTED_STREAM = 'Nats-Expected-Stream';
@@ -74,14 +74,14 @@ export class Redriver {
    * Yields the dead letters of the stream `holder` from `first` to `last`, oldest first. Choose `last` before the run
    * begins: later ones could be redriven messages that died again.
    */
-  async *deadLetters(holder: string, first: number, last: number): AsyncGenerator<DeadLetter[]> {
+  async *deadLetters(holder: string, first: number, last: number): AsyncGenerator<StoredDeadLetter[]> {
     for await (const messages of this.#messages(holder, Math.max(first, 1), last)) {
-      yield messages.flatMap((message) => DeadLetter.from(message) ?? []);
+      yield messages.flatMap((message) => StoredDeadLetter.from(message) ?? []);
     }
   }
 
   /** Sends dead letters of the stream `holder` back in their order, and deletes them there. @throws {RedriveError} */
-  async sendBack(holder: StreamFacts, letters: readonly DeadLetter[]): Promise<void> {
+  async sendBack(holder: StreamFacts, letters: readonly StoredDeadLetter[]): Promise<void> {
     const [oldest] = letters;
     if (oldest === undefined) return;
     this.#check(holder, letters);
@@ -99,7 +99,7 @@ export class Redriver {
     });
   }
 
-  #check({ config: holder }: StreamFacts, letters: readonly DeadLetter[]): void {
+  #check({ config: holder }: StreamFacts, letters: readonly StoredDeadLetter[]): void {
     const { name, subjects = [], duplicate_window: window = 0, no_ack: noAck } = this.#source.config;
     if (holder.deny_delete === true) {
       throw new RedriveError('unsafe', `${holder.name} denies deletes, so each run would send all again`);
@@ -140,7 +140,7 @@ export class Redriver {
     return messageRange((query) => client.get(stream, query), { first, last, atOnce: client.atOnce });
   }
 
-  async #publish(letter: DeadLetter): Promise<void> {
+  async #publish(letter: StoredDeadLetter): Promise<void> {
     const { seq, payload } = letter.message;
     const id = byteString(`${ID_PREFIX}${letter.header(MSG_ID)}.${seq}`);
     if (this.#sentEarlier.has(id)) return;

@@ -1,11 +1,11 @@
 /** Owns starting a server in this process, and connecting it with the process's signals. */
 import { errorText } from '../base/error-text.ts';
-import { writePidFile, type Command } from './cli/index.ts';
+import { writePidFile, type ServerCommand } from './cli/index.ts';
 import { createLogger } from './logging/log.ts';
 import { Server } from './server.ts';
 import { exitOnUncaught, installSignalHandlers } from './signals.ts';
 
-export async function run(command: Command & { readonly kind: 'run' }): Promise<void> {
+export async function run(command: ServerCommand & { readonly kind: 'run' }): Promise<void> {
   const { options, program, warnings } = command;
   const log = createLogger(options.log);
   exitOnUncaught(log.logger);

@@ -1,6 +1,6 @@
 /** Owns the parsing of a delivery's reply subject, which contains the message's position in its stream. */
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import type { Delivery } from './types.ts';
+import type { UpstreamDelivery } from './types.ts';
 
 const DOT = 0x2e;
 const ZERO = 0x30;
@@ -28,7 +28,7 @@ export class AckReply {
   readonly #ends = new Int32Array(MAX_TOKENS);
 
   /** Parses the reply subject. Returns false if the delivery is not a stored message. */
-  read({ replyBuffer, replyStart, replyEnd }: Delivery): boolean {
+  read({ replyBuffer, replyStart, replyEnd }: UpstreamDelivery): boolean {
     const bytes = replyEnd - replyStart;
     if (bytes < PREFIX.length) return false;
     if (replyBuffer.compare(PREFIX, 0, PREFIX.length, replyStart, replyStart + PREFIX.length) !== 0) return false;

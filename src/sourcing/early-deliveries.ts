@@ -2,17 +2,17 @@
  * Owns deliveries that arrive before the answer to the request that created their consumer. Their number is limited by
  * what an origin may send without an acknowledgement.
  */
-import type { Delivery } from './types.ts';
+import type { UpstreamDelivery } from './types.ts';
 
 export class EarlyDeliveries {
-  #deliveries: Delivery[] = [];
+  #deliveries: UpstreamDelivery[] = [];
   #bytes = 0;
 
   get bytes(): number {
     return this.#bytes;
   }
 
-  add(delivery: Delivery): void {
+  add(delivery: UpstreamDelivery): void {
     const { subjectBuffer, subjectStart, subjectEnd, replyBuffer, replyStart, replyEnd, buffer } = delivery;
     const { headersStart, payloadStart, payloadEnd } = delivery;
     const whole = Buffer.concat([
@@ -38,7 +38,7 @@ export class EarlyDeliveries {
   }
 
   /** Removes and returns all deliveries, in order. */
-  take(): readonly Delivery[] {
+  take(): readonly UpstreamDelivery[] {
     const deliveries = this.#deliveries;
     this.clear();
     return deliveries;

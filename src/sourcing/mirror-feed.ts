@@ -21,7 +21,7 @@ import type { OriginStart } from './consumer-request.ts';
 import { mirroredHeaders } from './header-lines.ts';
 import type { SubjectPath } from './origin.ts';
 import { StorePipeline, type BatchOutcome } from './store-pipeline.ts';
-import type { Delivery } from './types.ts';
+import type { UpstreamDelivery } from './types.ts';
 import type { UpstreamSink } from './upstream.ts';
 
 interface MirroredMessages {
@@ -103,7 +103,7 @@ export class MirrorFeed implements UpstreamSink {
     this.#pipeline.gathered();
   }
 
-  take(delivery: Delivery, { seq, timestampUs }: AckReply): void {
+  take(delivery: UpstreamDelivery, { seq, timestampUs }: AckReply): void {
     const { subjectBuffer, subjectStart, subjectEnd, buffer, headersStart, payloadStart, payloadEnd } = delivery;
     const subject = this.#path.apply(subjectBuffer, subjectStart, subjectEnd);
     const headers = mirroredHeaders(buffer, headersStart, payloadStart);

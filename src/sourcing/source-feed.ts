@@ -10,7 +10,7 @@ import type { OriginStart } from './consumer-request.ts';
 import { indexName, mappingWords, originWord, type SubjectPath } from './origin.ts';
 import { SourcedBatchWriter, type SourcedMessages } from './sourced-batch.ts';
 import { StorePipeline, type BatchOutcome } from './store-pipeline.ts';
-import type { Delivery } from './types.ts';
+import type { UpstreamDelivery } from './types.ts';
 import type { UpstreamSink } from './upstream.ts';
 
 /** Counters are computed for a whole batch at once, so its size is limited. */
@@ -95,7 +95,7 @@ export class SourceFeed implements UpstreamSink {
     this.#pipeline.clear();
   }
 
-  take(delivery: Delivery, { seq }: AckReply): void {
+  take(delivery: UpstreamDelivery, { seq }: AckReply): void {
     const { subjectBuffer, subjectStart, subjectEnd } = delivery;
     const subject = this.#path.apply(subjectBuffer, subjectStart, subjectEnd);
     this.#writer.add(delivery, { seq, identity: this.#identity }, subject);

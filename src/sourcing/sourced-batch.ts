@@ -3,7 +3,7 @@ import type { Seq } from '../base/brand.ts';
 import { enlarged } from '../base/byte-writing.ts';
 import { markSourced, raisedTtl, storedMessageBytes, writeMessagePrefix } from '../stream/index.ts';
 import { sourcedHeaders } from './header-lines.ts';
-import type { Delivery } from './types.ts';
+import type { UpstreamDelivery } from './types.ts';
 
 const SOURCE_HEADER = 'Nats-Stream-Source';
 const MAX_BATCH_BYTES = 512 * 1024;
@@ -48,7 +48,7 @@ export class SourcedBatchWriter {
   }
 
   /** Adds a copy of the message with the given subject. */
-  add(delivery: Delivery, from: { readonly seq: Seq; readonly identity: string }, subject: Buffer): void {
+  add(delivery: UpstreamDelivery, from: { readonly seq: Seq; readonly identity: string }, subject: Buffer): void {
     const { subjectBuffer, subjectStart, subjectEnd, buffer, headersStart, payloadStart, payloadEnd } = delivery;
     const original = subjectBuffer.toString('latin1', subjectStart, subjectEnd);
     const identity = from.identity === '' ? '' : ` ${from.identity}`;

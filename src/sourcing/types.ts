@@ -6,7 +6,7 @@ import type { ApiError } from '../base/api-errors.ts';
 import type { StreamSource } from '../stream/index.ts';
 
 /** A received message. Its parts are in up to three buffers, which are only valid during the call. */
-export interface Delivery {
+export interface UpstreamDelivery {
   readonly subjectBuffer: Buffer;
   readonly subjectStart: number;
   readonly subjectEnd: number;
@@ -26,7 +26,7 @@ export interface DeliveryReceiver {
   /**
    * Handles a message, and copies what it needs later. Must not publish, subscribe or send a request during the call.
    */
-  receive(delivery: Delivery): void;
+  receive(delivery: UpstreamDelivery): void;
 }
 
 export interface UpstreamRequest {

@@ -33,7 +33,7 @@ import { headerText } from './header-lines.ts';
 import { EarlyDeliveries } from './early-deliveries.ts';
 import { FlowStall } from './flow-stall.ts';
 import type { OriginKind, Taker } from './origin.ts';
-import type { Delivery, DeliveryReceiver, ReceiverWatch, UpstreamPort } from './types.ts';
+import type { UpstreamDelivery, DeliveryReceiver, ReceiverWatch, UpstreamPort } from './types.ts';
 
 /** Heartbeats arrive every second. After this much silence the consumer, or the request for it, counts as lost. */
 const PATIENCE_MS = 10_000;
@@ -67,7 +67,7 @@ export interface UpstreamSink {
   /** True if the stored messages come from a stream with another identity. Not called if that is already known. */
   isOtherStream(identity: string): boolean;
   /** Handles the next message. */
-  take(delivery: Delivery, at: AckReply): void;
+  take(delivery: UpstreamDelivery, at: AckReply): void;
   /** `stored` is called when all messages received so far are stored, unless `begin` or `end` is called first. */
   whenStored(stored: () => void): void;
   /** No more messages follow. Drops those that were not proposed yet. */
@@ -171,7 +171,7 @@ export class Upstream implements DeliveryReceiver {
     this.#lost(reason);
   }
 
-  receive(delivery: Delivery): void {
+  receive(delivery: UpstreamDelivery): void {
     this.#lastActiveMs = this.#quietSinceMs = this.#options.runtime.monotonicMs();
     if (this.#state === 'asking') this.#held.add(delivery);
     else if (this.#state === 'running') this.#process(delivery);
@@ -284,7 +284,7 @@ export class Upstream implements DeliveryReceiver {
    * Deliveries of this session. A durable consumer may have continued from its old position before it was told to
    * restart.
    */
-  #heldOfThisSession(): readonly Delivery[] {
+  #heldOfThisSession(): readonly UpstreamDelivery[] {
     const held = this.#held.take();
     const reply = this.#reply;
     const first = held.findLastIndex((delivery) => reply.read(delivery) && reply.deliverySeq === 1);
@@ -333,7 +333,7 @@ export class Upstream implements DeliveryReceiver {
     this.#held.clear();
   }
 
-  #process(delivery: Delivery): void {
+  #process(delivery: UpstreamDelivery): void {
     const reply = this.#reply;
     if (!reply.read(delivery)) {
       this.#status(delivery);
@@ -354,7 +354,7 @@ export class Upstream implements DeliveryReceiver {
   }
 
   /** Handles a heartbeat or a flow-control request. */
-  #status({ buffer, headersStart, payloadStart, replyBuffer, replyStart, replyEnd }: Delivery): void {
+  #status({ buffer, headersStart, payloadStart, replyBuffer, replyStart, replyEnd }: UpstreamDelivery): void {
     const reply = replyBuffer.toString('latin1', replyStart, replyEnd);
     if (reply !== '') {
       this.#answerFlowControl(reply);

@@ -3,10 +3,10 @@
  * consumers keep, but no messages. It has the form of a checkpoint of an empty stream.
  */
 import type { LastingPages } from '../raft/index.ts';
-import { CONFIG_PAGE, EXTENSION_PAGES, HEAD_PAGE, headOf } from './stream-pages.ts';
+import { CONFIG_PAGE, CONSUMER_PAGES, HEAD_PAGE, headOf } from './stream-pages.ts';
 import { ReplicatedState } from './replicated-state.ts';
 import { BlockCache } from './store/block-cache.ts';
-import type { StreamExtension } from './types.ts';
+import type { ConsumerMachine } from './types.ts';
 
 /** For a state without messages. */
 const NO_EVENTS = {
@@ -17,14 +17,14 @@ const NO_EVENTS = {
 
 export class LastingState {
   readonly #state: ReplicatedState;
-  readonly #extension: () => StreamExtension;
+  readonly #consumerMachine: () => ConsumerMachine;
   /** Revision of the configuration that was returned last. */
   #revision: number;
   #isReplaced = false;
 
-  constructor(state: ReplicatedState, extension: () => StreamExtension) {
+  constructor(state: ReplicatedState, consumerMachine: () => ConsumerMachine) {
     this.#state = state;
-    this.#extension = extension;
+    this.#consumerMachine = consumerMachine;
     this.#revision = state.configRevision;
   }
 
@@ -37,7 +37,7 @@ export class LastingState {
   take(): LastingPages | undefined {
     const { config, configRevision, clockUs } = this.#state;
     const isDue = this.#isReplaced || configRevision !== this.#revision;
-    const consumers = this.#extension().takeLastingPages?.(isDue);
+    const consumers = this.#consumerMachine().takeLastingPages?.(isDue);
     if (consumers === undefined && !isDue) return undefined;
     const isWhole = this.#isReplaced;
     this.#revision = configRevision;
@@ -49,7 +49,7 @@ export class LastingState {
       [Buffer.of(CONFIG_PAGE), Buffer.from(JSON.stringify(config))],
     ];
     for (const [key, value] of consumers?.pages ?? []) {
-      pages.push([Buffer.concat([Buffer.of(EXTENSION_PAGES), key]), value]);
+      pages.push([Buffer.concat([Buffer.of(CONSUMER_PAGES), key]), value]);
     }
     return { isWhole, pages };
   }

@@ -1,6 +1,6 @@
 /**
- * Owns the replicated state of a stream, except for its extension: configuration, messages, message ids, and the log's
- * clock.
+ * Owns the replicated state of a stream, except for its consumer machine: configuration, messages, message ids, and the
+ * log's clock.
  */
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import type { LogIndex } from '../raft/index.ts';

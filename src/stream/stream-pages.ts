@@ -2,8 +2,8 @@
  * Owns a stream's checkpoint: its pages, and how the state is restored from them.
  *
  * The first byte of a key names the structure. Structures are ordered as a restore needs them: head (0x20),
- * configuration (0x21), subjects, message ids, schedules, erasures, the extension's own pages (0x40), and finally the
- * removals and the blocks.
+ * configuration (0x21), subjects, message ids, schedules, erasures, the consumer machine's own pages (0x40), and
+ * finally the removals and the blocks.
  */
 import type { TimestampUs } from '../base/brand.ts';
 import { StorageError } from '../base/errors.ts';
@@ -16,12 +16,12 @@ import { pageNumber, type PageTracker, type WriteBudget } from './store/page-tra
 import type { ReplicatedState, Sweep } from './replicated-state.ts';
 import { SCHEDULE_PAGES } from './schedules/schedule-index.ts';
 import type { SourcePositions } from './source-positions.ts';
-import type { StreamConfig, StreamExtension } from './types.ts';
+import type { StreamConfig, ConsumerMachine } from './types.ts';
 
 export const HEAD_PAGE = 0x20;
 export const CONFIG_PAGE = 0x21;
-/** First byte of the keys of the extension's own pages. */
-export const EXTENSION_PAGES = 0x40;
+/** First byte of the keys of the consumer machine's own pages. */
+export const CONSUMER_PAGES = 0x40;
 
 /** Small values that change with every entry. */
 interface StreamHead {
@@ -75,16 +75,16 @@ export function headOf(state: ReplicatedState): StreamHead {
 
 export class StreamPages {
   readonly #state: ReplicatedState;
-  readonly #extension: () => StreamExtension;
+  readonly #consumerMachine: () => ConsumerMachine;
   readonly #trackers: readonly PageTracker[];
   #head: Buffer | undefined;
   #config: Buffer | undefined;
   #storedRevision = -1;
   #frozenRevision = -1;
 
-  constructor(state: ReplicatedState, extension: () => StreamExtension) {
+  constructor(state: ReplicatedState, consumerMachine: () => ConsumerMachine) {
     this.#state = state;
-    this.#extension = extension;
+    this.#consumerMachine = consumerMachine;
     const { table, subjects } = state.store;
     this.#trackers = [
       subjects.pages,
@@ -103,7 +103,7 @@ export class StreamPages {
     this.#config =
       this.#storedRevision === state.configRevision ? undefined : Buffer.from(JSON.stringify(state.config));
     for (const tracker of this.#trackers) tracker.freeze();
-    this.#extension().beginCheckpoint();
+    this.#consumerMachine().beginCheckpoint();
   }
 
   write(sink: PageSink, maxBytes: number): boolean {
@@ -119,7 +119,7 @@ export class StreamPages {
       this.#config = undefined;
     }
     for (const tracker of this.#trackers) if (!tracker.write(sink, budget)) return false;
-    return budget.left > 0 && this.#extension().writePages(new PrefixedSink(sink), budget.left);
+    return budget.left > 0 && this.#consumerMachine().writePages(new PrefixedSink(sink), budget.left);
   }
 
   end(durable: boolean): void {
@@ -128,28 +128,27 @@ export class StreamPages {
       this.#storedRevision = this.#frozenRevision;
     }
     for (const tracker of this.#trackers) tracker.end(durable);
-    this.#extension().endCheckpoint(durable);
+    this.#consumerMachine().endCheckpoint(durable);
     this.#head = undefined;
     this.#config = undefined;
   }
 
   /**
-   * Fills the state of a new stream from the pages; without pages it stays unchanged. Resolves with the extension's
-   * pages, for the caller to restore once the state is in place.
-   * @throws {StorageError} STORAGE_CORRUPT
+   * Fills the state of a new stream from the pages; without pages it stays unchanged. Resolves with the consumer
+   * machine's pages, for the caller to restore once the state is in place. @throws {StorageError} STORAGE_CORRUPT
    */
   async restore(
     pages: AsyncIterable<readonly [Buffer, Buffer]>,
     pause: () => Promise<void>,
   ): Promise<readonly (readonly [Buffer, Buffer])[]> {
     const storeRestore = new StoreRestore(this.#state.store, pause);
-    const extensionPages: (readonly [Buffer, Buffer])[] = [];
+    const consumerPages: (readonly [Buffer, Buffer])[] = [];
     let head: StreamHead | undefined;
     let none = true;
     for await (const [key, value] of pages) {
       none = false;
       if (key[0] === HEAD_PAGE) head = this.#restoreHead(value);
-      else if (key[0] === EXTENSION_PAGES) extensionPages.push([Buffer.from(key.subarray(1)), value]);
+      else if (key[0] === CONSUMER_PAGES) consumerPages.push([Buffer.from(key.subarray(1)), value]);
       else if (!this.#restorePage(key, value, storeRestore)) throw corrupt(key);
       const paused = storeRestore.pauseIfDue();
       if (paused !== undefined) await paused;
@@ -171,7 +170,7 @@ export class StreamPages {
     this.#state.expiries.rebuild();
     this.#adoptErasures(head.erasures);
     this.#storedRevision = head.configRevision;
-    return extensionPages;
+    return consumerPages;
   }
 
   #restoreHead(value: Buffer): StreamHead {
@@ -225,7 +224,7 @@ export class StreamPages {
   }
 }
 
-/** Adds the prefix of the extension's pages to their keys. */
+/** Adds the prefix of the consumer machine's pages to their keys. */
 class PrefixedSink implements PageSink {
   readonly #sink: PageSink;
 
@@ -234,11 +233,11 @@ class PrefixedSink implements PageSink {
   }
 
   put(key: Buffer, value: Buffer): void {
-    this.#sink.put(Buffer.concat([Buffer.of(EXTENSION_PAGES), key]), value);
+    this.#sink.put(Buffer.concat([Buffer.of(CONSUMER_PAGES), key]), value);
   }
 
   delete(key: Buffer): void {
-    this.#sink.delete(Buffer.concat([Buffer.of(EXTENSION_PAGES), key]));
+    this.#sink.delete(Buffer.concat([Buffer.of(CONSUMER_PAGES), key]));
   }
 }
 

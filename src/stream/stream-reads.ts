@@ -15,7 +15,7 @@ import type {
   StoredMessage,
   StreamConfig,
   StreamCursor,
-  StreamExtension,
+  ConsumerMachine,
   StreamReader,
   StreamState,
   SubjectCounts,
@@ -28,7 +28,7 @@ export interface ReadOptions {
   readonly group: GroupHandle;
   readonly loader: RecordLoader;
   readonly runtime: Runtime;
-  readonly extension: () => StreamExtension;
+  readonly consumerMachine: () => ConsumerMachine;
 }
 
 export class StreamReads implements StreamReader, CursorSource {
@@ -38,7 +38,7 @@ export class StreamReads implements StreamReader, CursorSource {
   readonly runtime: Runtime;
   protected readonly group: GroupHandle;
   protected readonly roles: StreamRoles;
-  readonly #extension: () => StreamExtension;
+  readonly #consumerMachine: () => ConsumerMachine;
   readonly #walker = new RecordWalker();
 
   constructor(roles: StreamRoles, options: ReadOptions) {
@@ -48,7 +48,7 @@ export class StreamReads implements StreamReader, CursorSource {
     this.group = options.group;
     this.loader = options.loader;
     this.runtime = options.runtime;
-    this.#extension = options.extension;
+    this.#consumerMachine = options.consumerMachine;
   }
 
   get status(): GroupStatus {
@@ -64,7 +64,7 @@ export class StreamReads implements StreamReader, CursorSource {
   }
 
   state(): StreamState {
-    return this.roles.replica.state.summary(this.#extension().consumerCount());
+    return this.roles.replica.state.summary(this.#consumerMachine().consumerCount());
   }
 
   /** Resolves when reads on this node are linearizable. @throws {UnavailableError} */

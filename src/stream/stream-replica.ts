@@ -11,8 +11,8 @@ import { StreamPages } from './stream-pages.ts';
 import {
   ENTRY_ATOMIC_BATCH,
   ENTRY_BATCH,
-  ENTRY_EXTENSION_OPERATION,
-  ENTRY_EXTENSION_PROGRESS,
+  ENTRY_CONSUMER_OPERATION,
+  ENTRY_CONSUMER_PROGRESS,
   ENTRY_OPERATION,
   ENTRY_PLACED_BATCH,
   ENTRY_PLACED_BATCH_WITH_IDS,
@@ -34,7 +34,7 @@ import { ReplicatedState } from './replicated-state.ts';
 import type { BlockHome } from './store/block.ts';
 import { BLOCK_PAGES, type RemovalListener } from './store/message-store.ts';
 import { pageKey } from './store/page-tracker.ts';
-import type { StoredWatcher, StreamConfig, StreamExtension, SubmissionException } from './types.ts';
+import type { StoredWatcher, StreamConfig, ConsumerMachine, SubmissionException } from './types.ts';
 
 export interface StreamReplicaOptions {
   readonly config: StreamConfig;
@@ -44,7 +44,7 @@ export interface StreamReplicaOptions {
   readonly runtime: Runtime;
   readonly clock: AgeClock;
   readonly replies: PublishReplies;
-  readonly extension: () => StreamExtension;
+  readonly consumerMachine: () => ConsumerMachine;
   readonly configChanged: (config: StreamConfig) => void;
   /** Called for each stored message while the stream republishes. */
   readonly watcher?: StoredWatcher | undefined;
@@ -58,18 +58,18 @@ export class StreamReplica {
   readonly #runtime: Runtime;
   readonly #batches: BatchApplier;
   readonly #operations: OperationApplier;
-  readonly #extension: () => StreamExtension;
+  readonly #consumerMachine: () => ConsumerMachine;
   readonly #watcher: StoredWatcher | undefined;
 
   constructor(options: StreamReplicaOptions) {
-    const { extension, revision, clock } = options;
-    this.#extension = extension;
+    const { consumerMachine, revision, clock } = options;
+    this.#consumerMachine = consumerMachine;
     this.#runtime = options.runtime;
     this.#watcher = options.watcher;
     const listener: RemovalListener = {
       removed: (seq, subject, start, end) => {
         this.state.schedules.cancel(seq);
-        extension().messageRemoved(seq as Seq, subject, start, end);
+        consumerMachine().messageRemoved(seq as Seq, subject, start, end);
       },
     };
     const readPage = options.group.pageReader();
@@ -79,14 +79,14 @@ export class StreamReplica {
     };
     this.state = new ReplicatedState(options.config, { revision, listener, clock, home });
     this.records = new StreamRecords(this.state, readPage);
-    this.#batches = new BatchApplier(this.state, options.replies, extension);
+    this.#batches = new BatchApplier(this.state, options.replies, consumerMachine);
     this.#operations = new OperationApplier({
       state: this.state,
-      extension,
+      consumerMachine,
       configChanged: options.configChanged,
     });
-    this.pages = new StreamPages(this.state, extension);
-    this.lasting = new LastingState(this.state, extension);
+    this.pages = new StreamPages(this.state, consumerMachine);
+    this.lasting = new LastingState(this.state, consumerMachine);
   }
 
   /**
@@ -126,11 +126,11 @@ export class StreamReplica {
       case ENTRY_OPERATION:
         result = this.#operations.apply(JSON.parse(entryPayload(body).toString()) as LoggedOperation);
         break;
-      case ENTRY_EXTENSION_OPERATION:
-        result = this.#extension().applyOperation(entryPayload(body), context);
+      case ENTRY_CONSUMER_OPERATION:
+        result = this.#consumerMachine().applyOperation(entryPayload(body), context);
         break;
-      case ENTRY_EXTENSION_PROGRESS:
-        this.#extension().applyProgress(entryPayload(body), context);
+      case ENTRY_CONSUMER_PROGRESS:
+        this.#consumerMachine().applyProgress(entryPayload(body), context);
         break;
     }
     this.#finish();
@@ -138,18 +138,18 @@ export class StreamReplica {
   }
 
   /**
-   * Fills the copy from a checkpoint, before any entry is applied to it. Resolves with the extension's pages, for the
-   * caller to restore once this copy is in use. @throws {StorageError} STORAGE_CORRUPT
+   * Fills the copy from a checkpoint, before any entry is applied to it. Resolves with the consumer machine's pages,
+   * for the caller to restore once this copy is in use. @throws {StorageError} STORAGE_CORRUPT
    */
   async restore(checkpoint: {
     readonly appliedIndex: LogIndex;
     readonly pages: AsyncIterable<readonly [Buffer, Buffer]>;
   }): Promise<readonly (readonly [Buffer, Buffer])[]> {
     this.state.appliedIndex = checkpoint.appliedIndex;
-    const extensionPages = await this.pages.restore(checkpoint.pages, () => yieldToEventLoop(this.#runtime));
+    const consumerPages = await this.pages.restore(checkpoint.pages, () => yieldToEventLoop(this.#runtime));
     this.lasting.replaced();
     this.records.restored();
-    return extensionPages;
+    return consumerPages;
   }
 
   beginCheckpoint(): void {

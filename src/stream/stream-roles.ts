@@ -4,19 +4,19 @@
  */
 import { UnavailableError } from '../base/errors.ts';
 import type { GroupStatus } from '../raft/index.ts';
-import { StreamLeader, type LeaderSurroundings } from './leader/stream-leader.ts';
+import { StreamLeader, type LeaderDependencies } from './leader/stream-leader.ts';
 import type { StreamReplica } from './stream-replica.ts';
 
 export class StreamRoles {
-  readonly #surroundings: LeaderSurroundings;
+  readonly #dependencies: LeaderDependencies;
   #replica: StreamReplica;
   #leader: StreamLeader | undefined;
   /** True while the state is restored. This node may be elected meanwhile, but can't do a leader's work. */
   #isRestoring = false;
 
-  constructor(replica: StreamReplica, surroundings: LeaderSurroundings) {
+  constructor(replica: StreamReplica, dependencies: LeaderDependencies) {
     this.#replica = replica;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
   }
 
   /** Replaced when the state is restored from a checkpoint. */
@@ -39,7 +39,7 @@ export class StreamRoles {
   follow({ role, term }: GroupStatus): void {
     const leads = role === 'leader' && !this.#isRestoring;
     if (!leads || this.#leader?.term !== term) this.end();
-    if (leads) this.#leader ??= new StreamLeader(term, this.#replica.state, this.#surroundings);
+    if (leads) this.#leader ??= new StreamLeader(term, this.#replica.state, this.#dependencies);
   }
 
   /** A restore begins. Readers see the old state until `restored` is called. */

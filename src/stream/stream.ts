@@ -18,7 +18,7 @@ import { AppliedWaiters } from './applied-waiters.ts';
 import type { AbandonReason } from './batches/atomic-intake.ts';
 import { BatchBudget } from './batches/batch-limits.ts';
 import { entryTimestamp } from './entries/entry-format.ts';
-import { ExtensionPort } from './extension-port.ts';
+import { ConsumerPort } from './consumer-port.ts';
 import { FORMER_CHECKPOINT } from './former-checkpoint.ts';
 import { PublishReplies } from './publish/publish-replies.ts';
 import type { StoreGate } from './publish/store-gate.ts';
@@ -30,7 +30,7 @@ import { StreamRoles } from './stream-roles.ts';
 import { StreamDigest } from './stream-digest.ts';
 import { StreamAccess } from './stream-access.ts';
 import { StreamClock } from './stream-clock.ts';
-import type { ExtensionHost, StoredWatcher, StreamConfig, StreamExtension, StreamInstance } from './types.ts';
+import type { ConsumerHost, StoredWatcher, StreamConfig, ConsumerMachine, StreamInstance } from './types.ts';
 
 export interface StreamOptions {
   readonly account: string;
@@ -46,7 +46,7 @@ export interface StreamOptions {
   readonly batches?: BatchBudget;
   /** Memory for reading, shared by all streams of a node; by default this stream has its own. */
   readonly reads?: ReadBudget;
-  readonly createExtension: (host: ExtensionHost) => StreamExtension;
+  readonly createConsumerMachine: (host: ConsumerHost) => ConsumerMachine;
   readonly events?: StreamEvents;
   /** Called for each stored message if the stream republishes. */
   readonly watcher?: StoredWatcher;
@@ -89,7 +89,7 @@ class Stream implements StateMachine {
   readonly #clock: StreamClock;
   readonly #loader: RecordLoader;
   readonly #waiters: AppliedWaiters;
-  readonly #extension: StreamExtension;
+  readonly #consumerMachine: ConsumerMachine;
   readonly #replicaOptions: StreamReplicaOptions;
   readonly #roles: StreamRoles;
   #isClosed = false;
@@ -105,7 +105,7 @@ class Stream implements StateMachine {
     this.#loader = loader;
     this.#waiters = new AppliedWaiters(runtime);
     const replies = new PublishReplies(options.config.name, options.domain);
-    const extension = (): StreamExtension => this.#extension;
+    const consumerMachine = (): ConsumerMachine => this.#consumerMachine;
     this.#replicaOptions = {
       config: options.config,
       revision: options.revision,
@@ -115,7 +115,7 @@ class Stream implements StateMachine {
       loader,
       clock,
       replies,
-      extension,
+      consumerMachine,
       configChanged: (changed) => {
         this.#continueTime();
         this.#roles.leader?.configChanged(changed);
@@ -140,16 +140,16 @@ class Stream implements StateMachine {
       read: (seq, into, onReady) => this.access.read(seq, into, onReady),
       batches: options.batches ?? new BatchBudget(),
       purgeStep: options.purgeStep ?? MESSAGES_PER_PURGE_STEP,
-      extension,
+      consumerMachine,
       beforeBatch: () => {
-        this.#extension.beforeProposal();
+        this.#consumerMachine.beforeProposal();
       },
       batchAbandoned: (batch, reason) => {
         events.batchAbandoned?.(batch, reason);
       },
     });
-    const reads = { account, createdUs, group, loader, runtime, extension };
-    this.#extension = options.createExtension(new ExtensionPort(this.#roles, { ...reads, clock }));
+    const reads = { account, createdUs, group, loader, runtime, consumerMachine };
+    this.#consumerMachine = options.createConsumerMachine(new ConsumerPort(this.#roles, { ...reads, clock }));
     this.access = new StreamAccess(this.#roles, { ...reads, waiters: this.#waiters, rulesAreKnown });
   }
 
@@ -169,22 +169,22 @@ class Stream implements StateMachine {
   statusChanged(status: GroupStatus): void {
     this.#roles.follow(status);
     this.#noteHeld();
-    this.#extension.statusChanged(status);
+    this.#consumerMachine.statusChanged(status);
     if (status.ready) this.#roles.leader?.ready();
     this.#events.statusChanged?.(status);
   }
 
   beforeHandover(): Promise<void> {
-    return this.#extension.beforeHandover();
+    return this.#consumerMachine.beforeHandover();
   }
 
   staysLeader(): void {
-    this.#extension.staysLeader();
+    this.#consumerMachine.staysLeader();
   }
 
   canProposeAgain(): void {
     this.#roles.leader?.canProposeAgain();
-    this.#extension.canProposeAgain();
+    this.#consumerMachine.canProposeAgain();
   }
 
   /** Every replica answers direct gets, but only the leader delivers to consumers and adds to counters. */
@@ -192,7 +192,7 @@ class Stream implements StateMachine {
     const { replica, leader } = this.#roles;
     const { allowDirect, mirrorDirect, allowMsgCounter } = replica.state.config;
     if (allowDirect || mirrorDirect) return true;
-    return leader !== undefined && (allowMsgCounter || this.#extension.consumerCount() > 0);
+    return leader !== undefined && (allowMsgCounter || this.#consumerMachine.consumerCount() > 0);
   }
 
   /** Followers only show messages through direct gets. Operations, which change what a node monitors, never wait. */
@@ -205,7 +205,7 @@ class Stream implements StateMachine {
   digest(): number {
     const digest = new StreamDigest();
     digest.value = this.#roles.replica.state.digest.value;
-    digest.mix(this.#extension.digest());
+    digest.mix(this.#consumerMachine.digest());
     return digest.value;
   }
 
@@ -233,7 +233,7 @@ class Stream implements StateMachine {
     const roles = this.#roles;
     roles.restoring();
     const replica = new StreamReplica(this.#replicaOptions);
-    const extensionPages = await replica.restore(checkpoint);
+    const consumerPages = await replica.restore(checkpoint);
     if (this.#isClosed) {
       replica.close();
       return;
@@ -242,7 +242,7 @@ class Stream implements StateMachine {
     const { config, configRevision, clockUs, appliedIndex } = replica.state;
     this.#clock.restored(clockUs);
     this.#continueTime();
-    this.#extension.restore(extensionPages);
+    this.#consumerMachine.restore(consumerPages);
     const { status } = this.#group;
     roles.follow(status);
     this.#noteHeld();
@@ -258,7 +258,7 @@ class Stream implements StateMachine {
     this.#gate?.holds(0);
     this.#roles.replica.close();
     this.#loader.close();
-    this.#extension.close();
+    this.#consumerMachine.close();
     this.#events.closed?.();
   }
 

@@ -305,7 +305,7 @@ export interface StoredWatcher {
   ): void;
 }
 
-/** Passed to the extension with each of its entries. */
+/** Passed to the consumer machine with each of its entries. */
 export interface ApplyContext {
   /** The leader's time when it proposed the entry. Never decreases within a stream. */
   readonly timestampUs: TimestampUs;
@@ -315,8 +315,8 @@ export interface ApplyContext {
   readonly ownProposal: boolean;
 }
 
-/** Interface of the stream for its extension, in addition to reading. */
-export interface ExtensionHost extends StreamReader {
+/** Interface of the stream for its consumer machine, in addition to reading. */
+export interface ConsumerHost extends StreamReader {
   readonly status: GroupStatus;
   /** True if no other node can lead the stream right now. `status` alone may be outdated. */
   hasLeaderLease(): boolean;
@@ -327,7 +327,7 @@ export interface ExtensionHost extends StreamReader {
   /** Resolves once it is confirmed that this node still led the stream after the call. @throws {UnavailableError} */
   readBarrier(): Promise<void>;
   /**
-   * Proposes an operation of the extension. Resolves with the result of `applyOperation` on this leader.
+   * Proposes an operation of the consumer machine. Resolves with the result of `applyOperation` on this leader.
    * @throws {UnavailableError}
    */
   proposeOperation(body: Buffer): Promise<unknown>;
@@ -351,7 +351,7 @@ export interface ExtensionHost extends StreamReader {
  * Consumers are part of their stream's replicated state. The stream calls this interface in log order, and consumer/
  * implements it. The rules for determinism and pages are those of raft's `StateMachine`.
  */
-export interface StreamExtension {
+export interface ConsumerMachine {
   /** Applies an operation on every replica. The result is returned to the proposer. */
   applyOperation(body: Buffer, context: ApplyContext): unknown;
   /** Applies progress on every replica. */
@@ -392,11 +392,11 @@ export interface StreamExtension {
   writePages(sink: PageSink, maxBytes: number): boolean;
   endCheckpoint(durable: boolean): void;
   /**
-   * See raft's `StateMachine`. `isDue`: the stream's own lasting pages have changed, so the extension must return its
-   * pages of the same state.
+   * See raft's `StateMachine`. `isDue`: the stream's own lasting pages have changed, so the consumer machine must
+   * return its pages of the same state.
    */
   takeLastingPages?(isDue: boolean): LastingPages | undefined;
-  /** Restores the state from the pages that this extension wrote, without the stream's key prefix. */
+  /** Restores the state from the pages that this consumer machine wrote, without the stream's key prefix. */
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void;
   close(): void;
 }

@@ -17,10 +17,10 @@ export interface Command {
   readonly execute: (values: Readonly<Record<string, unknown>>, context: Context) => Promise<void>;
 }
 
-export interface Group {
+export interface CommandGroup {
   readonly kind: 'group';
   readonly summary: string;
-  readonly commands: Readonly<Record<string, Command | Group>>;
+  readonly commands: Readonly<Record<string, Command | CommandGroup>>;
   /** Alternative names of its commands. */
   readonly aliases: Readonly<Record<string, string>>;
   readonly examples: readonly string[];
@@ -31,7 +31,7 @@ export interface Group {
 /** A command of the program, which is loaded when it is used. */
 export interface CommandEntry {
   readonly summary: string;
-  readonly load: () => Promise<Command | Group>;
+  readonly load: () => Promise<Command | CommandGroup>;
 }
 
 interface CommandOptions<P extends Parameters> {
@@ -52,10 +52,10 @@ export function command<P extends Parameters>(options: CommandOptions<P>): Comma
 
 export function group(options: {
   readonly summary: string;
-  readonly commands: Readonly<Record<string, Command | Group>>;
+  readonly commands: Readonly<Record<string, Command | CommandGroup>>;
   readonly aliases?: Readonly<Record<string, string>>;
   readonly examples?: readonly string[];
   readonly alone?: Command;
-}): Group {
+}): CommandGroup {
   return { kind: 'group', aliases: {}, examples: [], alone: undefined, ...options };
 }

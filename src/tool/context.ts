@@ -14,7 +14,7 @@ import { ToolError } from './failure.ts';
 import { harmlessLine, Output, ProgressBar, styleFor, type ProgressOptions } from './output/index.ts';
 
 /** The process's streams and environment. */
-export interface Surroundings {
+export interface ProcessIo {
   readonly stdin: NodeJS.ReadStream;
   readonly stdout: NodeJS.WriteStream;
   readonly stderr: NodeJS.WriteStream;
@@ -31,7 +31,7 @@ export class Context {
   readonly output: Output;
   /** The options of every command, as given. */
   readonly options: CommonOptions;
-  readonly surroundings: Surroundings;
+  readonly io: ProcessIo;
   /** True after the server reported an error outside of any answer. The command then ends with exit code 1. */
   complained = false;
   /** True if Ctrl-C ended a command before it was done. */
@@ -46,9 +46,9 @@ export class Context {
   #ignoresComplaints = false;
   #settings: ConnectionSettings | undefined;
 
-  constructor(options: CommonOptions, surroundings: Surroundings) {
-    const { stdout, env } = surroundings;
-    this.surroundings = surroundings;
+  constructor(options: CommonOptions, io: ProcessIo) {
+    const { stdout, env } = io;
+    this.io = io;
     this.options = options;
     this.output = new Output({
       json: options.json,
@@ -62,7 +62,7 @@ export class Context {
 
   /** Connection settings from options, saved context and environment. @throws {UsageError | ToolError} */
   get settings(): ConnectionSettings {
-    this.#settings ??= connectionSettings(this.options, this.surroundings.env);
+    this.#settings ??= connectionSettings(this.options, this.io.env);
     return this.#settings;
   }
 
@@ -127,12 +127,12 @@ export class Context {
   /** Prints a line for the user to stderr. */
   note(line: string): void {
     this.#progress?.hide();
-    this.surroundings.stderr.write(`${line}\n`);
+    this.io.stderr.write(`${line}\n`);
   }
 
   progress(options: Omit<ProgressOptions, 'destination' | 'visible'>): ProgressBar {
     const visible = this.options.progress !== false;
-    this.#progress = new ProgressBar({ ...options, visible, destination: this.surroundings.stderr });
+    this.#progress = new ProgressBar({ ...options, visible, destination: this.io.stderr });
     return this.#progress;
   }
 
@@ -145,14 +145,14 @@ export class Context {
   }
 
   #canAsk(): boolean {
-    const { stdin, stderr } = this.surroundings;
+    const { stdin, stderr } = this.io;
     return stdin.isTTY && stderr.isTTY;
   }
 
   /** Asks a question on the terminal. Undefined: there is no terminal, or the user closed its input. */
   async ask(question: string): Promise<string | undefined> {
     if (!this.#canAsk()) return undefined;
-    const { stdin, stderr } = this.surroundings;
+    const { stdin, stderr } = this.io;
     const reader = createInterface({ input: stdin, output: stderr });
     // While the reader is open, it receives Ctrl-C instead of the process.
     reader.on('SIGINT', () => {

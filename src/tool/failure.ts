@@ -11,7 +11,7 @@ export class ToolError extends Error {
 }
 
 /** An error answer of the JetStream API. `code` is its `err_code`, which is stable; texts may change. */
-export class ApiError extends ToolError {
+export class ApiRefusal extends ToolError {
   readonly code: number;
   /** Body of the refused request, if it had one. */
   readonly request: unknown;
@@ -39,7 +39,7 @@ export const MESSAGE_NOT_FOUND = 10037;
 
 /** Returns the `err_code` of an API error, thrown by this program or by the client library; otherwise undefined. */
 export function apiCode(error: unknown): number | undefined {
-  if (error instanceof ApiError) return error.code;
+  if (error instanceof ApiRefusal) return error.code;
   if (!(error instanceof Error) || !API_ERROR_NAMES.has(error.name)) return undefined;
   return (error as Error & { readonly code: number }).code;
 }

@@ -1,5 +1,5 @@
 /** Owns the help texts, which are generated from the declarations of the commands. */
-import type { Command, Group } from './command.ts';
+import type { Command, CommandGroup } from './command.ts';
 import { COMMON_OPTIONS } from './connection/index.ts';
 import type { Style } from './output/index.ts';
 import type { Parameter, Parameters } from './parameters/index.ts';
@@ -33,7 +33,7 @@ export function overview(topics: readonly Topic[], style: Style): string {
 }
 
 /** `words` are the group's names on the command line, without the program's name. */
-export function groupHelp(group: Group, words: readonly string[], style: Style): string {
+export function groupHelp(group: CommandGroup, words: readonly string[], style: Style): string {
   const topics = Object.entries(group.commands).map(([name, { summary }]): [string, string] => [name, summary]);
   const path = [PROGRAM, ...words].join(' ');
   return [

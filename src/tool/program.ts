@@ -1,8 +1,8 @@
 /** Owns running a command line: finds the command, parses its options, executes it, and returns the exit code. */
-import type { Command, Group } from './command.ts';
+import type { Command, CommandGroup } from './command.ts';
 import { ALIASES, COMMANDS } from './commands.ts';
 import { COMMON_OPTIONS, type CommonOptions } from './connection/index.ts';
-import { Context, type Surroundings } from './context.ts';
+import { Context, type ProcessIo } from './context.ts';
 import { AdvisedError, describe, UsageError } from './failure.ts';
 import { commandHelp, groupHelp, overview, PROGRAM } from './help.ts';
 import { styleFor } from './output/index.ts';
@@ -20,22 +20,22 @@ const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 const CLEANING_UP_MS = 300;
 
 /** `words` are the arguments without the program's name. Never throws: errors are printed to stderr. */
-export async function runTool(words: readonly string[], surroundings: Surroundings): Promise<number> {
+export async function runTool(words: readonly string[], io: ProcessIo): Promise<number> {
   const path: string[] = [];
   try {
-    return await dispatch(words, path, surroundings);
+    return await dispatch(words, path, io);
   } catch (error) {
     const isUsage = error instanceof UsageError;
-    surroundings.stderr.write(`${PROGRAM}: ${describe(error)}\n`);
-    if (error instanceof AdvisedError) surroundings.stderr.write(`${error.advice}\n`);
-    if (isUsage) surroundings.stderr.write(`Try: ${['millrace help', ...path].join(' ')}\n`);
+    io.stderr.write(`${PROGRAM}: ${describe(error)}\n`);
+    if (error instanceof AdvisedError) io.stderr.write(`${error.advice}\n`);
+    if (isUsage) io.stderr.write(`Try: ${['millrace help', ...path].join(' ')}\n`);
     return isUsage ? USAGE : FAILURE;
   }
 }
 
 /** Appends the names of the commands found to `path`, for the hint after an error. */
-async function dispatch(words: readonly string[], path: string[], surroundings: Surroundings): Promise<number> {
-  const { stdout, env } = surroundings;
+async function dispatch(words: readonly string[], path: string[], io: ProcessIo): Promise<number> {
+  const { stdout, env } = io;
   const style = styleFor(stdout.isTTY, env);
   // Users may put options of every command before the command.
   const early = words.slice(0, countOptionWords(COMMON_OPTIONS, words));
@@ -73,7 +73,7 @@ async function dispatch(words: readonly string[], path: string[], surroundings: 
     stdout.write(commandHelp(found, path, style));
     return SUCCESS;
   }
-  return execute(found, parsed.values, surroundings);
+  return execute(found, parsed.values, io);
 }
 
 const HELP = { kind: 'help' } as const;
@@ -89,7 +89,7 @@ function asksForHelp(word: string): boolean {
 }
 
 /** Follows the words through the groups to a command, or to the last group found. */
-async function find(words: readonly string[], path: string[]): Promise<Command | Group> {
+async function find(words: readonly string[], path: string[]): Promise<Command | CommandGroup> {
   const first = words[0]!;
   const name = ALIASES[first] ?? first;
   const entry = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
@@ -107,13 +107,9 @@ async function find(words: readonly string[], path: string[]): Promise<Command |
   return found;
 }
 
-async function execute(
-  command: Command,
-  values: Readonly<Record<string, unknown>>,
-  surroundings: Surroundings,
-): Promise<number> {
+async function execute(command: Command, values: Readonly<Record<string, unknown>>, io: ProcessIo): Promise<number> {
   // `values` also has the common options: both were parsed together.
-  const context = new Context(values as CommonOptions, surroundings);
+  const context = new Context(values as CommonOptions, io);
   const signals = new Signals(context);
   try {
     await Promise.race([command.execute(values, context), signals.brokenOff]);

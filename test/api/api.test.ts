@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '../../src/base/logger.ts';
 import { Api, findEndpoint, peerId } from '../../src/server/api/index.ts';
-import { FakeCluster, TOLD_INDEX, UNLIMITED } from './fake-node.ts';
+import { FakeCluster, SEEN_INDEX, UNLIMITED } from './fake-node.ts';
 
 const NOTHING = Buffer.alloc(0);
 
@@ -246,12 +246,12 @@ test('a replica answers a direct get only when it has applied what the asking no
   await node.call('STREAM.CREATE.S', { name: 'S', subjects: ['s'], allow_direct: true });
   const subject = '$JS.API.DIRECT.GET.S.s';
   const notBefore = node.api.notBefore('A', subject);
-  assert.equal(notBefore, TOLD_INDEX);
+  assert.equal(notBefore, SEEN_INDEX);
   assert.equal(node.api.notBefore('A', '$JS.API.STREAM.INFO.S'), undefined, 'its leader is asked');
   assert.equal(node.api.notBefore('A', '$JS.API.DIRECT.GET.NONE.s'), undefined);
   const request = { account: 'A', headers: Buffer.alloc(0), body: Buffer.alloc(0) };
-  const late = await node.api.handle({ ...request, subject, notBefore: TOLD_INDEX });
-  assert.deepEqual([late.kind, node.awaited], ['noResponders', [`S ${TOLD_INDEX}`]]);
+  const late = await node.api.handle({ ...request, subject, notBefore: SEEN_INDEX });
+  assert.deepEqual([late.kind, node.awaited], ['noResponders', [`S ${SEEN_INDEX}`]]);
   const info = await node.api.handle({ ...request, subject: '$JS.API.STREAM.INFO.S' });
   assert.ok(info.kind === 'json');
   assert.equal(info.progress?.group, cluster.assignments.get('A S')?.group);

@@ -8,14 +8,14 @@ import {
   consumerConfigsEqual,
   normaliseConsumerConfig,
 } from '../../src/consumer/index.ts';
-import type { ConsumerConfig, ConsumerSurroundings } from '../../src/consumer/index.ts';
+import type { ConsumerConfig, ConsumerContext } from '../../src/consumer/index.ts';
 import { toConsumerConfigRequest } from '../../src/server/api/consumer-wire.ts';
 import type { ConsumerConfigJson } from '../../src/server/api/consumer-wire.ts';
 import { toStreamConfigRequest } from '../../src/server/api/stream-wire.ts';
 
 const STREAM = { ...toStreamConfigRequest({ name: 'S', subjects: ['s.>'] }), numReplicas: 3, placement: undefined };
 
-const SURROUNDINGS: ConsumerSurroundings = {
+const CONTEXT: ConsumerContext = {
   stream: STREAM,
   others: () => [],
   existing: undefined,
@@ -26,20 +26,20 @@ const SURROUNDINGS: ConsumerSurroundings = {
   maxRequestBatch: 0,
 };
 
-function normalise(json: ConsumerConfigJson, changes: Partial<ConsumerSurroundings> = {}, pedantic = false) {
+function normalise(json: ConsumerConfigJson, changes: Partial<ConsumerContext> = {}, pedantic = false) {
   const identity = { name: json.durable_name ?? 'c', generatedName: false };
-  return normaliseConsumerConfig(toConsumerConfigRequest(json, identity), { ...SURROUNDINGS, ...changes }, pedantic);
+  return normaliseConsumerConfig(toConsumerConfigRequest(json, identity), { ...CONTEXT, ...changes }, pedantic);
 }
 
-function config(json: ConsumerConfigJson, changes: Partial<ConsumerSurroundings> = {}): ConsumerConfig {
+function config(json: ConsumerConfigJson, changes: Partial<ConsumerContext> = {}): ConsumerConfig {
   const result = normalise(json, changes);
   assert.ok(result.ok);
   return result.config;
 }
 
-function refusal(json: ConsumerConfigJson, changes: Partial<ConsumerSurroundings> = {}, pedantic = false) {
+function refusal(json: ConsumerConfigJson, changes: Partial<ConsumerContext> = {}, pedantic = false) {
   const result = normalise(json, changes, pedantic);
-  return result.ok ? checkSharing(result.config, { ...SURROUNDINGS, ...changes })?.errCode : result.error.errCode;
+  return result.ok ? checkSharing(result.config, { ...CONTEXT, ...changes })?.errCode : result.error.errCode;
 }
 
 test("a consumer can't have more replicas than its stream", () => {
@@ -64,8 +64,8 @@ test('limits of server and account apply to consumers', () => {
 test('names are checked', () => {
   const named = (name: string) => {
     const request = toConsumerConfigRequest({}, { name, generatedName: false });
-    const result = normaliseConsumerConfig(request, SURROUNDINGS, false);
-    return (result.ok ? checkSharing(result.config, SURROUNDINGS) : result.error)?.description;
+    const result = normaliseConsumerConfig(request, CONTEXT, false);
+    return (result.ok ? checkSharing(result.config, CONTEXT) : result.error)?.description;
   };
   assert.equal(named('a b'), `consumer name can not contain '.', '*', '>', '\\', '/'`);
   assert.equal(named('x'.repeat(256)), 'consumer name is too long, maximum allowed is 255');

@@ -18,10 +18,11 @@ import type { GroupId, GroupStatus, LogIndex, Term } from '../../src/raft/index.
 import { Api, assignedConfig } from '../../src/server/api/index.ts';
 import type {
   AccountLimits,
-  ApiBackend, ApiReplicas,
+  ApiBackend,
+  ApiReplicas,
   ApiRequest,
   JsonResponse,
-  LocalStream,
+  ApiStream,
   ServerLimits,
 } from '../../src/server/api/index.ts';
 import { overlapWith, type StreamInstance, type StreamState } from '../../src/stream/index.ts';
@@ -58,7 +59,7 @@ const EMPTY_STATE: StreamState = {
 };
 
 /** The progress of every stream that all nodes have been told. */
-export const TOLD_INDEX = 5 as LogIndex;
+export const SEEN_INDEX = 5 as LogIndex;
 
 /** The state that the nodes of a test share. */
 export class FakeCluster {
@@ -248,7 +249,7 @@ export class FakeNode implements ApiBackend, ApiReplicas {
     this.#cluster.announced.push(`${account} ${stream} ${action}`);
   }
 
-  localStream(account: string, name: string): LocalStream | undefined {
+  localStream(account: string, name: string): ApiStream | undefined {
     if (this.isCatchingUp) return undefined;
     const assignment = this.#cluster.assignments.get(`${account} ${name}`);
     if (assignment?.members.includes(this.node) !== true) return undefined;
@@ -269,8 +270,8 @@ export class FakeNode implements ApiBackend, ApiReplicas {
     return undefined;
   }
 
-  toldProgress(): LogIndex {
-    return TOLD_INDEX;
+  seenIndex(): LogIndex {
+    return SEEN_INDEX;
   }
 
   directMirrorsOf(): readonly StreamAssignment[] {

@@ -298,7 +298,17 @@ const HISTORY: readonly (readonly CatalogueRecord[])[] = [
     { op: 'create', assignment: assignment('S', 2) },
     { op: 'create', assignment: assignment('T', 3) },
   ],
-  [{ op: 'update', account: 'A', name: 'S', config: { maxBytes: 2 }, members: [NODES[1]!], atUs: AT, expectedRevision: 1 }],
+  [
+    {
+      op: 'update',
+      account: 'A',
+      name: 'S',
+      config: { maxBytes: 2 },
+      members: [NODES[1]!],
+      atUs: AT,
+      expectedRevision: 1,
+    },
+  ],
   [{ op: 'update', account: 'A', name: 'S', config: { maxBytes: 3 }, atUs: AT, expectedRevision: 1 }],
   [{ op: 'delete', account: 'A', name: 'T' }],
   [{ op: 'remove', node: NODES[1]! }],

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parseCommandLine, type Command } from '../../src/server/cli/index.ts';
+import { parseCommandLine, type ServerCommand } from '../../src/server/cli/index.ts';
 import type { ServerOptions } from '../../src/server/config/index.ts';
 
-function command(...words: string[]): Command {
+function command(...words: string[]): ServerCommand {
   return parseCommandLine(['/usr/bin/node', '/opt/bin/nats-server', ...words], {});
 }
 

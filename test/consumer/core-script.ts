@@ -31,7 +31,7 @@ import { RECEIPT_PREFIX } from '../../src/base/worker-receipt.ts';
 import type { Advisory } from '../../src/consumer/advisories.ts';
 import { ConsumerCore } from '../../src/consumer/core/core.ts';
 import type { Delivery } from '../../src/consumer/core/dispatcher.ts';
-import { Effects, type Outgoing } from '../../src/consumer/core/effects.ts';
+import { ConsumerEffects, type Outgoing } from '../../src/consumer/core/effects.ts';
 import {
   withJobSettings,
   type ConsumerConfig,
@@ -44,7 +44,7 @@ import { RunningDigest } from '../../src/consumer/state/running-digest.ts';
 import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { replaySteps, type ProgressSteps } from '../../src/consumer/state/progress-log.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
-import { APPLY_LEVEL, type StreamExtension } from '../../src/stream/index.ts';
+import { APPLY_LEVEL, type ConsumerMachine } from '../../src/stream/index.ts';
 import { parseCommand, type ScriptRun } from '../harness/golden-scripts.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
 import { consumerConfig } from './configs.ts';
@@ -66,7 +66,7 @@ export class ConsumerScript implements ScriptRun {
   #events: string[] = [];
   #nowMs = 0;
   #wakeAtMs = Infinity;
-  readonly #effects = new Effects();
+  readonly #effects = new ConsumerEffects();
   readonly #stream = new FakeStream(plainStreamConfig(), { propose: () => assert.fail('a core proposes nothing') });
   readonly #targets = new Map<string, Target>();
   readonly #refusing = new Set<string>();
@@ -117,7 +117,7 @@ export class ConsumerScript implements ScriptRun {
 
   #lead(replicated: ReplicatedConsumer): ConsumerCore {
     const { config } = replicated;
-    const surroundings = {
+    const environment = {
       stream: this.#stream,
       nowMs: () => this.#nowMs,
       runtime: {
@@ -135,8 +135,8 @@ export class ConsumerScript implements ScriptRun {
     };
     // `leave` and `return` call `interestChanged` themselves.
     const host = { effects: this.#effects, onReady, onInterestChange: () => undefined };
-    const core = new ConsumerCore(replicated, surroundings, host);
-    this.#stream.extension = {
+    const core = new ConsumerCore(replicated, environment, host);
+    this.#stream.consumerMachine = {
       consumerCount: () => 1,
       messagesStored: (first: Seq, last: Seq) => {
         if (core.config.filterSubjects.length > 0) core.recountPending();
@@ -150,7 +150,7 @@ export class ConsumerScript implements ScriptRun {
         replicated.removeBelow(seq);
         core.removedBelow(seq, false);
       },
-    } as unknown as StreamExtension;
+    } as unknown as ConsumerMachine;
     core.start();
     if (config.deliverSubject !== '') core.bind(this.#target(config.deliverSubject));
     return core;

@@ -197,7 +197,7 @@ export class FakeGroup {
     const outlet = new FakeOutlet();
     const stream = new FakeStream(config, { propose: (entry) => this.#proposeAt(at, entry) });
     const consumers = createConsumers(stream, { runtime, outlet, logger: silentLogger });
-    stream.extension = consumers;
+    stream.consumerMachine = consumers;
     return { stream, consumers, outlet, runtime };
   }
 

@@ -15,11 +15,11 @@ import {
   writeMessagePrefix,
   type ApplyContext,
   type CursorStep,
-  type ExtensionHost,
+  type ConsumerHost,
   type StoredMessage,
   type StreamConfig,
   type StreamCursor,
-  type StreamExtension,
+  type ConsumerMachine,
   type StreamState,
   type SubjectCounts,
   type SubjectFilter,
@@ -70,14 +70,14 @@ export interface Proposer {
 }
 
 /** One replica of the stream. */
-export class FakeStream implements ExtensionHost {
+export class FakeStream implements ConsumerHost {
   readonly account = 'A';
   readonly createdUs = 0 as TimestampUs;
   /** Only lists of tens of thousands of messages use it. */
   readonly runtime = new SystemRuntime();
   config: StreamConfig;
   status: GroupStatus = STATUS_FOLLOWER;
-  extension!: StreamExtension;
+  consumerMachine!: ConsumerMachine;
   /** Sequences of messages that are only on disk, and not readable until the test calls `arrive`. */
   readonly onDisk = new Set<number>();
   readonly #waiting: (() => void)[] = [];
@@ -109,12 +109,12 @@ export class FakeStream implements ExtensionHost {
         this.#removeBelow(entry.seq);
         return;
       case 'operation': {
-        const outcome = this.extension.applyOperation(entry.body, context);
+        const outcome = this.consumerMachine.applyOperation(entry.body, context);
         if (context.ownProposal) entry.settle(outcome);
         return;
       }
       case 'progress':
-        this.extension.applyProgress(entry.body, context);
+        this.consumerMachine.applyProgress(entry.body, context);
     }
   }
 
@@ -122,7 +122,7 @@ export class FakeStream implements ExtensionHost {
     const first = this.#messages.length + 1;
     for (const bytes of messages) this.#messages.push({ bytes, timestampUs, live: true });
     this.#live += messages.length;
-    this.extension.messagesStored(first as Seq, this.#messages.length as Seq);
+    this.consumerMachine.messagesStored(first as Seq, this.#messages.length as Seq);
   }
 
   nowUs(): TimestampUs {
@@ -141,8 +141,8 @@ export class FakeStream implements ExtensionHost {
     this.#trim();
     const view = emptyMessageView();
     readMessage(message.bytes, 0, message.bytes.length, view);
-    if (this.tellsSubjects) this.extension.messageRemoved(seq, view.buffer, view.subjectStart, view.headersStart);
-    else this.extension.messageRemoved(seq);
+    if (this.tellsSubjects) this.consumerMachine.messageRemoved(seq, view.buffer, view.subjectStart, view.headersStart);
+    else this.consumerMachine.messageRemoved(seq);
   }
 
   #removeBelow(seq: number): void {
@@ -153,7 +153,7 @@ export class FakeStream implements ExtensionHost {
       this.#live--;
     }
     this.#trim();
-    this.extension.messagesRemovedBelow(seq as Seq);
+    this.consumerMachine.messagesRemovedBelow(seq as Seq);
   }
 
   #trim(): void {
@@ -205,7 +205,7 @@ export class FakeStream implements ExtensionHost {
       lastTimestampUs: 0 as TimestampUs,
       numSubjects: 0,
       numDeleted: 0,
-      consumerCount: this.extension.consumerCount(),
+      consumerCount: this.consumerMachine.consumerCount(),
     };
   }
 

@@ -31,7 +31,7 @@ export class Leader {
       revision: 1,
       createdUs: START_US as TimestampUs,
       group,
-      createExtension: (host) => (this.consumers = createConsumers(host, { ...common, outlet })),
+      createConsumerMachine: (host) => (this.consumers = createConsumers(host, { ...common, outlet })),
     });
     group.attach(this.stream.machine);
   }

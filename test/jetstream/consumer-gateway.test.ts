@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import { ConsumerGateway } from '../../src/server/jetstream/consume/consumer-gateway.ts';
-import { ConsumerFrameWriter, type MessageParts } from '../../src/server/jetstream/consume/consumer-frames.ts';
+import { ConsumerFrameWriter, type ForwardedParts } from '../../src/server/jetstream/consume/consumer-frames.ts';
 import { LeaderRoute } from '../../src/server/jetstream/leader-route.ts';
 import type { Publisher } from '../../src/server/router/types.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../src/cluster/index.ts';
@@ -23,7 +23,7 @@ const PUBLISHER = { account: 'A' } as Publisher;
 /** Longer than anything waits for a leader. */
 const LONG_MS = 5_000;
 
-function partsOf(subject: string, reply: string, payload: string): MessageParts {
+function partsOf(subject: string, reply: string, payload: string): ForwardedParts {
   const buffer = Buffer.from(subject + reply + payload);
   const replyEnd = subject.length + reply.length;
   return {

@@ -6,7 +6,7 @@ import type { ClusterNode, TrafficKind } from '../../src/cluster/index.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import type { OpenSubmission } from '../../src/server/jetstream/publish/open-submission.ts';
 import { SubmissionExchange } from '../../src/server/jetstream/publish/submission-exchange.ts';
-import { ToldProgress } from '../../src/server/jetstream/requests/told-progress.ts';
+import { SeenIndexes } from '../../src/server/jetstream/requests/seen-indexes.ts';
 import type { StreamInstance, Submission, SubmissionOutcome } from '../../src/stream/index.ts';
 
 const GROUP = 7 as GroupId;
@@ -38,7 +38,7 @@ class Link {
     return new SubmissionExchange({
       cluster: cluster as ClusterNode,
       localStream: () => stream as StreamInstance | undefined,
-      told: new ToldProgress(),
+      seen: new SeenIndexes(),
     });
   }
 

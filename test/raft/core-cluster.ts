@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { Effects } from '../../src/raft/core/effects.ts';
-import type { CoreOptions, Input } from '../../src/raft/core/input.ts';
+import type { CoreOptions, RaftInput } from '../../src/raft/core/input.ts';
 import { makeMembership } from '../../src/raft/core/membership.ts';
 import type { PeerMessage } from '../../src/raft/messages.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../src/raft/record.ts';
@@ -116,7 +116,7 @@ export class CoreCluster {
 
   // --- Single steps ---
 
-  step(id: string, input: Input): void {
+  step(id: string, input: RaftInput): void {
     this.node(id).step(input, this.now);
     this.node(id).drain();
   }

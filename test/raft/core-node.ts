@@ -5,7 +5,7 @@
 import type { NodeId } from '../../src/base/brand.ts';
 import { RaftCore } from '../../src/raft/core/core.ts';
 import { Effects } from '../../src/raft/core/effects.ts';
-import type { CoreOptions, HardState, Input, SnapshotPoint } from '../../src/raft/core/input.ts';
+import type { CoreOptions, HardState, RaftInput, SnapshotPoint } from '../../src/raft/core/input.ts';
 import { decodeMembership, makeMembership, type Membership } from '../../src/raft/core/membership.ts';
 import type { PeerMessage } from '../../src/raft/messages.ts';
 import { chainChecksum } from '../../src/raft/record.ts';
@@ -164,7 +164,7 @@ export class CoreNode {
     return this.#core !== undefined;
   }
 
-  step(input: Input, now: number): void {
+  step(input: RaftInput, now: number): void {
     this.core.step(input, now, this.effects);
     this.#events.stepped?.(this);
   }

@@ -6,7 +6,7 @@ import { apiError } from '../../src/base/api-errors.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { DeliveryTarget } from '../../src/consumer/index.ts';
 import { encodeError } from '../../src/server/api/answer-envelope.ts';
-import type { Delivery, DeliveryReceiver, UpstreamPort, UpstreamRequest } from '../../src/sourcing/index.ts';
+import type { UpstreamDelivery, DeliveryReceiver, UpstreamPort, UpstreamRequest } from '../../src/sourcing/index.ts';
 import type { StoredMessage } from '../../src/stream/index.ts';
 import { answerConsumerCall, UNAVAILABLE, type ApiAnswer } from './consumer-calls.ts';
 import type { SimulatedNetwork } from './network.ts';
@@ -42,7 +42,7 @@ interface Target extends Process {
 /** Delivers messages of a node's consumers to mirrors and sources. */
 export interface TakerOutlet {
   openTarget(subject: string, onChange: () => void): DeliveryTarget;
-  deliver(subject: string, message: Omit<Delivery, 'payloadEnd'> & { readonly payloadEnd: number }): boolean;
+  deliver(subject: string, message: Omit<UpstreamDelivery, 'payloadEnd'> & { readonly payloadEnd: number }): boolean;
 }
 
 /** Returns whether a mirror or source receives its messages on this subject. */
@@ -223,7 +223,7 @@ export class AccountNetwork {
     for (const target of this.#targets) if (target.subject === subject) tell(target);
   }
 
-  #deliver(from: NodeId, subject: string, delivery: Delivery): boolean {
+  #deliver(from: NodeId, subject: string, delivery: UpstreamDelivery): boolean {
     const subscription = this.#subscriberOf(from, subject);
     if (subscription === undefined) return false;
     if (subscription.node === from) {
@@ -258,7 +258,7 @@ function tell({ runtime, onChange }: Target): void {
   runtime.soon(onChange);
 }
 
-function copyOf(delivery: Delivery): Delivery {
+function copyOf(delivery: UpstreamDelivery): UpstreamDelivery {
   const { subjectBuffer, subjectStart, subjectEnd, replyBuffer, replyStart, replyEnd } = delivery;
   const { buffer, headersStart, payloadStart, payloadEnd } = delivery;
   return {
@@ -276,7 +276,10 @@ function copyOf(delivery: Delivery): Delivery {
 }
 
 /** Converts a stored message to the form in which a mirror or source receives it. */
-export function deliveryOf(message: Omit<StoredMessage, 'seq' | 'timestampUs' | 'start'>, reply: Buffer): Delivery {
+export function deliveryOf(
+  message: Omit<StoredMessage, 'seq' | 'timestampUs' | 'start'>,
+  reply: Buffer,
+): UpstreamDelivery {
   const { buffer, subjectStart, headersStart, payloadStart, end } = message;
   return {
     subjectBuffer: buffer,

@@ -412,7 +412,7 @@ export class ConsumerClient {
         this.send(leader, delivery.reply, random.pick(['', '+ACK', '+TERM']));
         return;
       case 3:
-        // A deposed leader may not know that it is, and its successor never learns of the extension.
+        // A deposed leader may not know that it is, and its successor never learns of the consumer machine.
         if (leader.handle.hasLease()) this.model.inProgress(delivery.seq, nowMs());
         this.send(leader, delivery.reply, '+WPI');
         outstanding.push(delivery);

@@ -1,6 +1,6 @@
 /** Owns artificial bugs of mirrors and sources. */
 import type { Seq } from '../../src/base/brand.ts';
-import type { Delivery, UpstreamPort } from '../../src/sourcing/index.ts';
+import type { UpstreamDelivery, UpstreamPort } from '../../src/sourcing/index.ts';
 import type { StreamInstance } from '../../src/stream/index.ts';
 import { altered, type PlantedBug } from './planted-bugs.ts';
 
@@ -30,7 +30,7 @@ function leakyPort(port: UpstreamPort): UpstreamPort {
   });
 }
 
-function countedDown(delivery: Delivery, tokens: readonly string[], by: number): Delivery {
+function countedDown(delivery: UpstreamDelivery, tokens: readonly string[], by: number): UpstreamDelivery {
   const count = String(Number(tokens[DELIVERY_COUNT_TOKEN]) - by);
   const reply = Buffer.from(tokens.with(DELIVERY_COUNT_TOKEN, count).join('.'));
   return { ...delivery, replyBuffer: reply, replyStart: 0, replyEnd: reply.length };

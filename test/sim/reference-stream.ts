@@ -4,8 +4,8 @@ import {
   batchCount,
   ENTRY_ATOMIC_BATCH,
   ENTRY_BATCH,
-  ENTRY_EXTENSION_OPERATION,
-  ENTRY_EXTENSION_PROGRESS,
+  ENTRY_CONSUMER_OPERATION,
+  ENTRY_CONSUMER_PROGRESS,
   ENTRY_OPERATION,
   ENTRY_PLACED_BATCH,
   ENTRY_PLACED_BATCH_WITH_IDS,
@@ -150,10 +150,10 @@ export class ReferenceStream implements Origin {
       case ENTRY_PRODUCED_BATCH:
         this.#applyProduced(body);
         return;
-      case ENTRY_EXTENSION_OPERATION:
+      case ENTRY_CONSUMER_OPERATION:
         this.consumers.applyOperation(entryPayload(body));
         return;
-      case ENTRY_EXTENSION_PROGRESS:
+      case ENTRY_CONSUMER_PROGRESS:
         this.consumers.applyProgress(entryPayload(body));
         return;
       case undefined:

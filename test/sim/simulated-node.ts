@@ -374,8 +374,8 @@ export class SimulatedNode {
           sourcing.close();
         },
       },
-      createExtension: (extensionHost) =>
-        (consumers = createConsumers(extensionHost, { runtime, outlet, deadLetters, logger })),
+      createConsumerMachine: (consumerHost) =>
+        (consumers = createConsumers(consumerHost, { runtime, outlet, deadLetters, logger })),
     });
     const sourcing = new StreamSourcing({
       stream: interference.taker?.(stream.instance) ?? stream.instance,

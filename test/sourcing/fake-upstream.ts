@@ -3,7 +3,7 @@
  * heartbeats and flow control requests, and can lose deliveries or its consumers. Nothing happens until a test asks for
  * it.
  */
-import type { Delivery, DeliveryReceiver, UpstreamPort, UpstreamRequest } from '../../src/sourcing/index.ts';
+import type { UpstreamDelivery, DeliveryReceiver, UpstreamPort, UpstreamRequest } from '../../src/sourcing/index.ts';
 
 export interface UpstreamMessage {
   readonly subject: string;
@@ -150,7 +150,7 @@ export class FakeUpstream implements UpstreamPort {
     const [subject, reply] = [Buffer.from(message.subject), Buffer.from(message.reply)];
     const headers = Buffer.from(message.headers ?? '');
     const buffer = Buffer.concat([headers, Buffer.from(message.payload)]);
-    const delivery: Delivery = {
+    const delivery: UpstreamDelivery = {
       subjectBuffer: subject,
       subjectStart: 0,
       subjectEnd: subject.length,

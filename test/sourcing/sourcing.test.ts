@@ -118,7 +118,7 @@ test('a mirror also creates a new consumer if a heartbeat reveals a loss, or if 
 
 test('if its origin is replaced by another stream of the same name, a mirror starts again once that has messages', async () => {
   const taking = mirroring();
-  const { upstream, stream, pass, extension } = taking;
+  const { upstream, stream, pass, consumerMachine } = taking;
   upstream.messages = numbered(5);
   await pass(20);
   upstream.deliver(10);
@@ -134,7 +134,7 @@ test('if its origin is replaced by another stream of the same name, a mirror sta
   await pass(20);
   assert.deepEqual(payloads(taking), ['101', '102', '103', '104', '105', '106', '107']);
   assert.equal(stream.state().lastSeq, 7);
-  assert.ok(extension.events.includes('again'));
+  assert.ok(consumerMachine.events.includes('again'));
   assert.notEqual(await stream.identity(), identity, 'streams that copy from the mirror start again, too');
   upstream.messages = numbered(9, 101);
   upstream.changeLeader();

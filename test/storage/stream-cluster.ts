@@ -10,7 +10,7 @@ import {
   type StreamInstance,
   type StreamOperation,
 } from '../../src/stream/index.ts';
-import { baseConfig, describe, encodeMessages, RecordingExtension, START_US } from '../stream/stream-fixture.ts';
+import { baseConfig, describe, encodeMessages, RecordingConsumers, START_US } from '../stream/stream-fixture.ts';
 import { GROUP, HostCluster, type TestNode } from './host-cluster.ts';
 
 /** Time in which a quiet group takes a checkpoint and tidies its records. */
@@ -44,7 +44,7 @@ export class StreamCluster extends HostCluster {
           runtime: node.runtime,
           logger: silentLogger,
           reads: new ReadBudget({ blockSlots: 64, blockBytes: 0 }),
-          createExtension: () => new RecordingExtension(),
+          createConsumerMachine: () => new RecordingConsumers(),
         });
         this.#streams.set(node, instance);
         return machine;

@@ -58,8 +58,8 @@ test('the expected sequence of a subject with a wildcard is that of the last mat
 });
 
 test('a full interest stream that discards new messages accepts one that no consumer needs', () => {
-  const { publish, extension } = openFixture({ retention: 'interest', discard: 'new', maxMsgs: 1 });
-  extension.interest = (subject) => subject === 'wanted';
+  const { publish, consumerMachine } = openFixture({ retention: 'interest', discard: 'new', maxMsgs: 1 });
+  consumerMachine.interest = (subject) => subject === 'wanted';
   publish('wanted');
   assert.deepEqual(publish('other'), { stream: 'S', seq: 2 });
   assert.match(JSON.stringify(publish('wanted')), /maximum messages exceeded/);

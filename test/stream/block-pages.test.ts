@@ -49,7 +49,7 @@ test('each message of a batch has a time of its own, so a start just after one t
 test('a checkpoint that is converted for an earlier version and back has the same messages', async () => {
   const random = new Random(4);
   const source = openFixture({ retention: 'interest', allowMsgTtl: true, maxMsgsPerSubject: 40 });
-  source.extension.interest = (subject) => subject !== 's.0';
+  source.consumerMachine.interest = (subject) => subject !== 's.0';
   const headers = [{}, {}, { 'Nats-TTL': '1h' }, { 'Nats-Expected-Stream': 'other' }];
   for (let entry = 0; entry < 1500; entry++) {
     source.submit(

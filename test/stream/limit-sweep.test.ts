@@ -65,7 +65,7 @@ test('lowering a limit continues after a restart from a checkpoint between two s
 test('after a change to retention "interest", messages without a consumer are removed in steps', async () => {
   const fixture = openFixture();
   fill(fixture);
-  fixture.extension.interest = (subject) => subject === 's.3';
+  fixture.consumerMachine.interest = (subject) => subject === 's.3';
   await update(fixture, { retention: 'interest' });
   await pass(fixture, 250);
   assert.equal(fixture.stream.state().messages, MESSAGES / 10);

@@ -73,7 +73,7 @@ class Run {
     this.follower = openFixture(this.#config);
     this.#wantSome(this.leader);
     this.#wantSome(this.follower);
-    this.model.needs = this.leader.extension.interest;
+    this.model.needs = this.leader.consumerMachine.interest;
   }
 
   async step(): Promise<void> {
@@ -214,7 +214,7 @@ class Run {
     await restored.machine.restore({ appliedIndex, pages: sortedPages(pages) });
     assert.equal(restored.machine.digest(), digest);
     assert.deepEqual(readAll(restored.stream), before);
-    assert.deepEqual(restored.extension.restored, leader.extension.pagesWritten);
+    assert.deepEqual(restored.consumerMachine.restored, leader.consumerMachine.pagesWritten);
     restored.group.commit([...leader.group.entries.values()].filter(({ index }) => index > appliedIndex));
     assert.equal(restored.machine.digest(), leader.machine.digest());
     assert.deepEqual(restored.stream.state(), leader.stream.state());
@@ -252,8 +252,8 @@ class Run {
     this.model.purge({ ...operation, ...(filter !== undefined && { matches: matcherOf(filter) }) });
   }
 
-  #wantSome({ extension }: Fixture): void {
-    extension.interest = (subject) => !subject.startsWith('k');
+  #wantSome({ consumerMachine }: Fixture): void {
+    consumerMachine.interest = (subject) => !subject.startsWith('k');
   }
 }
 

@@ -1,4 +1,4 @@
-/** Tests purges, deletions, configuration changes and expiry, and which events the consumers' extension receives. */
+/** Tests purges, deletions, configuration changes and expiry, and which events the consumer machine receives. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INSUFFICIENT_RESOURCES } from '../../src/base/api-errors.ts';
@@ -169,10 +169,10 @@ test('a record with mostly removed messages is rewritten without them, and witho
 
 test('a lowered limit removes messages in the order of their sequences', async () => {
   const fixture = six();
-  fixture.extension.events.length = 0;
+  fixture.consumerMachine.events.length = 0;
   await run(fixture, { op: 'configure', config: { ...baseConfig, maxMsgsPerSubject: 1 }, revision: 2 });
   assert.deepEqual(
-    fixture.extension.events.filter((event) => event.startsWith('removed')),
+    fixture.consumerMachine.events.filter((event) => event.startsWith('removed')),
     ['removed 1 a', 'removed 2 b', 'removed 3 a', 'removed 4 b'],
   );
 });
@@ -195,7 +195,7 @@ test('a configuration with an old revision is ignored', async () => {
 
 test('after a change to retention "interest", messages that no consumer needs are removed', async () => {
   const fixture = six();
-  fixture.extension.interest = (subject) => subject === 'b';
+  fixture.consumerMachine.interest = (subject) => subject === 'b';
   await run(fixture, { op: 'configure', config: { ...baseConfig, retention: 'interest' }, revision: 2 });
   assert.deepEqual(seqs(fixture), [2, 4, 6]);
 });
@@ -226,21 +226,21 @@ test('a follower proposes no expiry, but does so when it becomes leader', () => 
   assert.deepEqual(seqs(fixture), []);
 });
 
-test('the extension is told of stored messages, of single removals with their subject, and of purges as a whole', async () => {
+test('the consumer machine is told of stored messages, of single removals with their subject, and of purges as a whole', async () => {
   const fixture = openFixture({ maxMsgsPerSubject: 2 });
   fixture.submit([{ subject: 'a' }, { subject: 'b' }, { subject: 'a' }, { subject: 'a' }]);
   fixture.group.run();
-  assert.deepEqual(fixture.extension.events.splice(0), ['stored 2-4']);
+  assert.deepEqual(fixture.consumerMachine.events.splice(0), ['stored 2-4']);
   fixture.publish('a');
-  assert.deepEqual(fixture.extension.events.splice(0), ['removed 3 a', 'stored 5-5']);
+  assert.deepEqual(fixture.consumerMachine.events.splice(0), ['removed 3 a', 'stored 5-5']);
   await purge(fixture, { seq: 5 });
-  assert.deepEqual(fixture.extension.events.splice(0), ['below 5']);
+  assert.deepEqual(fixture.consumerMachine.events.splice(0), ['below 5']);
 });
 
-test('an operation of the extension may remove messages, and returns its result', async () => {
+test('an operation of the consumer machine may remove messages, and returns its result', async () => {
   const fixture = six();
   const { host } = fixture;
-  fixture.extension.onOperation = (body) => {
+  fixture.consumerMachine.onOperation = (body) => {
     host.removeMessage(2 as Seq);
     return `did ${body.toString()}`;
   };

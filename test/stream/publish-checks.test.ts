@@ -275,8 +275,8 @@ test('discard "old" first applies the limit per subject, then removes the oldest
 });
 
 test('on an interest stream, a message that no consumer needs gets a sequence but is not stored', () => {
-  const { publish, stream, extension } = openFixture({ retention: 'interest' });
-  extension.interest = (subject) => subject === 'wanted';
+  const { publish, stream, consumerMachine } = openFixture({ retention: 'interest' });
+  consumerMachine.interest = (subject) => subject === 'wanted';
   assert.deepEqual(publish('unwanted', { 'Nats-Msg-Id': 'x' }), stored(1));
   assert.deepEqual(publish('wanted'), stored(2));
   assert.deepEqual(publish('unwanted', { 'Nats-Msg-Id': 'x' }), { stream: 'S', seq: 1, duplicate: true });

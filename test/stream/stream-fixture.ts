@@ -9,11 +9,11 @@ import {
   MESSAGE_PREFIX_BYTES,
   storedMessageBytes,
   writeMessagePrefix,
-  type ExtensionHost,
+  type ConsumerHost,
   type ReadBudget,
   type StoredMessage,
   type StreamConfig,
-  type StreamExtension,
+  type ConsumerMachine,
   type StreamInstance,
   type StreamOptions,
   type SubmissionOutcome,
@@ -94,7 +94,7 @@ export const baseConfig: StreamConfig = plainStreamConfig({ duplicateWindowMs: 1
 /**
  * Records the events that it receives from the stream. It needs the messages for whose subject `interest` returns true.
  */
-export class RecordingExtension implements StreamExtension {
+export class RecordingConsumers implements ConsumerMachine {
   readonly events: string[] = [];
   interest: (subject: string) => boolean = () => true;
   pagesWritten: readonly (readonly [Buffer, Buffer])[] = [[Buffer.from('k'), Buffer.from('v')]];
@@ -126,18 +126,18 @@ export class RecordingExtension implements StreamExtension {
     this.events.push('status');
   }
   beforeProposal(): void {
-    // This extension has nothing to propose.
+    // This consumer machine has nothing to propose.
   }
   beforeHandover(): Promise<void> {
     return Promise.resolve();
   }
 
   staysLeader(): void {
-    // This extension does not stop before a leadership transfer, so it has nothing to resume.
+    // This consumer machine does not stop before a leadership transfer, so it has nothing to resume.
   }
 
   canProposeAgain(): void {
-    // This extension has nothing to propose.
+    // This consumer machine has nothing to propose.
   }
   configChanged(): void {
     this.events.push('config');
@@ -193,10 +193,10 @@ export function encodeMessages(messages: readonly Publish[]): Buffer {
 export interface Fixture {
   readonly group: FakeGroup;
   readonly runtime: FakeRuntime;
-  readonly extension: RecordingExtension;
+  readonly consumerMachine: RecordingConsumers;
   readonly stream: StreamInstance;
   readonly machine: StateMachine;
-  readonly host: ExtensionHost;
+  readonly host: ConsumerHost;
   /** Submits the messages together. Their outcome is set once the group has committed them. */
   readonly submit: (messages: readonly Publish[]) => { outcome: SubmissionOutcome | undefined };
   /** Publishes one message, and returns the parsed reply. */
@@ -213,8 +213,8 @@ export function openFixture(
   knowsRules?: StreamOptions['knowsRules'],
 ): Fixture {
   const group = new FakeGroup();
-  const extension = new RecordingExtension();
-  let host: ExtensionHost | undefined;
+  const consumerMachine = new RecordingConsumers();
+  let host: ConsumerHost | undefined;
   const { instance: stream, machine } = createStream({
     account: 'A',
     config: { ...baseConfig, ...config },
@@ -224,9 +224,9 @@ export function openFixture(
     runtime,
     logger: silentLogger,
     domain,
-    createExtension: (offered) => {
+    createConsumerMachine: (offered) => {
       host = offered;
-      return extension;
+      return consumerMachine;
     },
     ...(gate && { gate }),
     ...(purgeStep !== undefined && { purgeStep }),
@@ -234,7 +234,7 @@ export function openFixture(
     ...(knowsRules && { knowsRules }),
   });
   group.attach(machine);
-  extension.events.length = 0;
+  consumerMachine.events.length = 0;
   const submit: Fixture['submit'] = (messages) => {
     const result: { outcome: SubmissionOutcome | undefined } = { outcome: undefined };
     stream.submit({
@@ -250,7 +250,7 @@ export function openFixture(
   return {
     group,
     runtime,
-    extension,
+    consumerMachine,
     stream,
     machine,
     host: host!,

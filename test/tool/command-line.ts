@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { after, before } from 'node:test';
-import type { Surroundings } from '../../src/tool/context.ts';
+import type { ProcessIo } from '../../src/tool/context.ts';
 import { runTool } from '../../src/tool/index.ts';
 import { MILLRACE, startServers, type ServerOptions, type Servers } from '../harness/server-process.ts';
 
@@ -58,8 +58,8 @@ export class CommandLine {
         stream.on('data', (chunk: Buffer | string) => {
           said(chunk.toString());
         });
-    const surroundings = { stdin, stdout, stderr, env: this.#environment(env) } as unknown as Surroundings;
-    const code = await bounded(runTool(words, surroundings), `millrace ${words.join(' ')}`);
+    const io = { stdin, stdout, stderr, env: this.#environment(env) } as unknown as ProcessIo;
+    const code = await bounded(runTool(words, io), `millrace ${words.join(' ')}`);
     stdout.end();
     stderr.end();
     const [results, complaints] = await printed;

@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { describe, test } from 'node:test';
-import type { Command, Group } from '../../src/tool/command.ts';
+import type { Command, CommandGroup } from '../../src/tool/command.ts';
 import { COMMANDS } from '../../src/tool/commands.ts';
 import { COMMON_OPTIONS, type CommonOptions } from '../../src/tool/connection/index.ts';
-import { Context, type Surroundings } from '../../src/tool/context.ts';
+import { Context, type ProcessIo } from '../../src/tool/context.ts';
 import { ToolError } from '../../src/tool/failure.ts';
 import { commandHelp } from '../../src/tool/help.ts';
 import { runTool } from '../../src/tool/index.ts';
@@ -22,7 +22,7 @@ interface Placed {
   readonly command: Command;
 }
 
-function walk(found: Command | Group, path: readonly string[]): readonly Placed[] {
+function walk(found: Command | CommandGroup, path: readonly string[]): readonly Placed[] {
   if (found.kind === 'command') return [{ path, command: found }];
   const within = Object.entries(found.commands).flatMap(([name, next]) => walk(next, [...path, name]));
   return found.alone === undefined ? within : [...within, { path, command: found.alone }];
@@ -38,8 +38,8 @@ async function run(
   ...words: string[]
 ): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }> {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
-  const surroundings = { stdin: new PassThrough(), stdout, stderr, env: {} } as unknown as Surroundings;
-  const code = await runTool(words, surroundings);
+  const io = { stdin: new PassThrough(), stdout, stderr, env: {} } as unknown as ProcessIo;
+  const code = await runTool(words, io);
   return { code, stdout: String(stdout.read() ?? ''), stderr: String(stderr.read() ?? '') };
 }
 
@@ -160,17 +160,17 @@ describe('commands', () => {
 });
 
 describe('confirmation of changes that can not be undone', () => {
-  function surroundings(isTTY: boolean, answer: string): Surroundings {
+  function io(isTTY: boolean, answer: string): ProcessIo {
     const stdin = Object.assign(new PassThrough(), { isTTY });
     const stderr = Object.assign(new PassThrough(), { isTTY });
     stdin.end(answer);
-    return { stdin, stdout: new PassThrough(), stderr, env: {} } as unknown as Surroundings;
+    return { stdin, stdout: new PassThrough(), stderr, env: {} } as unknown as ProcessIo;
   }
 
   function context(isTTY: boolean, answer: string): Context {
     const parsed = parse(COMMON_OPTIONS, []);
     assert.equal(parsed.kind, 'input');
-    return new Context(parsed.values as CommonOptions, surroundings(isTTY, answer));
+    return new Context(parsed.values as CommonOptions, io(isTTY, answer));
   }
 
   test('on a terminal only y and yes confirm', async () => {

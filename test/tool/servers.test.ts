@@ -1,7 +1,7 @@
 /** Commands about servers, and the way of messages through them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { traceText, type Trace } from '../../src/tool/system/trace.ts';
+import { traceText, type TraceReport } from '../../src/tool/system/trace.ts';
 import { commandLine } from './command-line.ts';
 
 const ACCOUNTS = `accounts {
@@ -34,9 +34,9 @@ test('trace shows the steps of a message, which is only stored with --deliver', 
 
 test('a trace through several servers is printed as a tree', () => {
   const ts = '2026-01-31T12:00:00Z';
-  const via = (hop: string): Trace['request'] => ({ header: { 'Nats-Trace-Hop': [hop] } });
+  const via = (hop: string): TraceReport['request'] => ({ header: { 'Nats-Trace-Hop': [hop] } });
   const leaf = { type: 'in', ts, kind: 4, name: 'edge', acc: 'A', subj: 'x' };
-  const traces: readonly Trace[] = [
+  const traces: readonly TraceReport[] = [
     {
       server: { name: 'n3' },
       request: via('2'),

@@ -3,8 +3,8 @@
  * the leader that delivered a message knows its exact time; after a change of leader the replicated time, in whole
  * milliseconds, is used.
  */
-import type { Effects } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { AckTokens } from './ack-subject.ts';
 
@@ -15,14 +15,14 @@ import type { AckTokens } from './ack-subject.ts';
 const MAX_STALE_TIMES = 1024;
 
 export class AckSampling {
-  readonly #surroundings: Surroundings;
-  readonly #effects: Effects;
+  readonly #environment: CoreEnvironment;
+  readonly #effects: ConsumerEffects;
   readonly #ledger: Ledger;
   /** Monotonic milliseconds of the last delivery, by stream sequence. */
   readonly #deliveredMs = new Map<number, number>();
 
-  constructor(surroundings: Surroundings, effects: Effects, ledger: Ledger) {
-    this.#surroundings = surroundings;
+  constructor(environment: CoreEnvironment, effects: ConsumerEffects, ledger: Ledger) {
+    this.#environment = environment;
     this.#effects = effects;
     this.#ledger = ledger;
   }
@@ -31,7 +31,7 @@ export class AckSampling {
   delivered(seq: number): void {
     if (!this.#wanted()) return;
     const { pending } = this.#ledger.state;
-    this.#deliveredMs.set(seq, this.#surroundings.runtime.monotonicMs());
+    this.#deliveredMs.set(seq, this.#environment.runtime.monotonicMs());
     if (this.#deliveredMs.size <= 2 * pending.size + MAX_STALE_TIMES) return;
     for (const known of this.#deliveredMs.keys()) if (!pending.has(known)) this.#deliveredMs.delete(known);
   }
@@ -46,7 +46,7 @@ export class AckSampling {
     const exactMs = this.#deliveredMs.get(seq);
     this.#deliveredMs.delete(seq);
     if (!this.#isChosen(Number.parseInt(state.config.sampleFreq, 10))) return;
-    const { runtime, nowMs } = this.#surroundings;
+    const { runtime, nowMs } = this.#environment;
     const tookMs = exactMs === undefined ? nowMs() - state.pending.deliveredMsAt(at) : runtime.monotonicMs() - exactMs;
     const attempt = { consumerSeq, streamSeq: seq, deliveries: attempts };
     this.#effects.advise({ kind: 'acked', attempt, ackMs: Math.max(0, tookMs) });
@@ -63,6 +63,6 @@ export class AckSampling {
    */
   #isChosen(percentage: number): boolean {
     if (percentage <= 0) return false;
-    return percentage >= 100 || this.#surroundings.runtime.random() * 100 <= percentage;
+    return percentage >= 100 || this.#environment.runtime.random() * 100 <= percentage;
   }
 }

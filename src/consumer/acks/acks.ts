@@ -2,8 +2,8 @@
 import type { TimestampUs } from '../../base/brand.ts';
 import { receiptWorker } from '../../base/worker-receipt.ts';
 import type { AttemptFacts } from '../advisories.ts';
-import type { Effects } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { JobSettings } from '../types.ts';
 import { ackKind, nakDelayMs, nextRequest, termReason } from './ack-payload.ts';
@@ -12,8 +12,8 @@ import type { AckTokens } from './ack-subject.ts';
 import type { WorkerWatch } from './worker-watch.ts';
 
 export class Acks {
-  readonly #surroundings: Surroundings;
-  readonly #effects: Effects;
+  readonly #environment: CoreEnvironment;
+  readonly #effects: ConsumerEffects;
   readonly #ledger: Ledger;
   readonly #sampling: AckSampling;
   /** Wall time of the last message that was acked. */
@@ -22,11 +22,11 @@ export class Acks {
   workers: WorkerWatch | undefined;
 
   constructor(
-    surroundings: Surroundings,
-    effects: Effects,
+    environment: CoreEnvironment,
+    effects: ConsumerEffects,
     { ledger, sampling }: { readonly ledger: Ledger; readonly sampling: AckSampling },
   ) {
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.#effects = effects;
     this.#ledger = ledger;
     this.#sampling = sampling;
@@ -58,7 +58,7 @@ export class Acks {
         this.#nak(tokens, nakDelayMs(payload, start, end));
         break;
       case 'progress':
-        this.#ledger.touch(tokens.seq, this.#surroundings.nowMs());
+        this.#ledger.touch(tokens.seq, this.#environment.nowMs());
         this.workers?.progressed(tokens.seq);
         break;
       case 'receipt':
@@ -77,7 +77,7 @@ export class Acks {
   finishThrough({ consumerSeq, seq }: { readonly consumerSeq: number; readonly seq: number }): void {
     const { deliveredConsumerSeq, deliveredStreamSeq } = this.#ledger.state;
     this.#ledger.finishThrough(Math.min(consumerSeq, deliveredConsumerSeq), Math.min(seq, deliveredStreamSeq));
-    this.lastUs = this.#surroundings.runtime.wallUs();
+    this.lastUs = this.#environment.runtime.wallUs();
   }
 
   #finish(tokens: AckTokens): void {
@@ -85,7 +85,7 @@ export class Acks {
     const wasFull = ledger.full;
     if (ledger.state.config.ackPolicy === 'all') ledger.finishThrough(tokens.consumerSeq, tokens.seq);
     else ledger.finish(tokens.seq);
-    this.lastUs = this.#surroundings.runtime.wallUs();
+    this.lastUs = this.#environment.runtime.wallUs();
     if (wasFull) this.#effects.turn = true;
   }
 
@@ -97,7 +97,7 @@ export class Acks {
     }
     if (ledger.full) this.#effects.turn = true;
     ledger.markDead(tokens.seq, 'term');
-    this.lastUs = this.#surroundings.runtime.wallUs();
+    this.lastUs = this.#environment.runtime.wallUs();
   }
 
   /** `askedMs`: the delay that the nak names; 0 if none. */
@@ -121,7 +121,7 @@ export class Acks {
       redelivery.delete(seq);
       ledger.giveUp(seq, attempts);
     } else if (delayMs > 0) {
-      ledger.delay(seq, Math.ceil(this.#surroundings.nowMs() + delayMs));
+      ledger.delay(seq, Math.ceil(this.#environment.nowMs() + delayMs));
     } else {
       redelivery.push(seq);
       this.#effects.turn = true;

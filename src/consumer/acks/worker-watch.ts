@@ -4,15 +4,15 @@
  * without a known worker waits for its ack wait.
  */
 import { combinedWorker, NO_WORKER, UNKNOWN_WORKER } from '../../base/worker-receipt.ts';
-import type { Effects } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
 import { SLACK_MS, type Ledger } from '../state/ledger.ts';
 import type { DeliveryTarget } from '../types.ts';
 import type { AckTokens } from './ack-subject.ts';
 
 export class WorkerWatch {
-  readonly #surroundings: Surroundings;
-  readonly #effects: Effects;
+  readonly #environment: CoreEnvironment;
+  readonly #effects: ConsumerEffects;
   readonly #ledger: Ledger;
   readonly #onChange: () => void;
   /** The workers that got a message and were not released since. */
@@ -24,11 +24,11 @@ export class WorkerWatch {
 
   /** `onChange` must lead to a call of `check`. */
   constructor(
-    surroundings: Surroundings,
-    effects: Effects,
+    environment: CoreEnvironment,
+    effects: ConsumerEffects,
     { ledger, onChange }: { readonly ledger: Ledger; readonly onChange: () => void },
   ) {
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.#effects = effects;
     this.#ledger = ledger;
     this.#onChange = onChange;
@@ -98,7 +98,7 @@ export class WorkerWatch {
 
   #watch(worker: string): void {
     if (worker === UNKNOWN_WORKER || this.#watched.has(worker)) return;
-    const presence = this.#surroundings.watchWorker(worker, () => {
+    const presence = this.#environment.watchWorker(worker, () => {
       this.#changed.add(worker);
       this.#onChange();
     });
@@ -109,6 +109,6 @@ export class WorkerWatch {
   #follow(worker: string): void {
     const presence = this.#watched.get(worker);
     if (presence === undefined || presence.interested) this.#goneSinceMs.delete(worker);
-    else if (!this.#goneSinceMs.has(worker)) this.#goneSinceMs.set(worker, this.#surroundings.nowMs());
+    else if (!this.#goneSinceMs.has(worker)) this.#goneSinceMs.set(worker, this.#environment.nowMs());
   }
 }

@@ -5,7 +5,7 @@
 import { storedMetadata } from '../../base/asset.ts';
 import type { StreamConfig } from '../../stream/index.ts';
 import { isPush } from './request.ts';
-import type { ConsumerConfigRequest, ConsumerSurroundings } from './request.ts';
+import type { ConsumerConfigRequest, ConsumerContext } from './request.ts';
 import type { ConsumerConfig } from '../types.ts';
 
 const DEFAULT_ACK_WAIT_MS = 30_000;
@@ -23,10 +23,7 @@ export const FLOW_CONTROL_ACK_HEARTBEAT_MS = 1000;
 const PAUSE_AND_PRIORITY_API_LEVEL = 1;
 const FLOW_CONTROL_ACK_API_LEVEL = 4;
 
-export function withDefaults(
-  request: ConsumerConfigRequest,
-  surroundings: ConsumerSurroundings,
-): ConsumerConfigRequest {
+export function withDefaults(request: ConsumerConfigRequest, context: ConsumerContext): ConsumerConfigRequest {
   const push = isPush(request);
   const ackedByFlow = request.ackPolicy === 'flow_control';
   return {
@@ -34,13 +31,13 @@ export function withDefaults(
     ackWaitMs: ackWaitOf(request),
     maxDeliver: request.maxDeliver > 0 ? request.maxDeliver : -1,
     maxWaiting: maxWaitingOf(request),
-    maxAckPending: maxAckPendingOf(request, surroundings),
-    maxRequestBatch: Math.max(request.maxRequestBatch || (push ? 0 : surroundings.maxRequestBatch), 0),
+    maxAckPending: maxAckPendingOf(request, context),
+    maxRequestBatch: Math.max(request.maxRequestBatch || (push ? 0 : context.maxRequestBatch), 0),
     maxRequestExpiresMs: Math.max(request.maxRequestExpiresMs, 0),
     maxRequestMaxBytes: Math.max(request.maxRequestMaxBytes, 0),
     flowControl: request.flowControl || ackedByFlow,
     idleHeartbeatMs: ackedByFlow ? FLOW_CONTROL_ACK_HEARTBEAT_MS : Math.max(request.idleHeartbeatMs, 0),
-    inactiveThresholdMs: inactiveThresholdOf(request, surroundings),
+    inactiveThresholdMs: inactiveThresholdOf(request, context),
     priorityTimeoutMs: priorityTimeoutOf(request),
     metadata: storedMetadata(request.metadata, requiredLevel(request)),
   };
@@ -63,16 +60,16 @@ export function ownAckWaitOf({ ackPolicy, ackWaitMs }: ConsumerConfigRequest): n
   return acks && ackWaitMs === 0 ? DEFAULT_ACK_WAIT_MS : ackWaitMs;
 }
 
-function maxAckPendingOf(request: ConsumerConfigRequest, surroundings: ConsumerSurroundings): number {
+function maxAckPendingOf(request: ConsumerConfigRequest, context: ConsumerContext): number {
   if (request.maxAckPending !== 0) return Math.max(request.maxAckPending, -1);
-  const ofStream = surroundings.stream.consumerLimits.maxAckPending;
+  const ofStream = context.stream.consumerLimits.maxAckPending;
   if (ofStream > 0) return ofStream;
   if (request.ackPolicy === 'none') return 0;
-  const limits = [DEFAULT_MAX_ACK_PENDING, surroundings.serverMaxAckPending, surroundings.accountMaxAckPending];
+  const limits = [DEFAULT_MAX_ACK_PENDING, context.serverMaxAckPending, context.accountMaxAckPending];
   return Math.min(...limits.filter((limit) => limit > 0));
 }
 
-function inactiveThresholdOf(request: ConsumerConfigRequest, { stream, existing }: ConsumerSurroundings): number {
+function inactiveThresholdOf(request: ConsumerConfigRequest, { stream, existing }: ConsumerContext): number {
   if (request.inactiveThresholdMs > 0) return request.inactiveThresholdMs;
   const ofStream = stream.consumerLimits.inactiveThresholdMs;
   if (ofStream > 0) return ofStream;

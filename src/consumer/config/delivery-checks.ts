@@ -22,12 +22,12 @@ import type { ApiError } from '../../base/api-errors.ts';
 import { goDurationText } from '../../base/go-duration.ts';
 import { hasWildcards, isSubjectSubset, isValidSubject } from '../../base/subjects.ts';
 import { isPush } from './request.ts';
-import type { ConsumerConfigRequest, ConsumerSurroundings } from './request.ts';
+import type { ConsumerConfigRequest, ConsumerContext } from './request.ts';
 
 const MIN_IDLE_HEARTBEAT_MS = 100;
 const MIN_REQUEST_EXPIRES_MS = 1;
 
-export function checkPush(wanted: ConsumerConfigRequest, { stream }: ConsumerSurroundings): ApiError | undefined {
+export function checkPush(wanted: ConsumerConfigRequest, { stream }: ConsumerContext): ApiError | undefined {
   const { deliverSubject } = wanted;
   if (hasWildcards(deliverSubject)) return DELIVER_SUBJECT_HAS_WILDCARDS;
   if (!isValidSubject(deliverSubject)) return DELIVER_SUBJECT_INVALID;
@@ -40,7 +40,7 @@ export function checkPush(wanted: ConsumerConfigRequest, { stream }: ConsumerSur
 
 export function checkPull(
   wanted: ConsumerConfigRequest,
-  { stream, maxRequestBatch }: ConsumerSurroundings,
+  { stream, maxRequestBatch }: ConsumerContext,
 ): ApiError | undefined {
   if (wanted.ackPolicy === 'none' && stream.retention === 'workqueue') return PULL_REQUIRES_EXPLICIT_ACK;
   if (wanted.rateLimitBps > 0) return PULL_WITH_RATE_LIMIT;
@@ -53,9 +53,9 @@ export function checkPull(
     : undefined;
 }
 
-export function checkLimits(wanted: ConsumerConfigRequest, surroundings: ConsumerSurroundings): ApiError | undefined {
-  const { maxAckPending, inactiveThresholdMs } = surroundings.stream.consumerLimits;
-  const limits = [surroundings.serverMaxAckPending, surroundings.accountMaxAckPending, maxAckPending];
+export function checkLimits(wanted: ConsumerConfigRequest, context: ConsumerContext): ApiError | undefined {
+  const { maxAckPending, inactiveThresholdMs } = context.stream.consumerLimits;
+  const limits = [context.serverMaxAckPending, context.accountMaxAckPending, maxAckPending];
   const exceeded = limits.find((limit) => limit > 0 && wanted.maxAckPending > limit);
   if (exceeded !== undefined) return ackPendingTooHigh(exceeded);
   return inactiveThresholdMs > 0 && wanted.inactiveThresholdMs > inactiveThresholdMs

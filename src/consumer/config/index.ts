@@ -1,5 +1,5 @@
 /** Public interface of config/: the rules of a consumer's configuration. */
-export type { ConsumerConfigRequest, ConsumerSurroundings } from './request.ts';
+export type { ConsumerConfigRequest, ConsumerContext } from './request.ts';
 export {
   allowedReplicas,
   consumerReplicas,

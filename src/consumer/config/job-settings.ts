@@ -38,7 +38,7 @@ const PREFIX_FORM = `a subject of up to ${MAX_PREFIX_BYTES} bytes without wildca
 const REASONS_FORM = 'max_deliver, term or max_deliver,term';
 const ORDER_FORM = `subject, tokens:<positions from 1 to ${MAX_TOKEN_POSITION}, such as 2,3> or header:<name>`;
 
-export interface JobSurroundings {
+export interface JobContext {
   readonly stream: Pick<StreamConfig, 'subjects'>;
   readonly held: HeldSettings;
   /** Tells whether every node of the cluster knows these settings. */
@@ -46,8 +46,8 @@ export interface JobSurroundings {
 }
 
 /** Adds the settings that the metadata of a normalised configuration asks for, or refuses them. */
-export function withJobSettings(config: ConsumerConfig, surroundings: JobSurroundings): ConsumerConfigResult {
-  const keys = new SettingKeys(config.metadata, FEATURES, surroundings.held, surroundings.rulesAreKnown);
+export function withJobSettings(config: ConsumerConfig, context: JobContext): ConsumerConfigResult {
+  const keys = new SettingKeys(config.metadata, FEATURES, context.held, context.rulesAreKnown);
   const [first] = keys.names;
   if (first === undefined) return { ok: true, config };
   const deadLetter = readDeadLetter(keys);
@@ -61,7 +61,7 @@ export function withJobSettings(config: ConsumerConfig, surroundings: JobSurroun
   };
   if (config.ackPolicy !== 'explicit') keys.refuse(first, 'requires the ack policy explicit');
   if (config.direct) keys.refuse(first, 'is not allowed on a direct consumer');
-  if (deadLetter !== undefined && receivesOwnDeadLetters(config, deadLetter.prefix, surroundings.stream)) {
+  if (deadLetter !== undefined && receivesOwnDeadLetters(config, deadLetter.prefix, context.stream)) {
     keys.refuse(DEAD_LETTER, 'forms a cycle: the consumer would receive its own dead letters');
   }
   if (keys.problem !== undefined) return { ok: false, error: consumerCreateFailed(keys.problem) };
@@ -97,7 +97,7 @@ function isPrefix(text: string): boolean {
 function receivesOwnDeadLetters(
   { filterSubjects }: ConsumerConfig,
   prefix: string,
-  { subjects }: JobSurroundings['stream'],
+  { subjects }: JobContext['stream'],
 ): boolean {
   const collidesWithCopies = (subject: string): boolean => subjectsCollide(subject, `${prefix}.>`);
   return subjects.some(collidesWithCopies) && (filterSubjects.length === 0 || filterSubjects.some(collidesWithCopies));

@@ -26,7 +26,7 @@ import type { StreamConfig } from '../../stream/index.ts';
 import { checkAcks } from './ack-checks.ts';
 import { durableIfSourcing, requiredLevel, withDefaults } from './defaults.ts';
 import { filtersOf, isPush } from './request.ts';
-import type { ConsumerConfigRequest, ConsumerSurroundings } from './request.ts';
+import type { ConsumerConfigRequest, ConsumerContext } from './request.ts';
 import { checkDirect, checkLimits, checkPull, checkPush, checkSampling } from './delivery-checks.ts';
 import { checkPedantically } from './pedantic-checks.ts';
 import { checkPriority } from './priority-checks.ts';
@@ -39,20 +39,20 @@ export type ConsumerConfigResult =
 /** Fills in defaults and runs the checks that don't depend on other consumers. Returns the first error. */
 export function normaliseConsumerConfig(
   asked: ConsumerConfigRequest,
-  surroundings: ConsumerSurroundings,
+  context: ConsumerContext,
   pedantic: boolean,
 ): ConsumerConfigResult {
-  const request = durableIfSourcing(asked, surroundings.stream);
-  const wanted = withDefaults(request, surroundings);
+  const request = durableIfSourcing(asked, context.stream);
+  const wanted = withDefaults(request, context);
   const error =
     checkNames(request) ??
-    (request.numReplicas > 1 && !surroundings.clustered ? REPLICAS_NEED_CLUSTER : undefined) ??
-    (pedantic ? checkPedantically(request, surroundings) : undefined) ??
-    checkReplicas(request, surroundings) ??
+    (request.numReplicas > 1 && !context.clustered ? REPLICAS_NEED_CLUSTER : undefined) ??
+    (pedantic ? checkPedantically(request, context) : undefined) ??
+    checkReplicas(request, context) ??
     checkAcks(wanted, request, pedantic) ??
     checkDescription(request) ??
-    (isPush(request) ? checkPush(wanted, surroundings) : checkPull(wanted, surroundings)) ??
-    checkLimits(wanted, surroundings) ??
+    (isPush(request) ? checkPush(wanted, context) : checkPull(wanted, context)) ??
+    checkLimits(wanted, context) ??
     checkDirect(request) ??
     checkFilters(request) ??
     checkStart(request) ??
@@ -71,7 +71,7 @@ function checkNames(request: ConsumerConfigRequest): ApiError | undefined {
     : undefined;
 }
 
-function checkReplicas({ numReplicas }: ConsumerConfigRequest, { stream }: ConsumerSurroundings): ApiError | undefined {
+function checkReplicas({ numReplicas }: ConsumerConfigRequest, { stream }: ConsumerContext): ApiError | undefined {
   if (numReplicas > stream.numReplicas) return CONSUMER_REPLICAS_EXCEED_STREAM;
   if (numReplicas < 0) return NEGATIVE_REPLICAS;
   const mustMatch = stream.retention !== 'limits' && numReplicas !== 0;

@@ -2,9 +2,9 @@
 import { pedanticRefusal } from '../../base/api-errors.ts';
 import { ownAckWaitOf } from './defaults.ts';
 import { isPush } from './request.ts';
-import type { ConsumerConfigRequest, ConsumerSurroundings } from './request.ts';
+import type { ConsumerConfigRequest, ConsumerContext } from './request.ts';
 
-export function checkPedantically(request: ConsumerConfigRequest, { stream, maxRequestBatch }: ConsumerSurroundings) {
+export function checkPedantically(request: ConsumerConfigRequest, { stream, maxRequestBatch }: ConsumerContext) {
   const { maxAckPending, inactiveThresholdMs } = stream.consumerLimits;
   const firstBackoff = request.backoffMs[0];
   const flaws: readonly (readonly [found: boolean, text: string])[] = [

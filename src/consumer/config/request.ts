@@ -17,7 +17,7 @@ export interface ConsumerConfigRequest extends Omit<ConsumerConfig, 'singleFilte
  * The stream, consumers and limits that the server checks a new configuration against. A limit of 0 or less means no
  * limit.
  */
-export interface ConsumerSurroundings {
+export interface ConsumerContext {
   readonly stream: StreamConfig;
   /** The stream's other consumers. A function, because there may be thousands and few checks need them. */
   readonly others: () => readonly ConsumerConfig[];

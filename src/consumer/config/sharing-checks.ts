@@ -14,7 +14,7 @@ import type { ApiError } from '../../base/api-errors.ts';
 import { MAX_NAME_BYTES } from '../../base/asset.ts';
 import { subjectsCollide } from '../../base/subjects.ts';
 import type { ConsumerConfig } from '../types.ts';
-import type { ConsumerSurroundings } from './request.ts';
+import type { ConsumerContext } from './request.ts';
 
 /**
  * True for consumers that mirrors and sources create. They don't count towards limits, and don't compete for messages
@@ -28,11 +28,11 @@ export function isSourcing(config: { readonly direct: boolean; readonly sourcing
  * Checks that involve other consumers, and the lengths of names. For an existing consumer, call `checkConsumerUpdate`
  * first.
  */
-export function checkSharing(config: ConsumerConfig, surroundings: ConsumerSurroundings): ApiError | undefined {
+export function checkSharing(config: ConsumerConfig, context: ConsumerContext): ApiError | undefined {
   return (
     checkNameLength(config.durableName) ??
-    checkRoom(config, surroundings) ??
-    checkWorkqueue(config, surroundings) ??
+    checkRoom(config, context) ??
+    checkWorkqueue(config, context) ??
     checkNameLength(config.name)
   );
 }
@@ -45,7 +45,7 @@ function checkNameLength(name: string): ApiError | undefined {
  * Each message of a work queue goes to exactly one consumer, so the filters of two consumers must not match the same
  * subject.
  */
-function checkWorkqueue(config: ConsumerConfig, { stream, others }: ConsumerSurroundings): ApiError | undefined {
+function checkWorkqueue(config: ConsumerConfig, { stream, others }: ConsumerContext): ApiError | undefined {
   if (stream.retention !== 'workqueue' || isSourcing(config)) return undefined;
   if (config.ackPolicy !== 'explicit' && config.ackPolicy !== 'flow_control') return WORKQUEUE_REQUIRES_EXPLICIT_ACK;
   if (config.deliverPolicy !== 'all') return WORKQUEUE_MUST_DELIVER_ALL;
@@ -63,7 +63,7 @@ function checkWorkqueue(config: ConsumerConfig, { stream, others }: ConsumerSurr
 
 function checkRoom(
   config: ConsumerConfig,
-  { stream, others, existing, accountMaxConsumers }: ConsumerSurroundings,
+  { stream, others, existing, accountMaxConsumers }: ConsumerContext,
 ): ApiError | undefined {
   if (existing !== undefined || isSourcing(config)) return undefined;
   const limits = [stream.maxConsumers, accountMaxConsumers].filter((limit) => limit > 0);

@@ -1,6 +1,6 @@
 /**
  * Owns the decisions that a stream's leader makes for one consumer. It is synchronous: each input changes the state
- * here and notes in `Effects` what must happen outside, and `Consumer` carries that out.
+ * here and notes in `ConsumerEffects` what must happen outside, and `Consumer` carries that out.
  *
  *     inputs    pull, ack, flow control; messages stored and removed; interest of clients; progress recorded; time
  *     effects   send, record, get a turn to deliver, wake at a time
@@ -41,18 +41,18 @@ import type {
 } from '../types.ts';
 import { adviseLost, DeadMarks, unmarkDead } from './dead-marks.ts';
 import { Dispatcher } from './dispatcher.ts';
-import { RECORD_ENDED_PULLS_MS, RECORD_MS, type Effects } from './effects.ts';
+import { RECORD_ENDED_PULLS_MS, RECORD_MS, type ConsumerEffects } from './effects.ts';
 import { Inactivity } from './inactivity.ts';
 import { inspect } from './inspection.ts';
 import { Pause } from './pause.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { CoreEnvironment } from './environment.ts';
 
 const MESSAGE_DELETED = 'Unacknowledged message was deleted';
 /** If more deferred messages than this leave the stream at once, the keys of the others are looked up again. */
 const MAX_LEAVING_LANES = 8192;
 
 interface CoreHost {
-  readonly effects: Effects;
+  readonly effects: ConsumerEffects;
   /** Called when a message that had to be loaded from disk can be read. */
   readonly onReady: () => void;
   /** Called when a worker has left or returned. The host must then call `interestChanged`. */
@@ -62,8 +62,8 @@ interface CoreHost {
 export class ConsumerCore {
   readonly dispatcher: Dispatcher;
   readonly ledger: Ledger;
-  readonly #surroundings: Surroundings;
-  readonly #effects: Effects;
+  readonly #environment: CoreEnvironment;
+  readonly #effects: ConsumerEffects;
   readonly #source: MessageSource;
   readonly #pulls: PullQueue;
   readonly #priority: PriorityRule;
@@ -79,31 +79,31 @@ export class ConsumerCore {
 
   constructor(
     replicated: ReplicatedConsumer,
-    surroundings: Surroundings,
+    environment: CoreEnvironment,
     { effects, onReady, onInterestChange }: CoreHost,
   ) {
-    const ledger = new Ledger(replicated, surroundings.stream, effects);
+    const ledger = new Ledger(replicated, environment.stream, effects);
     const { config, deliveredStreamSeq, waiting } = ledger.state;
     const filter = subjectFilter(config.filterSubjects);
-    const source = new MessageSource(surroundings.stream, {
+    const source = new MessageSource(environment.stream, {
       position: deliveredStreamSeq + 1,
       initial: replicated.initial,
       filter,
       onReady,
     });
-    const sampling = new AckSampling(surroundings, effects, ledger);
+    const sampling = new AckSampling(environment, effects, ledger);
     this.ledger = ledger;
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.#effects = effects;
     this.#source = source;
     this.#onReady = onReady;
     this.#onInterestChange = onInterestChange;
-    this.#priority = new PriorityRule(surroundings, effects, { ledger, source });
-    this.#pulls = new PullQueue(surroundings, effects, { rule: this.#priority, recorded: waiting });
-    this.#acks = new Acks(surroundings, effects, { ledger, sampling });
-    this.dispatcher = new Dispatcher(surroundings, effects, { ledger, source, pulls: this.#pulls, sampling, onReady });
-    this.#inactivity = new Inactivity(surroundings);
-    this.#pause = new Pause(surroundings);
+    this.#priority = new PriorityRule(environment, effects, { ledger, source });
+    this.#pulls = new PullQueue(environment, effects, { rule: this.#priority, recorded: waiting });
+    this.#acks = new Acks(environment, effects, { ledger, sampling });
+    this.dispatcher = new Dispatcher(environment, effects, { ledger, source, pulls: this.#pulls, sampling, onReady });
+    this.#inactivity = new Inactivity(environment);
+    this.#pause = new Pause(environment);
     this.#pause.set(config.pauseUntilUs);
   }
 
@@ -149,7 +149,7 @@ export class ConsumerCore {
     if (this.ledger.state.waiting.size > 0) this.#effects.record(RECORD_ENDED_PULLS_MS);
     // With order by key, no message may be in two hands within its ack wait.
     if (this.config.jobs?.order !== undefined) this.ledger.allowForUnnotedHolds();
-    assumeClearedSent(this.ledger, this.#surroundings.nowMs());
+    assumeClearedSent(this.ledger, this.#environment.nowMs());
     this.#startOrder();
     this.#followWorkers();
     this.#followDead();
@@ -210,7 +210,7 @@ export class ConsumerCore {
   /** Handles a pull request whose client receives at `target`. */
   pull(target: DeliveryTarget, headers: Buffer, body: Buffer): void {
     this.#used();
-    const nowMs = this.#surroundings.nowMs();
+    const nowMs = this.#environment.nowMs();
     const pulls = this.#pulls;
     const admission = admitPull(this.config, headers, body, {
       pinId: this.#priority.pinId,
@@ -239,7 +239,7 @@ export class ConsumerCore {
     // According to the log, this message was never delivered: the ack gets no answer.
     const { deliveredStreamSeq, pending } = this.ledger.state;
     if (tokens.seq === 0 || tokens.seq > deliveredStreamSeq) return;
-    if (isOfFormerLife(tokens, pending, this.#surroundings.stream)) return;
+    if (isOfFormerLife(tokens, pending, this.#environment.stream)) return;
     this.#used();
     this.#acks.handle(tokens, payload, start, end, reply);
   }
@@ -249,7 +249,7 @@ export class ConsumerCore {
    * acknowledges with it, if any.
    */
   flowControl(subject: string, upTo: { readonly consumerSeq: number; readonly seq: number } | undefined): void {
-    if (this.dispatcher.push?.flowControl(subject, this.#surroundings.nowMs()) !== true) return;
+    if (this.dispatcher.push?.flowControl(subject, this.#environment.nowMs()) !== true) return;
     this.#used();
     this.ledger.flowConfirmed();
     if (upTo !== undefined && this.config.ackPolicy === 'flow_control') this.#acks.finishThrough(upTo);
@@ -258,7 +258,7 @@ export class ConsumerCore {
 
   /** A push consumer delivers to `target` from now on. */
   bind(target: DeliveryTarget): void {
-    this.dispatcher.push = new PushTarget(target, this.#surroundings, this.#effects, this.ledger);
+    this.dispatcher.push = new PushTarget(target, this.#environment, this.#effects, this.ledger);
     this.interestChanged();
   }
 
@@ -268,7 +268,7 @@ export class ConsumerCore {
     this.#effects.turn = true;
     this.#acks.workers?.check();
     if (push === undefined) return;
-    const returned = push.interestChanged(this.#surroundings.nowMs());
+    const returned = push.interestChanged(this.#environment.nowMs());
     if (returned && this.ledger.unconfirmed) this.#effects.resend = true;
     this.#used();
   }
@@ -318,7 +318,7 @@ export class ConsumerCore {
   }
 
   info(): ConsumerInfo {
-    this.#pulls.dropDead(this.#surroundings.nowMs());
+    this.#pulls.dropDead(this.#environment.nowMs());
     return consumerInfo(this.ledger.state, this.#source.numPending(), {
       numWaiting: this.#pulls.size,
       pushBound: this.pushActive,
@@ -342,12 +342,14 @@ export class ConsumerCore {
 
   inspect(limit: number): ConsumerInspection {
     const parts = { ledger: this.ledger, pulls: this.#pulls, order: this.dispatcher.order };
-    return inspect(this.#surroundings, parts, limit);
+    return inspect(this.#environment, parts, limit);
   }
 
   // ---- dead letters ---------------------------------------------------------------------------------------------
 
-  /** Returns the dead messages that this core has not returned before. `Effects.deadLetters` says when to ask. */
+  /**
+   * Returns the dead messages that this core has not returned before. `ConsumerEffects.deadLetters` says when to ask.
+   */
   takeDead(): DeadMessage[] {
     return this.#deadMarks?.take() ?? [];
   }
@@ -468,7 +470,7 @@ export class ConsumerCore {
     const acks = this.#acks;
     if ((this.config.jobs?.releaseAfterDisconnectMs ?? 0) > 0) {
       const parts = { ledger: this.ledger, onChange: this.#onInterestChange };
-      acks.workers ??= new WorkerWatch(this.#surroundings, this.#effects, parts);
+      acks.workers ??= new WorkerWatch(this.#environment, this.#effects, parts);
     } else {
       acks.workers?.close();
       acks.workers = undefined;
@@ -478,7 +480,7 @@ export class ConsumerCore {
   #startOrder(): void {
     const { ledger, dispatcher } = this;
     startOrder({
-      surroundings: this.#surroundings,
+      environment: this.#environment,
       effects: this.#effects,
       ledger,
       source: this.#source,
@@ -495,19 +497,19 @@ export class ConsumerCore {
 
   /** True if another node could become leader. */
   #hasFollowers(): boolean {
-    return this.#surroundings.stream.status.voters.length > 1;
+    return this.#environment.stream.status.voters.length > 1;
   }
 
   /** Stream sequence through which the consumer has examined the stream. */
   #lastSeq(): number {
     const seen = Math.max(this.ledger.state.deliveredStreamSeq, this.#source.position - 1);
-    return this.#source.atEnd ? Math.max(seen, this.#surroundings.stream.state().lastSeq) : seen;
+    return this.#source.atEnd ? Math.max(seen, this.#environment.stream.state().lastSeq) : seen;
   }
 
   /** Makes the next call of `time()` examine the ack waits of all pending messages. */
   #recheckAcks(): void {
     this.ledger.ackSearch = undefined;
-    this.ledger.ackDueMs = this.ledger.state.pending.size > 0 ? this.#surroundings.nowMs() : Infinity;
+    this.ledger.ackDueMs = this.ledger.state.pending.size > 0 ? this.#environment.nowMs() : Infinity;
   }
 
   /** A client used the consumer. */
@@ -529,7 +531,7 @@ export class ConsumerCore {
   /** Sends an advisory for each pending message below `seq` that the stream's limits are about to remove. */
   #adviseRemoved(seq: number): void {
     const { pending, name } = this.ledger.state;
-    if (pending.size === 0 || pending.lowest >= seq || !this.#surroundings.terminationsHeard(name)) return;
+    if (pending.size === 0 || pending.lowest >= seq || !this.#environment.terminationsHeard(name)) return;
     for (let at = pending.head; at < pending.tail && pending.seqAt(at) < seq; at++) {
       if (pending.attemptsAt(at) === 0) continue;
       this.#effects.advise({ kind: 'terminated', attempt: this.#attemptAt(at), reason: MESSAGE_DELETED });

@@ -4,7 +4,7 @@
  */
 import type { Ledger } from '../state/ledger.ts';
 import type { DeadMessage } from '../types.ts';
-import type { Effects } from './effects.ts';
+import type { ConsumerEffects } from './effects.ts';
 
 /** Most marks that one progress entry takes back. */
 const MAX_UNMARKED = 4096;
@@ -13,12 +13,12 @@ const MAX_ADVISORIES = 1000;
 
 export class DeadMarks {
   readonly #ledger: Ledger;
-  readonly #effects: Effects;
+  readonly #effects: ConsumerEffects;
   /** Dead messages that `take` has not returned yet, in the order of their marks, and so of their commits. */
   readonly #untaken: number[] = [];
 
   /** Starts with all dead messages that the ledger has. */
-  constructor(ledger: Ledger, effects: Effects) {
+  constructor(ledger: Ledger, effects: ConsumerEffects) {
     this.#ledger = ledger;
     this.#effects = effects;
     for (const { seq } of ledger.state.jobs?.dead ?? []) this.#untaken.push(seq);
@@ -62,7 +62,7 @@ export function unmarkDead(ledger: Ledger): void {
 }
 
 /** Reports dead messages that leave the stream before their dead letters are stored. */
-export function adviseLost(messages: Iterable<DeadMessage>, effects: Effects): void {
+export function adviseLost(messages: Iterable<DeadMessage>, effects: ConsumerEffects): void {
   const named: DeadMessage[] = [];
   let unnamed = 0;
   for (const message of messages) {

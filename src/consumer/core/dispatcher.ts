@@ -12,7 +12,7 @@
  *
  * If attempts are limited (`max_deliver`), the consumer has order by key, or it is durable and has no acks, the attempt
  * is recorded first, and the message is sent after that. A turn comes as soon as something changes that may allow a
- * delivery: see `Effects.turn`, and `retryAtMs` for the passing of time.
+ * delivery: see `ConsumerEffects.turn`, and `retryAtMs` for the passing of time.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { withReadableSource } from '../../base/header-block.ts';
@@ -30,8 +30,8 @@ import type { PullQueue } from '../pull/pull-queue.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { DeliveryTarget } from '../types.ts';
-import type { Effects } from './effects.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { ConsumerEffects } from './effects.ts';
+import type { CoreEnvironment } from './environment.ts';
 
 /** Deliveries stop while more progress than this waits to be recorded. */
 const MAX_UNRECORDED_BYTES = 128 * 1024;
@@ -59,8 +59,8 @@ export interface Delivery {
 }
 
 export class Dispatcher {
-  readonly #surroundings: Surroundings;
-  readonly #effects: Effects;
+  readonly #environment: CoreEnvironment;
+  readonly #effects: ConsumerEffects;
   readonly #ledger: Ledger;
   readonly #source: MessageSource;
   readonly #pulls: PullQueue;
@@ -96,8 +96,8 @@ export class Dispatcher {
   bytes = 0;
 
   constructor(
-    surroundings: Surroundings,
-    effects: Effects,
+    environment: CoreEnvironment,
+    effects: ConsumerEffects,
     parts: {
       readonly ledger: Ledger;
       readonly source: MessageSource;
@@ -106,14 +106,14 @@ export class Dispatcher {
       readonly onReady: () => void;
     },
   ) {
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.#effects = effects;
     this.#ledger = parts.ledger;
     this.#source = parts.source;
     this.#pulls = parts.pulls;
     this.#sampling = parts.sampling;
     this.#onReady = parts.onReady;
-    this.#reply = new AckReplyWriter(surroundings.replies.ack, parts.ledger.state.name);
+    this.#reply = new AckReplyWriter(environment.replies.ack, parts.ledger.state.name);
     const { buffer } = this.#reply;
     this.delivery = { target: undefined, message: this.#view, parts: undefined, reply: buffer, replyBytes: 0 };
     this.restartPacing();
@@ -131,8 +131,8 @@ export class Dispatcher {
 
   /** Reads the clocks once for all deliveries of a turn. */
   beginTurn(): void {
-    this.#nowMs = this.#surroundings.nowMs();
-    this.#nowUs = this.#surroundings.runtime.wallUs();
+    this.#nowMs = this.#environment.nowMs();
+    this.#nowUs = this.#environment.runtime.wallUs();
     this.order?.lookUpKeys();
   }
 
@@ -194,7 +194,7 @@ export class Dispatcher {
         if (attempts > 0) this.#ledger.giveUp(seq, attempts);
         continue;
       }
-      const step = this.#surroundings.stream.read(seq as Seq, this.#view, this.#onReady);
+      const step = this.#environment.stream.read(seq as Seq, this.#view, this.#onReady);
       if (step === 'message') return attempts + 1;
       if (step === 'wait') return LOADING;
       redelivery.take(seq);
@@ -326,7 +326,7 @@ export class Dispatcher {
     const { config } = this.#ledger.state;
     const pinId = config.priorityPolicy === 'pinned_client' ? request?.pinId : undefined;
     const isForServer = config.direct || config.sourcing || config.ackPolicy === 'flow_control';
-    const namesSource = !isForServer && this.#surroundings.stream.namesSourcesForServers;
+    const namesSource = !isForServer && this.#environment.stream.namesSourcesForServers;
     if (!config.headersOnly && pinId === undefined && !namesSource) return undefined;
     let parts = config.headersOnly ? headersOnly(message) : wholeMessage(message);
     if (namesSource) parts = { ...parts, headers: withReadableSource(parts.headers) };
@@ -363,7 +363,7 @@ export class Dispatcher {
       // An ack of an earlier attempt may have arrived while this one waited.
       if (kept !== undefined || state.pending.has(seq)) {
         const step =
-          kept === undefined ? this.#surroundings.stream.read(seq as Seq, this.#view, this.#onReady) : 'message';
+          kept === undefined ? this.#environment.stream.read(seq as Seq, this.#view, this.#onReady) : 'message';
         if (step === 'wait') return false;
         if (step === 'message' && (request ?? this.push) !== undefined) {
           const { attempts, consumerSeq, left } = next;
@@ -383,7 +383,7 @@ export class Dispatcher {
     const { seq } = this.delivery.message;
     const request = this.#ledger.held.recorded?.request;
     if (taken) {
-      this.#ledger.sentHeld(seq, this.#surroundings.nowMs());
+      this.#ledger.sentHeld(seq, this.#environment.nowMs());
       this.#sampling.delivered(seq);
     } else {
       this.#notTaken(seq, request);
@@ -402,7 +402,7 @@ export class Dispatcher {
   // ---- rate limit and replay policy -----------------------------------------------------------------------------
 
   restartPacing(): void {
-    const { stream, nowMs } = this.#surroundings;
+    const { stream, nowMs } = this.#environment;
     const { config } = this.#ledger.state;
     this.#pacing = Pacing.needed(config)
       ? new Pacing(config, {

@@ -38,7 +38,7 @@ export type Outgoing =
  * Actions that the core requests. Inputs add to them, and `Consumer` carries them out. Deliveries are not included: the
  * core prepares one at a time, because the next one depends on whether a client received it.
  */
-export class Effects {
+export class ConsumerEffects {
   /** Outputs that `Consumer` sends in this order, before the next delivery. */
   readonly out: Outgoing[] = [];
   /** The consumer may have something to deliver: give it a turn. */

@@ -1,6 +1,6 @@
 /** Owns the deletion of consumers that no client uses. */
 import type { ConsumerConfig } from '../types.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { CoreEnvironment } from './environment.ts';
 
 /** Random extra time for pull consumers, so that many of them don't expire at once. */
 const JITTER_MIN_MS = 100;
@@ -9,12 +9,12 @@ const JITTER_MAX_MS = 1000;
 const RETRY_MS = 30_000;
 
 export class Inactivity {
-  readonly #surroundings: Surroundings;
+  readonly #environment: CoreEnvironment;
   /** Time at which the core must call `expired`; Infinity for never. */
   dueMs = Infinity;
 
-  constructor(surroundings: Surroundings) {
-    this.#surroundings = surroundings;
+  constructor(environment: CoreEnvironment) {
+    this.#environment = environment;
   }
 
   /** A client used the consumer. `listened`: it has subscribers, and so can't become inactive. */
@@ -23,7 +23,7 @@ export class Inactivity {
       this.dueMs = Infinity;
       return;
     }
-    const { nowMs, runtime } = this.#surroundings;
+    const { nowMs, runtime } = this.#environment;
     const jitterMs =
       config.deliverSubject === '' ? JITTER_MIN_MS + runtime.random() * (JITTER_MAX_MS - JITTER_MIN_MS) : 0;
     this.dueMs = Math.ceil(nowMs() + config.inactiveThresholdMs + jitterMs);

@@ -5,10 +5,10 @@ import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { ConsumerInspection } from '../types.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { CoreEnvironment } from './environment.ts';
 
 export function inspect(
-  surroundings: Surroundings,
+  environment: CoreEnvironment,
   {
     ledger,
     pulls,
@@ -17,7 +17,7 @@ export function inspect(
   limit: number,
 ): ConsumerInspection {
   return {
-    outstanding: oldestOutstanding(surroundings, ledger, limit),
+    outstanding: oldestOutstanding(environment, ledger, limit),
     pulls: pulls
       .first(limit)
       .map(({ target, remaining }) => ({ inbox: fromByteString(target.subject), wanted: remaining })),
@@ -26,7 +26,7 @@ export function inspect(
 }
 
 function oldestOutstanding(
-  { stream, nowMs }: Surroundings,
+  { stream, nowMs }: CoreEnvironment,
   ledger: Ledger,
   limit: number,
 ): ConsumerInspection['outstanding'] {

@@ -3,7 +3,7 @@
  * check the clock.
  */
 import type { TimestampUs } from '../../base/brand.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { CoreEnvironment } from './environment.ts';
 
 const US_PER_MS = 1000;
 /** The system clock may be changed, so it is checked at least this often. */
@@ -12,15 +12,15 @@ const MAX_LOOK_MS = 1000;
 export class Pause {
   /** Time at which the core must call `ended`. */
   dueMs = Infinity;
-  readonly #surroundings: Surroundings;
+  readonly #environment: CoreEnvironment;
   #untilUs: TimestampUs | undefined;
 
-  constructor(surroundings: Surroundings) {
-    this.#surroundings = surroundings;
+  constructor(environment: CoreEnvironment) {
+    this.#environment = environment;
   }
 
   get active(): boolean {
-    return this.#untilUs !== undefined && this.#surroundings.runtime.wallUs() < this.#untilUs;
+    return this.#untilUs !== undefined && this.#environment.runtime.wallUs() < this.#untilUs;
   }
 
   set(untilUs: TimestampUs | undefined): void {
@@ -35,7 +35,7 @@ export class Pause {
   }
 
   #expectEnd(): void {
-    const { nowMs, runtime } = this.#surroundings;
+    const { nowMs, runtime } = this.#environment;
     const leftMs = this.#untilUs === undefined ? 0 : Math.ceil((this.#untilUs - runtime.wallUs()) / US_PER_MS);
     // A pause that has ended doesn't start again if the clock is set back.
     if (leftMs <= 0) this.#untilUs = undefined;

@@ -9,7 +9,7 @@ import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import { yieldToEventLoop, type Timer } from '../../base/runtime.ts';
 import { shortHash } from '../../base/short-hash.ts';
-import { emptyStoredMessage, type ExtensionHost } from '../../stream/index.ts';
+import { emptyStoredMessage, type ConsumerHost } from '../../stream/index.ts';
 import type {
   DeadLetter,
   DeadLetterBatch,
@@ -40,7 +40,7 @@ export interface DeadLetterOwner {
   failed(seq: number, problem: string): void;
 }
 
-type SenderStream = Pick<ExtensionHost, 'config' | 'runtime' | 'identity' | 'read' | 'readBarrier'>;
+type SenderStream = Pick<ConsumerHost, 'config' | 'runtime' | 'identity' | 'read' | 'readBarrier'>;
 
 interface Unsent {
   readonly dead: DeadMessage;

@@ -4,7 +4,7 @@
  * holds for a durable consumer without acks, which delivers each message at most once.
  */
 import type { StoredMessage } from '../../stream/index.ts';
-import type { Effects } from '../core/effects.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
 
 /** Deliveries stop while the held messages of one consumer keep this many bytes in memory. */
@@ -94,7 +94,7 @@ export class HeldDeliveries {
   }
 
   /** Drops all deliveries, and closes pull requests that ended and only waited for their last message. */
-  close(effects: Effects): void {
+  close(effects: ConsumerEffects): void {
     for (const { request } of [...this.#waiting, ...this.#recorded.slice(this.#next)]) {
       if (request === undefined || request.held === 0) continue;
       request.held = 0;

@@ -4,9 +4,9 @@
  */
 import { byteString } from '../../base/byte-string.ts';
 import { randomToken } from '../../base/random-token.ts';
-import type { Effects } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
-import type { Readiness } from '../pull/pull-queue.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
+import type { PullReadiness } from '../pull/pull-queue.ts';
 import { FLOW_CONTROL_REQUEST, idleHeartbeat } from '../pull/status-messages.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { ConsumerConfig, DeliveryTarget } from '../types.ts';
@@ -23,8 +23,8 @@ const CONFIRM_AFTER_MS = 5000;
 
 export class PushTarget {
   readonly target: DeliveryTarget;
-  readonly #surroundings: Surroundings;
-  readonly #effects: Effects;
+  readonly #environment: CoreEnvironment;
+  readonly #effects: ConsumerEffects;
   readonly #ledger: Ledger;
   readonly #config: ConsumerConfig;
   readonly #flowPrefix: string;
@@ -41,13 +41,13 @@ export class PushTarget {
   #confirmAtMs = Infinity;
   #uncheckedMessages = CONGESTION_CHECK_MESSAGES;
 
-  constructor(target: DeliveryTarget, surroundings: Surroundings, effects: Effects, ledger: Ledger) {
+  constructor(target: DeliveryTarget, environment: CoreEnvironment, effects: ConsumerEffects, ledger: Ledger) {
     this.target = target;
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.#effects = effects;
     this.#ledger = ledger;
     this.#config = ledger.state.config;
-    this.#flowPrefix = byteString(`${surroundings.replies.flowControl}${ledger.state.name}.`);
+    this.#flowPrefix = byteString(`${environment.replies.flowControl}${ledger.state.name}.`);
     this.#wasActive = target.interested;
   }
 
@@ -59,10 +59,10 @@ export class PushTarget {
     return this.#config.flowControl && this.#outstandingBytes > this.#windowBytes;
   }
 
-  ready(): Readiness {
+  ready(): PullReadiness {
     if (!this.target.interested || this.#stalled()) return 'nobody';
     if (this.#uncheckedMessages < CONGESTION_CHECK_MESSAGES) return 'ready';
-    if (this.#surroundings.congested(this.target)) return 'congested';
+    if (this.#environment.congested(this.target)) return 'congested';
     this.#uncheckedMessages = 0;
     return 'ready';
   }
@@ -89,7 +89,7 @@ export class PushTarget {
   /** Asks the subscriber to confirm what it received, unless an earlier request is still unanswered. */
   requestFlow(): void {
     if (this.#flowReply !== undefined) return;
-    this.#flowReply = this.#flowPrefix + randomToken(this.#surroundings.runtime, FLOW_TOKEN_LENGTH);
+    this.#flowReply = this.#flowPrefix + randomToken(this.#environment.runtime, FLOW_TOKEN_LENGTH);
     this.#bytesAtRequest = this.#outstandingBytes;
     this.#confirmAtMs = Infinity;
     this.#ledger.flowRequested();

@@ -8,8 +8,8 @@ import type { AckTokens } from '../acks/ack-subject.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
 import { ConsumerCore } from '../core/core.ts';
 import type { Delivery } from '../core/dispatcher.ts';
-import { Effects, type Outgoing } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
+import { ConsumerEffects, type Outgoing } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
 import type { DeadLetterOwner, DeadLetterSender } from '../dead/dead-letter-sender.ts';
 import type { ProgressLog } from '../state/progress-log.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
@@ -28,7 +28,7 @@ import type { ProgressSink, Recorded } from './progress-recorder.ts';
 const NOTHING = Buffer.alloc(0);
 
 export interface ConsumerServices {
-  readonly surroundings: Surroundings;
+  readonly environment: CoreEnvironment;
   readonly outlet: Outlet;
   readonly logger: Logger;
   readonly advisories: ConsumerAdvisories;
@@ -49,7 +49,7 @@ export class Consumer implements Delivering, Due, Recorded {
   armedAtMs = Infinity;
   awake = false;
   readonly #services: ConsumerServices;
-  readonly #effects = new Effects();
+  readonly #effects = new ConsumerEffects();
   /** The consumer's core. `restart` replaces it together with the replicated state. */
   #core: ConsumerCore;
   /** Target of a push consumer's deliveries. */
@@ -377,7 +377,7 @@ export class Consumer implements Delivering, Due, Recorded {
   // ---- internals ------------------------------------------------------------------------------------------------
 
   #newCore(replicated: ReplicatedConsumer): ConsumerCore {
-    return new ConsumerCore(replicated, this.#services.surroundings, {
+    return new ConsumerCore(replicated, this.#services.environment, {
       effects: this.#effects,
       onReady: this.#onReady,
       onInterestChange: this.#onInterestChange,

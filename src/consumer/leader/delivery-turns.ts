@@ -7,7 +7,7 @@
  */
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { ExtensionHost } from '../../stream/index.ts';
+import type { ConsumerHost } from '../../stream/index.ts';
 
 const SLICE_MESSAGES = 256;
 const SLICE_BYTES = 256 * 1024;
@@ -33,13 +33,13 @@ export interface Delivering {
 }
 
 /** Confirms that this node still leads: by its lease, or by asking the quorum. */
-export type Leadership = Pick<ExtensionHost, 'hasLeaderLease' | 'readBarrier'>;
+export type LeaseHolder = Pick<ConsumerHost, 'hasLeaderLease' | 'readBarrier'>;
 
 export class DeliveryTurns {
   /** Messages delivered in all turns so far. */
   delivered = 0;
   readonly #runtime: Runtime;
-  readonly #leadership: Leadership;
+  readonly #leadership: LeaseHolder;
   #ring: Delivering[] = [];
   readonly #budget: DeliveryBudget = { messages: 0, bytes: 0 };
   /** Callers of `afterTurn`. */
@@ -48,7 +48,7 @@ export class DeliveryTurns {
   #paused = false;
   #closed = false;
 
-  constructor(runtime: Runtime, leadership: Leadership) {
+  constructor(runtime: Runtime, leadership: LeaseHolder) {
     this.#runtime = runtime;
     this.#leadership = leadership;
   }

@@ -8,10 +8,10 @@ import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import type { Term } from '../../raft/index.ts';
-import { emptyStoredMessage, type ExtensionHost } from '../../stream/index.ts';
+import { emptyStoredMessage, type ConsumerHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
-import type { Change, ConsumerRegistry } from '../consumer-registry.ts';
+import type { RegistryChange, ConsumerRegistry } from '../consumer-registry.ts';
 import { DeadLetterSender } from '../dead/dead-letter-sender.ts';
 import { FEW_MEMBERS, type Member } from '../member.ts';
 import { encodeOperation } from '../state/operations.ts';
@@ -32,7 +32,7 @@ const SETTLE_PATIENCE_MS = 1_000;
 
 /** Services that a leader's term uses and that outlive it. */
 export interface TermServices {
-  readonly host: ExtensionHost;
+  readonly host: ConsumerHost;
   readonly registry: ConsumerRegistry;
   readonly outlet: Outlet;
   readonly deadLetters: DeadLetterPort | undefined;
@@ -80,7 +80,7 @@ export class LeaderTerm {
       recorded: (consumer) => this.recorder.recorded(consumer),
     });
     this.#consumerServices = {
-      surroundings: {
+      environment: {
         stream: host,
         nowMs,
         runtime,
@@ -189,7 +189,7 @@ export class LeaderTerm {
   // ---- changes of consumers -------------------------------------------------------------------------------------
 
   /** Follows a change of the replicated state. `isOwn`: this node proposed it, and sends the advisory. */
-  follow({ kind, member }: Change, isOwn: boolean): void {
+  follow({ kind, member }: RegistryChange, isOwn: boolean): void {
     const { advisories } = this.#services;
     const { name, config } = member.replicated;
     switch (kind) {
@@ -323,7 +323,7 @@ export class LeaderTerm {
     for (const [{ filter }, consumer] of this.#consumers) if (filter !== undefined) consumer.recountPending();
   }
 
-  /** See `StreamExtension.messageRemoved`. */
+  /** See `ConsumerMachine.messageRemoved`. */
   messageRemoved(seq: Seq, subject: Buffer | undefined, start: number, end: number): void {
     if (subject === undefined || this.#consumers.size <= FEW_MEMBERS) {
       for (const consumer of this.#consumers.values()) consumer.removed(seq, subject, start, end);
@@ -340,7 +340,7 @@ export class LeaderTerm {
     }
   }
 
-  /** See `StreamExtension.messagesRemovedBelow`. */
+  /** See `ConsumerMachine.messagesRemovedBelow`. */
   messagesRemovedBelow(seq: Seq, purge: boolean): void {
     for (const consumer of this.#consumers.values()) consumer.removedBelow(seq, purge);
   }

@@ -8,7 +8,7 @@ import type { Seq } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { SubjectMatcher } from '../../base/subjects.ts';
-import { subjectFilter, type ExtensionHost, type SubjectFilter } from '../../stream/index.ts';
+import { subjectFilter, type ConsumerHost, type SubjectFilter } from '../../stream/index.ts';
 import type { Member } from '../member.ts';
 import type { Consumer } from './consumer.ts';
 
@@ -18,7 +18,7 @@ const NONE = 0 as Seq;
 const EVERYTHING = new SubjectMatcher(['>']);
 
 export interface PassedOverOptions {
-  readonly host: ExtensionHost;
+  readonly host: ConsumerHost;
   readonly runtime: Runtime;
   /** Returns undefined if the consumer was deleted. */
   readonly member: (name: string) => Member | undefined;

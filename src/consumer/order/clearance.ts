@@ -7,8 +7,8 @@
  * The next leader can't know which cleared messages were sent. It counts them all as delivered, and their keys wait for
  * an ack or the ack wait. That is why few are cleared, and why a clearance is revoked as soon as it is not used.
  */
-import type { Effects } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
 import type { MessageSource } from '../delivery/message-source.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { ConsumerConfig } from '../types.ts';
@@ -42,8 +42,8 @@ interface Parts {
 }
 
 export class Clearance {
-  readonly #surroundings: Surroundings;
-  readonly #effects: Effects;
+  readonly #environment: CoreEnvironment;
+  readonly #effects: ConsumerEffects;
   readonly #parts: Parts;
   /** Messages cleared by the entry that is being replicated. */
   readonly #uncommitted = new Set<number>();
@@ -53,8 +53,8 @@ export class Clearance {
   /** Time of the last entry before which a request was served. */
   #servedMs = 0;
 
-  constructor(surroundings: Surroundings, effects: Effects, parts: Parts) {
-    this.#surroundings = surroundings;
+  constructor(environment: CoreEnvironment, effects: ConsumerEffects, parts: Parts) {
+    this.#environment = environment;
     this.#effects = effects;
     this.#parts = parts;
   }
@@ -79,7 +79,7 @@ export class Clearance {
     const { ledger, order } = this.#parts;
     const served = this.#served;
     this.#served = 0;
-    const nowMs = this.#surroundings.nowMs();
+    const nowMs = this.#environment.nowMs();
     if (nowMs - this.#servedMs > REVOKE_AFTER_MS) this.#demand = 0;
     // One burst of requests must not count as a lasting demand.
     this.#demand += (Math.min(served, 2 * this.#demand + 1) - this.#demand) * DEMAND_WEIGHT;

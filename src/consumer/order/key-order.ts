@@ -11,8 +11,8 @@
  */
 import type { Seq } from '../../base/brand.ts';
 import { emptyStoredMessage, subjectFilter, type StoredMessage, type SubjectFilter } from '../../stream/index.ts';
-import type { Effects } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { OrderKey } from '../types.ts';
 import { KeyLanes, type BlockedKey, type LanesSummary } from './key-lanes.ts';
@@ -25,8 +25,8 @@ const LOADED_AHEAD = 32;
 const NO_SEQS = new Float64Array(0);
 
 export class KeyOrder {
-  readonly #stream: Surroundings['stream'];
-  readonly #effects: Effects;
+  readonly #stream: CoreEnvironment['stream'];
+  readonly #effects: ConsumerEffects;
   readonly #ledger: Ledger;
   readonly #onReady: () => void;
   /** Undefined after the order was switched off: the deferred messages then wait for no other. */
@@ -41,8 +41,8 @@ export class KeyOrder {
   #admittedKey = '';
 
   constructor(
-    { stream }: Surroundings,
-    effects: Effects,
+    { stream }: CoreEnvironment,
+    effects: ConsumerEffects,
     { ledger, onReady }: { readonly ledger: Ledger; readonly onReady: () => void },
   ) {
     const { config } = ledger.state;

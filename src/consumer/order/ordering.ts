@@ -1,7 +1,7 @@
 /** Owns when a consumer's order by key begins, begins again and ends, together with its clearance. */
 import type { Dispatcher } from '../core/dispatcher.ts';
-import type { Effects } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
 import type { MessageSource } from '../delivery/message-source.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { ConsumerConfig } from '../types.ts';
@@ -10,8 +10,8 @@ import { KeyOrder } from './key-order.ts';
 
 /** The parts of a consumer's core that take part in its order. */
 export interface OrderedParts {
-  readonly surroundings: Surroundings;
-  readonly effects: Effects;
+  readonly environment: CoreEnvironment;
+  readonly effects: ConsumerEffects;
   readonly ledger: Ledger;
   readonly source: MessageSource;
   readonly dispatcher: Dispatcher;
@@ -31,16 +31,16 @@ export function changesOrder(before: ConsumerConfig, after: ConsumerConfig): boo
 }
 
 /** Starts with no key known, so that the keys of all messages are looked up. */
-export function startOrder({ surroundings, effects, ledger, source, dispatcher, onReady }: OrderedParts): void {
+export function startOrder({ environment, effects, ledger, source, dispatcher, onReady }: OrderedParts): void {
   endOrder(dispatcher, ledger);
   if (!needsOrder(ledger)) return;
-  const order = new KeyOrder(surroundings, effects, { ledger, onReady });
+  const order = new KeyOrder(environment, effects, { ledger, onReady });
   dispatcher.order = order;
   ledger.onEnded = (seq) => {
     order.ended(seq);
   };
   if (mayClear(ledger.state.config))
-    dispatcher.clearance = new Clearance(surroundings, effects, { ledger, source, order });
+    dispatcher.clearance = new Clearance(environment, effects, { ledger, source, order });
 }
 
 export function endOrder(dispatcher: Dispatcher, ledger: Ledger): void {

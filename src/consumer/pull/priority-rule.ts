@@ -3,8 +3,8 @@
  * and takes effect only once it is recorded: so two clients are never pinned at once, not even during a change of
  * leader.
  */
-import type { Effects } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
 import type { MessageSource } from '../delivery/message-source.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { PullRequestGroup } from './pull-request.ts';
@@ -21,7 +21,7 @@ const NO_PRIORITY = MAX_PRIORITY + 1;
 /**
  * `pass`: other requests come first. `wait`: no request is served now. `stale`: the request names a pin that has ended.
  */
-export type Verdict = 'serve' | 'pass' | 'wait' | 'stale';
+export type PriorityVerdict = 'serve' | 'pass' | 'wait' | 'stale';
 
 /** Status that refuses the request at once; undefined if it is acceptable. */
 export function groupRefusal(config: ConsumerConfig, pinId: string, group: PullRequestGroup): Buffer | undefined {
@@ -40,8 +40,8 @@ export function groupRefusal(config: ConsumerConfig, pinId: string, group: PullR
 }
 
 export class PriorityRule {
-  readonly #surroundings: Surroundings;
-  readonly #effects: Effects;
+  readonly #environment: CoreEnvironment;
+  readonly #effects: ConsumerEffects;
   readonly #ledger: Ledger;
   readonly #source: MessageSource;
   /** True while the current pin is not recorded yet. */
@@ -52,11 +52,11 @@ export class PriorityRule {
   dueMs = Infinity;
 
   constructor(
-    surroundings: Surroundings,
-    effects: Effects,
+    environment: CoreEnvironment,
+    effects: ConsumerEffects,
     { ledger, source }: { readonly ledger: Ledger; readonly source: MessageSource },
   ) {
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.#effects = effects;
     this.#ledger = ledger;
     this.#source = source;
@@ -94,7 +94,7 @@ export class PriorityRule {
     return group?.priority ?? NO_PRIORITY;
   }
 
-  judge(request: WaitingPull): Verdict {
+  judge(request: WaitingPull): PriorityVerdict {
     switch (this.#config().priorityPolicy) {
       case 'none':
       case 'prioritized':
@@ -136,7 +136,7 @@ export class PriorityRule {
   /** Gives the pinned client another `priority_timeout` to send its next request. */
   renew(): void {
     const { priorityTimeoutMs } = this.#config();
-    this.dueMs = priorityTimeoutMs > 0 ? Math.ceil(this.#surroundings.nowMs() + priorityTimeoutMs) : Infinity;
+    this.dueMs = priorityTimeoutMs > 0 ? Math.ceil(this.#environment.nowMs() + priorityTimeoutMs) : Infinity;
   }
 
   unpin(reason: 'timeout' | 'admin'): void {
@@ -168,14 +168,14 @@ export class PriorityRule {
     return this.#source.numPending() + state.numDeferred + (redelivery.size > 0 ? 1 : 0);
   }
 
-  #judgePinned(request: WaitingPull): Verdict {
+  #judgePinned(request: WaitingPull): PriorityVerdict {
     const { group } = request;
     if (this.pinId === '') {
       // A request without a group can't be pinned. The reference server serves it all the same.
       if (group === undefined) return 'serve';
       if (request.pinId !== '') return 'stale';
       this.renew();
-      this.#pin(randomToken(this.#surroundings.runtime, PIN_ID_LENGTH));
+      this.#pin(randomToken(this.#environment.runtime, PIN_ID_LENGTH));
       request.pinId = this.pinId;
     }
     if (request.pinId === this.pinId) return this.#unrecorded ? 'wait' : 'serve';
@@ -185,7 +185,7 @@ export class PriorityRule {
   #pin(id: string): void {
     this.#unrecorded = id !== '';
     this.#inEntry = false;
-    this.#ledger.pin(id, this.#surroundings.runtime.wallUs());
+    this.#ledger.pin(id, this.#environment.runtime.wallUs());
     this.#effects.record(0);
   }
 }

@@ -20,7 +20,7 @@ import {
 
 const LEVEL_HEADER = '\r\nNats-Required-Api-Level:';
 
-export type Admission =
+export type PullAdmission =
   | { readonly kind: 'taken'; readonly body: PullRequestBody }
   | { readonly kind: 'refused'; readonly status: Buffer }
   /** Refused without an answer: the client notices missing heartbeats. */
@@ -40,7 +40,7 @@ export interface QueueFacts {
   waiting(): number;
 }
 
-export function admitPull(config: ConsumerConfig, headers: Buffer, body: Buffer, queue: QueueFacts): Admission {
+export function admitPull(config: ConsumerConfig, headers: Buffer, body: Buffer, queue: QueueFacts): PullAdmission {
   if (config.deliverSubject !== '') return refused(CONSUMER_IS_PUSH_BASED);
   if (headers.length > 0 && !levelSuffices(headers)) return refused(REQUIRED_API_LEVEL);
   const request = parsePullRequest(body);
@@ -73,7 +73,7 @@ function excessOf(config: ConsumerConfig, request: PullRequestBody): Buffer | un
   return undefined;
 }
 
-function refused(status: Buffer): Admission {
+function refused(status: Buffer): PullAdmission {
   return { kind: 'refused', status };
 }
 

@@ -2,8 +2,8 @@
  * Owns the waiting pull requests of one consumer: which one gets the next message, and how a request ends. The first
  * request gets a message and, if it wants more, moves to the end of the queue.
  */
-import { RECORD_ENDED_PULLS_MS, type Effects } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
+import { RECORD_ENDED_PULLS_MS, type ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import type { DeliveryTarget } from '../types.ts';
 import type { PriorityRule } from './priority-rule.ts';
@@ -29,11 +29,11 @@ const CONGESTION_CHECK_MESSAGES = 32;
 const MESSAGE_AT_HAND = (): boolean => true;
 
 /** `passedOver`: the consumer's priority policy doesn't allow any waiting request to be served now. */
-export type Readiness = 'ready' | 'nobody' | 'passedOver' | 'congested';
+export type PullReadiness = 'ready' | 'nobody' | 'passedOver' | 'congested';
 
 export class PullQueue {
-  readonly #surroundings: Surroundings;
-  readonly #effects: Effects;
+  readonly #environment: CoreEnvironment;
+  readonly #effects: ConsumerEffects;
   /** Decides which requests may be served. */
   readonly #rule: PriorityRule;
   /** Inboxes that the other replicas know. */
@@ -46,11 +46,11 @@ export class PullQueue {
   #chosen: WaitingPull | undefined;
 
   constructor(
-    surroundings: Surroundings,
-    effects: Effects,
+    environment: CoreEnvironment,
+    effects: ConsumerEffects,
     { rule, recorded }: { readonly rule: PriorityRule; readonly recorded: ReplicatedConsumer['waiting'] },
   ) {
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.#effects = effects;
     this.#rule = rule;
     this.#recorded = recorded;
@@ -114,7 +114,7 @@ export class PullQueue {
    * without a subscriber ends only if `messageWaits`: until then its client may reconnect and subscribe to the same
    * inbox again.
    */
-  ready(nowMs: number, messageWaits: () => boolean): Readiness {
+  ready(nowMs: number, messageWaits: () => boolean): PullReadiness {
     let congested = false;
     let passedOver = false;
     for (let at = 0; at < this.#requests.length;) {
@@ -145,7 +145,7 @@ export class PullQueue {
 
   #isCongested(request: WaitingPull): boolean {
     if (request.uncheckedMessages < CONGESTION_CHECK_MESSAGES) return false;
-    if (this.#surroundings.congested(request.target)) return true;
+    if (this.#environment.congested(request.target)) return true;
     request.uncheckedMessages = 0;
     return false;
   }

@@ -4,7 +4,7 @@
  * every message is newer than the consumer.
  */
 import type { LastingPages } from '../../raft/index.ts';
-import type { ExtensionHost } from '../../stream/index.ts';
+import type { ConsumerHost } from '../../stream/index.ts';
 import type { Member } from '../member.ts';
 import { GLOBALS_KEY, consumerKey } from './checkpoint-pages.ts';
 import { encodeConsumer } from './consumer-page.ts';
@@ -12,12 +12,12 @@ import { encodeGlobals } from './globals-page.ts';
 import { ReplicatedConsumer } from './replicated-state.ts';
 
 export class LastingConsumers {
-  readonly #host: ExtensionHost;
+  readonly #host: ConsumerHost;
   /** Changes since the last call of `take`, by consumer id; undefined for a deleted consumer. */
   readonly #changes = new Map<number, ReplicatedConsumer | undefined>();
   #isReplaced = false;
 
-  constructor(host: ExtensionHost) {
+  constructor(host: ConsumerHost) {
     this.#host = host;
   }
 

@@ -4,8 +4,8 @@
  * here as well, because they end together with their message.
  */
 import type { TimestampUs } from '../../base/brand.ts';
-import { RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, type Effects } from '../core/effects.ts';
-import type { Surroundings } from '../core/surroundings.ts';
+import { RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, type ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
 import { HeldDeliveries } from '../delivery/held-deliveries.ts';
 import { RedeliveryQueue } from '../delivery/redelivery.ts';
 import type { DeadReason } from '../types.ts';
@@ -38,10 +38,10 @@ export class Ledger {
   /** Deliveries and acks in `log`. */
   #steps = 0;
   readonly #unconfirmed: UnconfirmedDeliveries | undefined;
-  readonly #stream: Surroundings['stream'];
-  readonly #effects: Effects;
+  readonly #stream: CoreEnvironment['stream'];
+  readonly #effects: ConsumerEffects;
 
-  constructor(replicated: ReplicatedConsumer, stream: Surroundings['stream'], effects: Effects) {
+  constructor(replicated: ReplicatedConsumer, stream: CoreEnvironment['stream'], effects: ConsumerEffects) {
     this.replicated = replicated;
     this.state = replicated.clone();
     this.#stream = stream;

@@ -53,7 +53,7 @@ import type { LogIndex, Role, Term } from '../types.ts';
 import type { Effects } from './effects.ts';
 import { answerVote, refuseVote, requestVotes, Tally } from './election.ts';
 import { acknowledgeSnapshot, refuseAppend, takeAppend } from './follower.ts';
-import type { CoreOptions, HardState, Input, NodeContact, SnapshotPoint } from './input.ts';
+import type { CoreOptions, HardState, RaftInput, NodeContact, SnapshotPoint } from './input.ts';
 import { Leader } from './leader.ts';
 import { isVoter, members, type Membership } from './membership.ts';
 import type { Progress } from './progress.ts';
@@ -100,7 +100,7 @@ export class RaftCore {
   }
 
   /** Handles one input at time `now` (milliseconds). All branching on the kind of input happens here. */
-  step(input: Input, now: number, effects: Effects): void {
+  step(input: RaftInput, now: number, effects: Effects): void {
     this.#member.now = now;
     switch (input.kind) {
       case 'electionTimeout':

@@ -15,7 +15,7 @@ export interface HardState {
 /** When a node was last heard from, in milliseconds on the core's clock; undefined if never. */
 export type NodeContact = (node: NodeId) => number | undefined;
 
-export type Input =
+export type RaftInput =
   /** The random delay since the last restart of the election timer has passed. */
   | { readonly kind: 'electionTimeout' }
   /**

@@ -3,14 +3,14 @@
  * actions. The group carries them out in order, because only it knows the core, the disk and the host.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { Input, SnapshotPoint } from '../core/input.ts';
+import type { RaftInput, SnapshotPoint } from '../core/input.ts';
 import type { BatchChange } from './group-disk.ts';
 import type { PeerMessage } from '../messages.ts';
 import type { LogIndex } from '../types.ts';
 import type { NodeFrame } from '../wire/node-frame.ts';
 
 export type Action =
-  | { readonly kind: 'step'; readonly input: Input }
+  | { readonly kind: 'step'; readonly input: RaftInput }
   /** Schedules a turn, in which the group can apply or write more. */
   | { readonly kind: 'turn' }
   /** Sends a message with this turn's frame. */

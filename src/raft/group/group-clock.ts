@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { NO_ACTIONS, type Action, type Actions } from './actions.ts';
-import type { Input } from '../core/input.ts';
+import type { RaftInput } from '../core/input.ts';
 import type { GroupView } from './group-view.ts';
 import type { RequestVote } from '../messages.ts';
 import type { NodeView } from './node-view.ts';
@@ -121,7 +121,7 @@ export class GroupClock {
   }
 
   /** A leader's input for this beat: it hibernates if the group has been idle long enough. */
-  #beat(group: GroupView): Input {
+  #beat(group: GroupView): RaftInput {
     if (group.canHibernate) this.#quietBeats++;
     else this.#quietBeats = 0;
     if (this.#quietBeats >= this.#node.timing.hibernateAfterBeats) return { kind: 'hibernate' };

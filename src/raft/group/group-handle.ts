@@ -7,7 +7,7 @@ import { isCorruption, StorageError, UnavailableError } from '../../base/errors.
 import type { Action } from './actions.ts';
 import type { Applier } from './applier.ts';
 import type { Effects } from '../core/effects.ts';
-import type { Input } from '../core/input.ts';
+import type { RaftInput } from '../core/input.ts';
 import type { MembershipChange } from '../core/membership.ts';
 import type { GroupView } from './group-view.ts';
 import type { NodeView } from './node-view.ts';
@@ -40,7 +40,7 @@ export interface HandledGroup extends GroupView {
   /** False while the state is being rebuilt, and after the group was closed. */
   readonly takesInputs: boolean;
   readonly isInUse: boolean;
-  step(input: Input): void;
+  step(input: RaftInput): void;
   perform(action: Action): void;
 }
 

@@ -13,7 +13,7 @@ import { GroupCheckpoints } from './checkpoints/group-checkpoints.ts';
 import type { Replayed } from './checkpoints/replay-bound.ts';
 import { RaftCore, type CoreView } from '../core/core.ts';
 import { Effects } from '../core/effects.ts';
-import type { CoreOptions, Input } from '../core/input.ts';
+import type { CoreOptions, RaftInput } from '../core/input.ts';
 import { GroupClock } from './group-clock.ts';
 import { GroupDisk, type BatchChange, type GroupWrite } from './group-disk.ts';
 import { Handle, type HandledGroup } from './group-handle.ts';
@@ -245,7 +245,7 @@ export class Group implements HandledGroup, UpkeptGroup {
 
   // --- Inputs ---
 
-  step(input: Input): void {
+  step(input: RaftInput): void {
     if (!this.takesInputs) return;
     this.#core.step(input, this.#host.runtime.monotonicMs(), this.#effects);
     this.#host.markDirty(this);

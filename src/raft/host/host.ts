@@ -8,7 +8,7 @@ import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { Amnesia } from './amnesia.ts';
-import { CaredGroup } from './cared-group.ts';
+import { GroupMaintainer } from './group-maintainer.ts';
 import { BatchWriter } from './batch-writer.ts';
 import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/checkpoints/checkpointer.ts';
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
@@ -236,7 +236,7 @@ class Host implements RaftHost, GroupHost<Group> {
 
   care(id: GroupId): GroupCare | undefined {
     const group = this.#groups.get(id);
-    return group && new CaredGroup(this, group);
+    return group && new GroupMaintainer(this, group);
   }
 
   reviseOthers(id: GroupId, nodes: readonly NodeId[]): void {

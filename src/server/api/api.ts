@@ -126,7 +126,7 @@ export class Api {
     const found = findEndpoint(subject);
     if (found?.endpoint.place !== 'anyReplica') return undefined;
     const assignment = this.#backend.catalogue.stream(account, found.args[0]!);
-    return assignment && !hasLinearizableGets(assignment) ? this.#backend.replicas.toldProgress(assignment) : undefined;
+    return assignment && !hasLinearizableGets(assignment) ? this.#backend.replicas.seenIndex(assignment) : undefined;
   }
 
   #replicaFor(account: string, assignment: StreamAssignment | undefined): NodeId | undefined {
@@ -227,7 +227,8 @@ export class Api {
     const name = call.args[0]!;
     const assignment = await this.#findStream(call.account, name);
     if (assignment === undefined) return this.#missing();
-    const settling = endpoint.sees && this.#backend.replicas.localStream(call.account, name)?.consumers.settled(endpoint.sees);
+    const settling =
+      endpoint.sees && this.#backend.replicas.localStream(call.account, name)?.consumers.settled(endpoint.sees);
     if (settling !== undefined) await settling;
     const local = this.#backend.replicas.localStream(call.account, name);
     if (local !== undefined && local.stream.status.role === 'leader' && local.stream.status.ready) {

@@ -12,7 +12,7 @@ import {
   type ArchivedJobs,
   type DeadMessage,
 } from '../../consumer/index.ts';
-import type { ApiBackend, LocalStream } from './backend.ts';
+import type { ApiBackend, ApiStream } from './backend.ts';
 import { surroundingsOf } from './consumer-create.ts';
 import { CONSUMER_CREATE_REQUEST, consumerConfigJson, toConsumerConfigRequest } from './consumer-wire.ts';
 import { decodeRequest, int64, list, mapOf, struct, text, uint64 } from './decoder.ts';
@@ -77,7 +77,7 @@ export type ReadArchivedConsumer =
 
 /** Reads the consumer `name` from a backup, with the configuration that it can have in the restored stream. */
 export function readArchivedConsumer(
-  at: Pick<LocalStream, 'stream' | 'consumers'> & { readonly backend: ApiBackend; readonly account: string },
+  at: Pick<ApiStream, 'stream' | 'consumers'> & { readonly backend: ApiBackend; readonly account: string },
   name: string,
   json: Buffer,
 ): ReadArchivedConsumer {

@@ -73,7 +73,7 @@ export type JsonResponse = Extract<ApiResponse, { readonly kind: 'json' }>;
 export type ReadOutcome = 'confirmed' | 'refused' | 'noReplica';
 
 /** A replica on this node, with its consumers. */
-export interface LocalStream {
+export interface ApiStream {
   readonly stream: StreamInstance;
   readonly consumers: ConsumerSet;
   /** The stream's mirror origin or sources; empty if this node does not lead the stream. */
@@ -142,7 +142,7 @@ export interface ApiMemory {
 /** The replicas on this node, as far as they may answer calls. */
 export interface ApiReplicas {
   /** Undefined if this node has no replica, or one that is not up to date yet. */
-  localStream(account: string, name: string): LocalStream | undefined;
+  localStream(account: string, name: string): ApiStream | undefined;
   /**
    * The replica on this node that answers direct gets for the stream: its own, otherwise one of a mirror; undefined if
    * there is none.
@@ -158,7 +158,7 @@ export interface ApiReplicas {
    */
   confirmRead(request: ApiRequest, name: string): Promise<ReadOutcome> | undefined;
   /** Index of the latest log entry whose effects clients of this node have seen; 0 if none. */
-  toldProgress(assignment: StreamAssignment): LogIndex;
+  seenIndex(assignment: StreamAssignment): LogIndex;
   /** Mirrors that may answer direct gets for the stream, on any node. */
   directMirrorsOf(account: string, name: string): readonly StreamAssignment[];
 }
@@ -204,7 +204,7 @@ export interface ApiBackend {
    * Sends an archive of the stream to the subject in `request`. This node must lead the stream. Errors are reported to
    * the receiver only.
    */
-  sendArchive(stream: LocalStream & { readonly account: string }, request: SnapshotRequest): void;
+  sendArchive(stream: ApiStream & { readonly account: string }, request: SnapshotRequest): void;
   /**
    * Prepares a restore: returns the subject to which the client sends the archive's chunks. The stream must be marked
    * as `restoring`, and is deleted if the restore fails. Only for the leader of the meta group.

@@ -4,7 +4,7 @@ import { invalidJson } from '../../base/api-errors.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ConsumerWork } from '../../consumer/index.ts';
 import type { AccountTurns } from './account-turns.ts';
-import type { ApiBackend, ApiRequest, ApiResponse, LocalStream, StreamProgress } from './backend.ts';
+import type { ApiBackend, ApiRequest, ApiResponse, ApiStream, StreamProgress } from './backend.ts';
 import { decodeRequest } from './decoder.ts';
 import type { Decoded, Fields } from './decoder.ts';
 import type { LongJson } from './long-json.ts';
@@ -73,7 +73,7 @@ export interface Call {
 }
 
 /** A call on the stream's leader, which is ready. */
-export interface StreamCall extends Call, LocalStream {
+export interface StreamCall extends Call, ApiStream {
   readonly assignment: StreamAssignment;
 }
 

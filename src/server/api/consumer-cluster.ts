@@ -10,7 +10,7 @@ import {
   assignedConfig,
   clusterInfoJson,
   replicasJson,
-  type NodeView,
+  type NodeKnowledge,
   type ReplicaJson,
   type ReplicaView,
 } from './stream-info-json.ts';
@@ -43,7 +43,12 @@ export function consumerGroupName(assignment: StreamAssignment, { name, config }
 }
 
 /** The leader and `count - 1` other replicas, sorted by name. */
-export function replicasOf(cluster: NodeView, assignment: StreamAssignment, status: GroupStatus, count: number): ReplicaJson[] {
+export function replicasOf(
+  cluster: NodeKnowledge,
+  assignment: StreamAssignment,
+  status: GroupStatus,
+  count: number,
+): ReplicaJson[] {
   const all = replicasJson(cluster, assignment, status);
   const others = all.filter(({ name }) => name !== status.leader).slice(0, count - 1);
   return all.filter((replica) => replica.name === status.leader || others.includes(replica));

@@ -33,7 +33,7 @@ import type {
   ConsumerConfigRequest,
   ConsumerInfo,
   ConsumerResult,
-  ConsumerSurroundings,
+  ConsumerContext,
 } from '../../consumer/index.ts';
 import { limitsFor } from './account-tiers.ts';
 import { subjectFilter } from '../../stream/index.ts';
@@ -214,7 +214,7 @@ export function surroundingsOf(
   call: Pick<StreamCall, 'backend' | 'account' | 'stream' | 'consumers'>,
   name: string,
   existing: ConsumerConfig | undefined,
-): ConsumerSurroundings {
+): ConsumerContext {
   const { backend, consumers, stream } = call;
   const limits = backend.accountLimits(call.account);
   const account = limits && limitsFor(limits, stream.config.numReplicas);

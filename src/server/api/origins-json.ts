@@ -3,14 +3,14 @@
  * error.
  */
 import type { OriginInfo } from '../../sourcing/index.ts';
-import type { LocalStream } from './backend.ts';
+import type { ApiStream } from './backend.ts';
 import { sourceJson } from './stream-wire.ts';
 import { msToNanos } from './wire.ts';
 
 const NEVER_ACTIVE = -1;
 
 /** Returns `mirror` or `sources`. Only the leader knows them. */
-export function originsJson({ stream, origins }: LocalStream): object {
+export function originsJson({ stream, origins }: ApiStream): object {
   const infos = origins();
   if (infos.length === 0) return {};
   return stream.config.mirror === undefined ? { sources: infos.map(originJson) } : { mirror: originJson(infos[0]!) };

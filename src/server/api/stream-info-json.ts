@@ -4,7 +4,7 @@ import { invariant } from '../../base/errors.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import type { GroupStatus, PeerStatus } from '../../raft/index.ts';
 import { streamSettingsOf, type StreamConfig } from '../../stream/index.ts';
-import type { ApiBackend, LocalStream } from './backend.ts';
+import type { ApiBackend, ApiStream } from './backend.ts';
 import { originsJson } from './origins-json.ts';
 import { dynamicMetadata, placementJson, streamConfigJson, streamStateJson } from './stream-wire.ts';
 import type { StateDetails } from './stream-wire.ts';
@@ -18,7 +18,7 @@ const CURRENT_WITHIN_MS = 10_000;
 export function streamInfoJson(
   backend: ApiBackend,
   assignment: StreamAssignment,
-  local: LocalStream,
+  local: ApiStream,
   details: StateDetails,
 ): object {
   const { stream } = local;
@@ -72,19 +72,19 @@ export interface ReplicaJson {
 }
 
 /** The answering node, and its knowledge of the others. */
-export type NodeView = Pick<ApiBackend, 'node' | 'nodes'>;
+export type NodeKnowledge = Pick<ApiBackend, 'node' | 'nodes'>;
 
 /** Returns all members of a stream's group, including its leader and members that are still joining, sorted by name. */
-export function replicasJson(cluster: NodeView, assignment: StreamAssignment, status: GroupStatus): ReplicaJson[] {
+export function replicasJson(cluster: NodeKnowledge, assignment: StreamAssignment, status: GroupStatus): ReplicaJson[] {
   return peersJson(cluster, [...status.voters, ...status.learners, ...assignment.members], status);
 }
 
 /** Returns the state of the given members of a group, sorted by name. */
-export function peersJson(cluster: NodeView, members: readonly NodeId[], status: GroupStatus): ReplicaJson[] {
+export function peersJson(cluster: NodeKnowledge, members: readonly NodeId[], status: GroupStatus): ReplicaJson[] {
   return [...new Set(members)].sort().map((member) => replicaJson(cluster, status, member));
 }
 
-function replicaJson(cluster: NodeView, status: GroupStatus, member: NodeId): ReplicaJson {
+function replicaJson(cluster: NodeKnowledge, status: GroupStatus, member: NodeId): ReplicaJson {
   const peer = status.peers.find(({ node }) => node === member);
   const info = cluster.nodes().find(({ node }) => node === member);
   const isUp = info?.up === true;

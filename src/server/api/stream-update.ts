@@ -73,7 +73,7 @@ async function update(call: Call, wanted: StreamConfig): Promise<Updated> {
   if (!settled.ok) return { refusal: failure(settled.error) };
   const { config } = settled;
   if (streamConfigsEqual(current, config)) return { assignment: existing };
-  const refusal = await checkSurroundings(call, existing, config);
+  const refusal = await checkAgainstOthers(call, existing, config);
   if (refusal !== undefined) return { refusal };
   const members = await membersFor(call, existing, config);
   if (!members.ok) return { refusal: failure(members.error) };
@@ -112,7 +112,7 @@ async function membersFor(call: Call, existing: StreamAssignment, config: Stream
 }
 
 /** Checks the update against other streams, the limits of the account, and the stream's consumers. */
-async function checkSurroundings(
+async function checkAgainstOthers(
   call: Call,
   existing: StreamAssignment,
   config: StreamConfig,

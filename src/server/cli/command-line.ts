@@ -11,7 +11,7 @@ import { runSignalCommand, systemProcesses, type ProcessTable } from './signal-c
 import { TLS_HELP, usage } from './usage.ts';
 import { programName, versionLine } from './version.ts';
 
-export type Command =
+export type ServerCommand =
   | {
       readonly kind: 'run';
       readonly program: string;
@@ -30,7 +30,11 @@ type Environment = Readonly<Record<string, string | undefined>>;
  * Handles the command line. `argv` is like `process.argv`: the program's path is its second element. `--signal` is
  * carried out immediately.
  */
-export function parseCommandLine(argv: readonly string[], env: Environment, processes = systemProcesses): Command {
+export function parseCommandLine(
+  argv: readonly string[],
+  env: Environment,
+  processes = systemProcesses,
+): ServerCommand {
   const program = programName(argv[1]);
   let flags: ParsedFlags;
   try {
@@ -45,16 +49,16 @@ export function parseCommandLine(argv: readonly string[], env: Environment, proc
   return flags.health ? { kind: 'health', program } : load(flags, program, env);
 }
 
-function exit(code: number, output: { readonly stdout?: string; readonly stderr?: string }): Command {
+function exit(code: number, output: { readonly stdout?: string; readonly stderr?: string }): ServerCommand {
   return { kind: 'exit', code, stdout: output.stdout ?? '', stderr: output.stderr ?? '' };
 }
 
-function failure(program: string, message: string): Command {
+function failure(program: string, message: string): ServerCommand {
   return exit(1, { stderr: `${program}: ${message}\n` });
 }
 
 /** Handles requests for version and help, as flags or as plain words. */
-function informational(flags: ParsedFlags, program: string): Command | undefined {
+function informational(flags: ParsedFlags, program: string): ServerCommand | undefined {
   if (flags.showVersion) return exit(0, { stdout: `${versionLine(program)}\n` });
   if (flags.showHelp) return exit(0, { stdout: usage(program) });
   if (flags.showTlsHelp) return exit(0, { stdout: TLS_HELP });
@@ -71,13 +75,13 @@ function informational(flags: ParsedFlags, program: string): Command | undefined
   return undefined;
 }
 
-function signal(flags: ParsedFlags, program: string, processes: ProcessTable): Command | undefined {
+function signal(flags: ParsedFlags, program: string, processes: ProcessTable): ServerCommand | undefined {
   if (flags.signal === undefined) return undefined;
   const problem = runSignalCommand(flags.signal, program, processes);
   return problem === undefined ? exit(0, {}) : failure(program, problem);
 }
 
-function load(flags: ParsedFlags, program: string, env: Environment): Command {
+function load(flags: ParsedFlags, program: string, env: Environment): ServerCommand {
   if (flags.testConfig && flags.configFile === undefined) {
     return failure(program, 'must specify [-c, --config] option to check configuration file syntax');
   }

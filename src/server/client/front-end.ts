@@ -19,7 +19,7 @@ import {
   DEFAULT_LIMITS,
 } from './connection-context.ts';
 import { ConnectionHistory } from './connection-history.ts';
-import { closeOnceAnswered, sendOn } from './farewell.ts';
+import { closeOnceAnswered, sendOn } from './planned-close.ts';
 import { QueueDepartures } from './queue-departures.ts';
 import type { ConnectionReport, TrafficCounters } from './connection-report.ts';
 import { ClientConnection, type ConnectionOrigin, HANDOVER_MS } from './connection.ts';

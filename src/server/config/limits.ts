@@ -31,24 +31,80 @@ function limit<T>(row: Limit<T>): Limit<T> {
 /** A reload checks and logs the options in this order. */
 const LIMITS = {
   /** Per connection; 0: unlimited. */
-  maxSubscriptions: limit({ names: ['max_subscriptions', 'max_subs'], read: integer({ min: -1 }), byDefault: 0, fixedAs: 'MaxSubs', settle: (given) => Math.max(0, given) }),
+  maxSubscriptions: limit({
+    names: ['max_subscriptions', 'max_subs'],
+    read: integer({ min: -1 }),
+    byDefault: 0,
+    fixedAs: 'MaxSubs',
+    settle: (given) => Math.max(0, given),
+  }),
   /** Tokens of a subscription's subject; 0: unlimited. */
-  maxSubscriptionTokens: limit({ names: ['max_sub_tokens', 'max_subscription_tokens'], read: integer({ min: 0, max: 255 }), byDefault: 0, fixedAs: 'MaxSubTokens' }),
+  maxSubscriptionTokens: limit({
+    names: ['max_sub_tokens', 'max_subscription_tokens'],
+    read: integer({ min: 0, max: 255 }),
+    byDefault: 0,
+    fixedAs: 'MaxSubTokens',
+  }),
   /** Whether clients can neither send nor receive headers. */
   noHeaders: limit({ names: ['no_header_support'], read: flag, byDefault: false, fixedAs: 'NoHeaderSupport' }),
   /** Most bytes that may be pending for a client before it counts as a slow consumer. */
-  maxPendingBytes: limit({ names: ['max_pending'], read: integer({ min: 1 }), byDefault: 64 * 1024 * 1024, fixedAs: 'MaxPending' }),
+  maxPendingBytes: limit({
+    names: ['max_pending'],
+    read: integer({ min: 1 }),
+    byDefault: 64 * 1024 * 1024,
+    fixedAs: 'MaxPending',
+  }),
   /** How many closed connections are kept for `/connz?state=closed`. */
-  maxClosedClients: limit({ names: ['max_closed_clients'], read: integer({}), byDefault: 10_000, fixedAs: 'MaxClosedClients' }),
-  lameDuckDurationMs: limit({ names: ['lame_duck_duration'], read: lameDuckDuration, byDefault: 120_000, fixedAs: 'LameDuckDuration', show: goDurationText }),
-  lameDuckGraceMs: limit({ names: ['lame_duck_grace_period'], read: duration({}), byDefault: 10_000, fixedAs: 'LameDuckGracePeriod', show: goDurationText }),
+  maxClosedClients: limit({
+    names: ['max_closed_clients'],
+    read: integer({}),
+    byDefault: 10_000,
+    fixedAs: 'MaxClosedClients',
+  }),
+  lameDuckDurationMs: limit({
+    names: ['lame_duck_duration'],
+    read: lameDuckDuration,
+    byDefault: 120_000,
+    fixedAs: 'LameDuckDuration',
+    show: goDurationText,
+  }),
+  lameDuckGraceMs: limit({
+    names: ['lame_duck_grace_period'],
+    read: duration({}),
+    byDefault: 10_000,
+    fixedAs: 'LameDuckGracePeriod',
+    show: goDurationText,
+  }),
   /** -1: unlimited. */
-  maxConnections: limit({ names: ['max_connections', 'max_conn'], read: integer({ min: -1 }), byDefault: DEFAULT_MAX_CONNECTIONS, settle: (given) => (given === 0 ? DEFAULT_MAX_CONNECTIONS : given) }),
-  maxPayloadBytes: limit({ names: ['max_payload'], read: integer({ min: 1, max: MAX_PAYLOAD_BYTES }), byDefault: 1024 * 1024 }),
-  maxControlLineBytes: limit({ names: ['max_control_line'], read: integer({ min: 1, max: MAX_PAYLOAD_BYTES }), byDefault: 4096 }),
-  pingIntervalMs: limit({ names: ['ping_interval'], read: duration({ min: MIN_PING_INTERVAL_MS, seconds: 'allowed' }), byDefault: 120_000, show: goDurationText }),
+  maxConnections: limit({
+    names: ['max_connections', 'max_conn'],
+    read: integer({ min: -1 }),
+    byDefault: DEFAULT_MAX_CONNECTIONS,
+    settle: (given) => (given === 0 ? DEFAULT_MAX_CONNECTIONS : given),
+  }),
+  maxPayloadBytes: limit({
+    names: ['max_payload'],
+    read: integer({ min: 1, max: MAX_PAYLOAD_BYTES }),
+    byDefault: 1024 * 1024,
+  }),
+  maxControlLineBytes: limit({
+    names: ['max_control_line'],
+    read: integer({ min: 1, max: MAX_PAYLOAD_BYTES }),
+    byDefault: 4096,
+  }),
+  pingIntervalMs: limit({
+    names: ['ping_interval'],
+    read: duration({ min: MIN_PING_INTERVAL_MS, seconds: 'allowed' }),
+    byDefault: 120_000,
+    show: goDurationText,
+  }),
   pingMax: limit({ names: ['ping_max'], read: integer({ min: 1 }), byDefault: 2 }),
-  writeDeadlineMs: limit({ names: ['write_deadline'], read: duration({ min: 1, seconds: 'allowed' }), byDefault: 10_000, show: goDurationText }),
+  writeDeadlineMs: limit({
+    names: ['write_deadline'],
+    read: duration({ min: 1, seconds: 'allowed' }),
+    byDefault: 10_000,
+    show: goDurationText,
+  }),
 };
 
 export type LimitOptions = { readonly [K in keyof typeof LIMITS]: (typeof LIMITS)[K]['byDefault'] };

@@ -24,7 +24,7 @@ export interface RouteAddress {
   readonly password: string | undefined;
 }
 
-export interface Address {
+export interface ListenAddress {
   readonly host: string | undefined;
   readonly port: number;
 }
@@ -134,7 +134,7 @@ export const timeout: Reader<number> = (reading) => {
 export const port: Reader<number> = integer({ min: -1, max: MAX_PORT });
 
 /** A port, `"host:port"` or `":port"`. */
-export const address: Reader<Address> = (reading) => {
+export const address: Reader<ListenAddress> = (reading) => {
   if (reading.value.kind === 'integer') {
     const number = port(reading);
     return number === undefined ? undefined : { host: undefined, port: number };
@@ -151,7 +151,7 @@ export const address: Reader<Address> = (reading) => {
 };
 
 /** Parses `host:port`, `:port` or `[::1]:port`. Returns undefined for anything else. */
-export function parseAddress(written: string): Address | undefined {
+export function parseAddress(written: string): ListenAddress | undefined {
   const match = /^(?:\[([^\]]*)\]|([^:[\]]*)):(-?\d{1,5})$/.exec(written);
   if (match === null) return undefined;
   const host = match[1] ?? match[2] ?? '';

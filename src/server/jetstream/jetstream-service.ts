@@ -58,7 +58,9 @@ export class JetStreamService {
     });
   }
 
-  /** Opens the streams that the catalogue assigns to this node, and starts capturing messages for streams on all nodes. */
+  /**
+   * Opens the streams that the catalogue assigns to this node, and starts capturing messages for streams on all nodes.
+   */
   start(): void {
     this.#started = true;
     for (const account of this.#options.accounts.keys()) this.requests.serve(account);

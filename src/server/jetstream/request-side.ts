@@ -1,4 +1,6 @@
-/** Owns the side of JetStream that takes the requests of clients, for streams on all nodes: publishes, acks and calls. */
+/**
+ * Owns the side of JetStream that takes the requests of clients, for streams on all nodes: publishes, acks and calls.
+ */
 import type { Timer } from '../../base/runtime.ts';
 import { Api, type ApiMemory } from '../api/index.ts';
 import type { SharedParts } from './service-parts.ts';
@@ -11,7 +13,7 @@ import { RemoteGets } from './requests/remote-gets.ts';
 import { NodeBackend } from './requests/node-backend.ts';
 import { StreamCaptures } from './publish/stream-captures.ts';
 import { SubmissionExchange } from './publish/submission-exchange.ts';
-import { ToldProgress } from './requests/told-progress.ts';
+import { SeenIndexes } from './requests/seen-indexes.ts';
 
 /** Within this time, a publish is answered, or refused because there is no leader. */
 const ANSWER_PATIENCE_MS = PATIENCE_MS + 500;
@@ -31,10 +33,10 @@ export class RequestSide {
   constructor(parts: SharedParts, holder: StreamHolder) {
     this.#parts = parts;
     const { cluster, streams, accounts, logger } = parts;
-    const told = new ToldProgress();
+    const seen = new SeenIndexes();
     const captures = new StreamCaptures({
       ...parts,
-      exchange: new SubmissionExchange({ cluster, localStream: (group) => streams.get(group)?.instance, told }),
+      exchange: new SubmissionExchange({ cluster, localStream: (group) => streams.get(group)?.instance, seen }),
       hasJetStream: (account) => accounts.get(account) !== undefined,
     });
     const consumers = new ConsumerGateway({ ...parts, localConsumers: (group) => streams.get(group)?.consumers });
@@ -42,11 +44,11 @@ export class RequestSide {
       pressureOf: (member) => holder.pressure.ofNode(member),
       lend: (bytes, task) => holder.memory.lend(bytes, task),
     };
-    const backend = new NodeBackend({ ...parts, memory, told, usage: holder.usage, balancer: holder.balancer });
+    const backend = new NodeBackend({ ...parts, memory, seen, usage: holder.usage, balancer: holder.balancer });
     const api = new Api(backend, logger);
     backend.serve(api);
     const remoteGets = new RemoteGets({ ...parts, replicas: backend.replicas });
-    this.#gateway = new ApiGateway({ ...parts, api, backend, consumers, captures, told, remoteGets });
+    this.#gateway = new ApiGateway({ ...parts, api, backend, consumers, captures, seen, remoteGets });
     this.api = api;
     this.backend = backend;
     this.#captures = captures;

@@ -7,7 +7,14 @@ import type { Runtime } from '../../base/runtime.ts';
 import { HeldGroups, type ClusterNode, type StreamAssignment } from '../../cluster/index.ts';
 import { createConsumers, type ConsumerSet, type DeadLetterPort } from '../../consumer/index.ts';
 import type { GroupId, GroupStatus, StateMachine, Term } from '../../raft/index.ts';
-import { BatchBudget, ReadBudget, createStream, type BatchLimits, type CreatedStream, type StoreGate } from '../../stream/index.ts';
+import {
+  BatchBudget,
+  ReadBudget,
+  createStream,
+  type BatchLimits,
+  type CreatedStream,
+  type StoreGate,
+} from '../../stream/index.ts';
 import { StreamSourcing } from '../../sourcing/index.ts';
 import { assignedConfig, replicasJson, replicasOf, type ReplicaJson } from '../api/index.ts';
 import type { Router } from '../router/types.ts';
@@ -115,7 +122,7 @@ export class StreamOpener {
       group,
       runtime,
       logger,
-      createExtension: (host) =>
+      createConsumerMachine: (host) =>
         (consumers = createConsumers(host, {
           runtime,
           outlet,
@@ -148,7 +155,8 @@ export class StreamOpener {
           if (status.ready) this.#configureIfOutdated(assignment.group);
           if (status.ready && status.role === 'leader' && status.term !== ledTerm) {
             ledTerm = status.term;
-            if (current().members.length !== 1) advisories.leaderElected(current(), replicasJson(cluster, current(), status));
+            if (current().members.length !== 1)
+              advisories.leaderElected(current(), replicasJson(cluster, current(), status));
           } else if (status.term === ledTerm && this.#gaveUp(status)) {
             ledTerm = undefined;
             advisories.quorumLost(current(), replicasJson(cluster, current(), status));

@@ -1,6 +1,6 @@
 /** Owns access to the web console, which the first request loads, and the history that is recorded for it meanwhile. */
 import type { Console, ConsoleParts, ConsoleRequest } from './console/index.ts';
-import type { Answer } from './endpoints.ts';
+import type { EndpointAnswer } from './endpoints.ts';
 import { History } from './history/index.ts';
 
 export class ConsoleEntry {
@@ -28,7 +28,7 @@ export class ConsoleEntry {
   }
 
   /** Answers a request. Undefined: the path does not belong to the console, or the console is off. */
-  async answer(request: ConsoleRequest): Promise<Answer | undefined> {
+  async answer(request: ConsoleRequest): Promise<EndpointAnswer | undefined> {
     const { path } = request;
     if (path !== '/console' && !path.startsWith('/console/')) return undefined;
     return this.#parts.options().enabled ? (await this.#load()).answer(request) : undefined;

@@ -16,7 +16,7 @@ import type { MonitoringSources } from './sources.ts';
 import { subsz } from './subsz.ts';
 import { CpuMeter, varz } from './varz.ts';
 
-export interface Answer {
+export interface EndpointAnswer {
   readonly status: number;
   readonly contentType: string;
   readonly body: string;
@@ -32,7 +32,7 @@ interface DocumentAnswer {
   readonly indent: number;
 }
 
-type Endpoint = (query: Query) => Answer | DocumentAnswer | Promise<Answer | DocumentAnswer>;
+type Endpoint = (query: Query) => EndpointAnswer | DocumentAnswer | Promise<EndpointAnswer | DocumentAnswer>;
 
 const JSON_TYPE = 'application/json';
 const TEXT_TYPE = 'text/plain; charset=utf-8';
@@ -42,7 +42,7 @@ const INDENT = 2;
 /** Names under which requests are counted, if they differ from the path. */
 const COUNTED_AS: Readonly<Record<string, string>> = { '/subscriptionsz': '/subsz' };
 
-export const NOT_FOUND: Answer = { status: 404, contentType: TEXT_TYPE, body: '404 page not found\n' };
+export const NOT_FOUND: EndpointAnswer = { status: 404, contentType: TEXT_TYPE, body: '404 page not found\n' };
 
 export class MonitoringEndpoints {
   readonly #sources: MonitoringSources;
@@ -60,7 +60,7 @@ export class MonitoringEndpoints {
   }
 
   /** Returns a document. `path` has no base path. Undefined: there is no such document. */
-  async answer(path: string, parameters: URLSearchParams): Promise<Answer | undefined> {
+  async answer(path: string, parameters: URLSearchParams): Promise<EndpointAnswer | undefined> {
     const endpoint = this.#endpoints.get(path);
     if (endpoint === undefined) return undefined;
     const counted = COUNTED_AS[path] ?? path;
@@ -125,13 +125,13 @@ export class MonitoringEndpoints {
     return { status, value: body, indent: 0 };
   }
 
-  #raft(query: Query): Answer | DocumentAnswer {
+  #raft(query: Query): EndpointAnswer | DocumentAnswer {
     const groups = raftz(this.#sources, query);
     if (groups === undefined) return { status: 404, contentType: TEXT_TYPE, body: 'No Raft nodes registered' };
     return document(groups);
   }
 
-  async #prometheus(): Promise<Answer> {
+  async #prometheus(): Promise<EndpointAnswer> {
     const { PrometheusExporter: Exporter } = await import('./prometheus/index.ts');
     this.#exporter ??= new Exporter(this.#sources, this.#metrics);
     return { status: 200, contentType: this.#exporter.contentType, body: await this.#exporter.text() };

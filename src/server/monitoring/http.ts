@@ -6,7 +6,7 @@ import type { Logger } from '../../base/logger.ts';
 import { openFileShares } from '../../base/open-files.ts';
 import type { TlsHandshakes } from '../tls/index.ts';
 import type { ConsoleEntry } from './console-entry.ts';
-import { NOT_FOUND, type Answer, type MonitoringEndpoints } from './endpoints.ts';
+import { NOT_FOUND, type EndpointAnswer, type MonitoringEndpoints } from './endpoints.ts';
 
 /** How long idle connections stay open. Probes and exporters send a request every few seconds. */
 const KEEP_ALIVE_MS = 30_000;
@@ -93,7 +93,7 @@ export class MonitoringServer {
     }
   }
 
-  async #answer(path: string, search: string, request: IncomingMessage): Promise<Answer | undefined> {
+  async #answer(path: string, search: string, request: IncomingMessage): Promise<EndpointAnswer | undefined> {
     if (!ANSWERED_DURING_START.has(path)) await this.#started;
     const parameters = new URLSearchParams(search);
     const { method = 'GET', headers, socket } = request;
@@ -166,7 +166,11 @@ async function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
   return Buffer.concat(chunks);
 }
 
-function send(response: ServerResponse, { status, contentType, body, headers }: Answer, headOnly: boolean): void {
+function send(
+  response: ServerResponse,
+  { status, contentType, body, headers }: EndpointAnswer,
+  headOnly: boolean,
+): void {
   response.writeHead(status, {
     'Content-Type': contentType,
     'Content-Length': Buffer.byteLength(body),

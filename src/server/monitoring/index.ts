@@ -3,7 +3,7 @@ import type { MonitoringServer } from './http.ts';
 
 export { ConsoleEntry } from './console-entry.ts';
 export { createLedStreams } from './node-led-streams.ts';
-export { MonitoringEndpoints, type Answer } from './endpoints.ts';
+export { MonitoringEndpoints, type EndpointAnswer } from './endpoints.ts';
 export type { ConnectionFacts, SubscriptionFacts } from './connection-facts.ts';
 export { accountTitle } from './account-titles.ts';
 export { accountStatistics } from './accounts.ts';
@@ -29,7 +29,7 @@ export type {
   Readiness,
   ReplicaFacts,
   RouteFacts,
-  ServerIdentity,
+  MonitoredServer,
   StreamFacts,
   SubscriptionTotals,
   TrafficTotals,

@@ -19,10 +19,11 @@ export function streamDocument({ service }: RunningJetStream, local: LocalStream
 
 /** Returns the consumer as in `CONSUMER.INFO`. */
 export function consumerDocument(
-  { service: { backend }, cluster }: RunningJetStream,
+  { service, cluster }: RunningJetStream,
   { assignment, instance, leaderSinceUs }: LocalStream,
   info: ConsumerInfo,
 ): WireObject {
+  const { backend } = service.requests;
   const view = { status: instance.status, leaderSinceUs };
   return {
     ...consumerInfoJson(info, {

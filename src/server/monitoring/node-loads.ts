@@ -19,7 +19,7 @@ import type {
   StreamLoad,
 } from './loads.ts';
 import { openConnection } from './connection-facts.ts';
-import type { NodeParts, RunningJetStream } from './node-parts.ts';
+import type { MonitoredParts, RunningJetStream } from './node-parts.ts';
 
 const ROLES: Readonly<Record<Role, ReplicaRole>> = {
   leader: 'leader',
@@ -34,7 +34,7 @@ const NO_FOLLOWERS: readonly FollowerLoad[] = [];
 /** Most streams have no consumers, and there may be thousands of them. */
 const noConsumers = (): readonly ConsumerLoad[] => [];
 
-export function createLoadSources(parts: NodeParts): LoadSources {
+export function createLoadSources(parts: MonitoredParts): LoadSources {
   const { frontEnd } = parts;
   const running = parts.jetStream;
   return {
@@ -122,17 +122,17 @@ function* streamLoads(running: RunningJetStream | undefined, nowUs: () => number
   }
 }
 
-interface Surroundings {
+interface Dependencies {
   readonly cluster: ClusterNode;
   readonly nowUs: () => number;
 }
 
 function streamLoad(
-  surroundings: Surroundings,
+  dependencies: Dependencies,
   { account, name, storage, members, group }: StreamAssignment,
   local: LocalStream | undefined,
 ): StreamLoad {
-  const { cluster } = surroundings;
+  const { cluster } = dependencies;
   const status = local?.instance.status;
   const leader = status?.leader ?? cluster.leaderOf(group);
   const hasLeader =
@@ -146,11 +146,11 @@ function streamLoad(
     members,
     leader: hasLeader ? leader : undefined,
     isHere: members.includes(cluster.node),
-    replica: local && status && replicaLoad(surroundings, local, status),
+    replica: local && status && replicaLoad(dependencies, local, status),
   };
 }
 
-function replicaLoad({ cluster, nowUs }: Surroundings, local: LocalStream, status: GroupStatus): ReplicaLoad {
+function replicaLoad({ cluster, nowUs }: Dependencies, local: LocalStream, status: GroupStatus): ReplicaLoad {
   const { instance, consumers } = local;
   const { leads, messages, bytes, firstSeq, lastSeq, consumerCount, maxBytes } = summaryOf(local);
   const { maxMsgs, discard } = instance.config;

@@ -8,12 +8,12 @@ import type { AccountOptions, ServerOptions, StorageBudget } from '../config/ind
 import type { JetStreamService } from '../jetstream/jetstream-service.ts';
 import type { LeafNodes } from '../leafnode/index.ts';
 import type { RouteWatch } from './route-watch.ts';
-import type { ServerIdentity } from './sources.ts';
+import type { MonitoredServer } from './sources.ts';
 
-export interface NodeParts {
+export interface MonitoredParts {
   readonly logger: Logger;
   readonly runtime: Runtime;
-  readonly identity: ServerIdentity;
+  readonly identity: MonitoredServer;
   /** Version of Millrace. */
   readonly version: string;
   readonly frontEnd: FrontEnd;

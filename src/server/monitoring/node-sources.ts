@@ -14,7 +14,7 @@ import { connectionFacts, connectionSubscriptions, openConnection } from './conn
 import { contactProblem, HEALTHY_LAG, replicaProblem } from './group-contact.ts';
 import { consumerDocument, streamDocument } from './info-documents.ts';
 import { createLoadSources } from './node-loads.ts';
-import type { NodeParts, RunningJetStream } from './node-parts.ts';
+import type { MonitoredParts, RunningJetStream } from './node-parts.ts';
 import type {
   AssetReadiness,
   JetStreamFacts,
@@ -33,7 +33,7 @@ import type {
 const CURRENT_WITHIN_MS = 10_000;
 const NO_CALLS = { total: 0, errors: 0, inflight: 0 };
 
-export function createMonitoringSources(parts: NodeParts): MonitoringSources {
+export function createMonitoringSources(parts: MonitoredParts): MonitoringSources {
   const { frontEnd, runtime } = parts;
   return {
     logger: parts.logger,
@@ -75,7 +75,7 @@ export function connectUrls(
   return cluster.nodes().flatMap((info) => (info.up ? (info[listener] ?? []) : []));
 }
 
-function traffic(parts: NodeParts) {
+function traffic(parts: MonitoredParts) {
   const { frontEnd } = parts;
   const { inMessages, inBytes, outMessages, outBytes } = frontEnd.traffic();
   const routed = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
@@ -108,7 +108,7 @@ function traffic(parts: NodeParts) {
   };
 }
 
-function routes(parts: NodeParts): RouteFacts[] {
+function routes(parts: MonitoredParts): RouteFacts[] {
   const cluster = parts.jetStream()?.cluster;
   if (cluster === undefined) return [];
   const peers = new Map(Array.from(parts.frontEnd.router.peers(), (peer) => [peer.node, peer]));
@@ -139,7 +139,7 @@ function routes(parts: NodeParts): RouteFacts[] {
   });
 }
 
-function leafs(parts: NodeParts): LeafFacts[] {
+function leafs(parts: MonitoredParts): LeafFacts[] {
   return Array.from(parts.leafNodes()?.links() ?? [], (link) => {
     const { connection, terms, traffic: counted, wanted } = link;
     const { roundTripMs } = connection.liveness;
@@ -198,7 +198,7 @@ function* listSubscriptions(frontEnd: FrontEnd): Iterable<SubscriptionFacts> {
   for (const connection of frontEnd.connections()) yield* connectionSubscriptions(connection);
 }
 
-function accounts(parts: NodeParts) {
+function accounts(parts: MonitoredParts) {
   const { frontEnd, identity } = parts;
   const { systemAccount } = parts.options().security;
   const running = parts.options().jetStream !== undefined;
@@ -231,7 +231,7 @@ function countByAccount(items: Iterable<{ readonly account: string | undefined }
   return counts;
 }
 
-function jetStreamFacts(parts: NodeParts): JetStreamFacts | undefined {
+function jetStreamFacts(parts: MonitoredParts): JetStreamFacts | undefined {
   const running = parts.jetStream();
   const { jetStream: configured, cluster: clusterOptions } = parts.options();
   const { budget } = parts;
@@ -344,7 +344,7 @@ const RAFT_ROLES = {
   learner: 'FOLLOWER',
 } as const;
 
-function raftGroups(parts: NodeParts): RaftGroupFacts[] {
+function raftGroups(parts: MonitoredParts): RaftGroupFacts[] {
   const running = parts.jetStream();
   if (running === undefined) return [];
   const { cluster } = running;
@@ -375,7 +375,7 @@ function raftGroups(parts: NodeParts): RaftGroupFacts[] {
   });
 }
 
-function readiness(parts: NodeParts): Readiness {
+function readiness(parts: MonitoredParts): Readiness {
   const running = parts.jetStream();
   const configured = parts.options().jetStream !== undefined;
   return {
@@ -387,7 +387,7 @@ function readiness(parts: NodeParts): Readiness {
   };
 }
 
-function missingListeners(parts: NodeParts): readonly string[] {
+function missingListeners(parts: MonitoredParts): readonly string[] {
   if (parts.listening()) return [];
   return parts.options().webSocket === undefined ? ['server'] : ['server', 'websocket'];
 }

@@ -14,7 +14,7 @@ const DELAY_MS = 30_000;
 const TIMEOUT_MS = 10_000;
 const NO_BODY = Buffer.alloc(0);
 
-export interface WatchedRoute {
+export interface RouteObservation {
   readonly id: number;
   readonly sinceUs: number;
   /** Undefined until the node has answered. A node of the first version doesn't tell it. */
@@ -51,7 +51,7 @@ export class RouteWatch {
   }
 
   /** Undefined: the link to the node is not up. */
-  of(node: NodeId): WatchedRoute | undefined {
+  of(node: NodeId): RouteObservation | undefined {
     const route = this.#routes.get(node);
     if (route === undefined) return undefined;
     const { id, sinceMs, serverId, rttUs } = route;

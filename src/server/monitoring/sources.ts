@@ -14,7 +14,7 @@ export type WireObject = Readonly<Record<string, unknown>>;
 
 export interface MonitoringSources {
   readonly logger: Logger;
-  readonly identity: ServerIdentity;
+  readonly identity: MonitoredServer;
   /** Returns the options in force, including those from reloads. */
   options(): ServerOptions;
   /** When these options were loaded. All times here are in microseconds since 1970. */
@@ -44,7 +44,7 @@ export interface MonitoringSources {
   readonly loads: LoadSources;
 }
 
-export interface ServerIdentity {
+export interface MonitoredServer {
   readonly serverId: string;
   readonly serverName: string;
   /** Version of the reference server that this one is compatible with, for clients and tools. */

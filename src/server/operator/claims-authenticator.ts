@@ -152,7 +152,7 @@ export class ClaimsAuthenticator implements Authenticator {
     const account = this.#accounts.get(identity.account);
     if (account === undefined) return { kind: 'goes', reason: 'Authentication Expired', error: ERR.accountExpired };
     const admission = admit(past, account, this.#rules());
-    if (admission.kind === 'refused') return farewell(admission, account, this.#runtime.wallUs() / 1e6);
+    if (admission.kind === 'refused') return disconnectionFor(admission, account, this.#runtime.wallUs() / 1e6);
     if (scopeOf(past, account) !== past.scope) return { kind: 'goes', reason: 'Credentials Revoked', error: undefined };
     this.#logins.set(admission.identity, past);
     return { kind: 'stays', identity: admission.identity };
@@ -195,7 +195,7 @@ function scopeOf({ claims }: UserLogin, { signers }: AccountClaims): string | un
   return JSON.stringify(signers.get(claims.issuer));
 }
 
-function farewell(
+function disconnectionFor(
   refusal: Extract<Admission, { kind: 'refused' }>,
   account: AccountClaims,
   nowSeconds: number,

@@ -9,7 +9,7 @@ import { invariant } from '../../base/errors.ts';
 import { Message } from '../protocol/index.ts';
 
 /** A mapping as configured. Subjects are text. */
-export interface SubjectMapping {
+export interface AccountMapping {
   readonly source: string;
   /** The values of `percent` add up to 100 at most. */
   readonly destinations: readonly { readonly subject: string; readonly percent: number }[];
@@ -29,7 +29,7 @@ export class CompiledMapping {
   readonly #destinations: readonly Destination[];
   readonly #random: () => number;
 
-  constructor({ source, destinations }: SubjectMapping, random: () => number) {
+  constructor({ source, destinations }: AccountMapping, random: () => number) {
     this.#random = random;
     let below = 0;
     this.#destinations = destinations.map(({ subject, percent }) => {
@@ -68,8 +68,8 @@ export class SubjectMappings {
   readonly #mappings: readonly CompiledMapping[];
 
   /** The first mapping that matches is used. Mappings without wildcards come first. */
-  constructor(mappings: readonly SubjectMapping[], random: () => number) {
-    const isLiteral = ({ source }: SubjectMapping): boolean => !/(^|\.)[*>](\.|$)/.test(source);
+  constructor(mappings: readonly AccountMapping[], random: () => number) {
+    const isLiteral = ({ source }: AccountMapping): boolean => !/(^|\.)[*>](\.|$)/.test(source);
     const sorted = [...mappings.filter(isLiteral), ...mappings.filter((mapping) => !isLiteral(mapping))];
     this.filters = mappings.map(({ source }) => byteString(source));
     this.#mappings = sorted.map((mapping) => new CompiledMapping(mapping, random));

@@ -17,7 +17,7 @@ import { scheduleOn } from '../schedules/schedule-checks.ts';
 import { collectMatching } from '../store/store-queries.ts';
 import { patternIn } from '../store/subject-filter.ts';
 import { parseProvenance } from '../source-positions.ts';
-import type { StoredWatcher, StreamExtension, SubmissionException } from '../types.ts';
+import type { StoredWatcher, ConsumerMachine, SubmissionException } from '../types.ts';
 
 const NO_BUFFER = Buffer.alloc(0);
 const MAX_TRIMMED_BESIDE_SWEEP = 64;
@@ -26,7 +26,7 @@ export class BatchApplier {
   readonly #state: ReplicatedState;
   readonly #checks: PublishChecks;
   readonly #replies: PublishReplies;
-  readonly #extension: () => StreamExtension;
+  readonly #consumerMachine: () => ConsumerMachine;
   readonly #view: MessageView = emptyMessageView();
   /** Called for every stored message; undefined if no component needs that. */
   watcher: StoredWatcher | undefined;
@@ -35,12 +35,12 @@ export class BatchApplier {
   /** True if the current placed batch makes a mirror remember message ids. */
   #keepsIds = false;
 
-  constructor(state: ReplicatedState, replies: PublishReplies, extension: () => StreamExtension) {
+  constructor(state: ReplicatedState, replies: PublishReplies, consumerMachine: () => ConsumerMachine) {
     this.#state = state;
     this.#checks = new PublishChecks(state);
     this.#checks.isKept = (view) => this.#isNeeded(view);
     this.#replies = replies;
-    this.#extension = extension;
+    this.#consumerMachine = consumerMachine;
   }
 
   /**
@@ -240,7 +240,9 @@ export class BatchApplier {
     const { retention, restoring } = this.#state.config;
     // A restore creates the consumers after the messages.
     return (
-      retention !== 'interest' || restoring === true || this.#extension().needs(buffer, subjectStart, headersStart)
+      retention !== 'interest' ||
+      restoring === true ||
+      this.#consumerMachine().needs(buffer, subjectStart, headersStart)
     );
   }
 
@@ -361,12 +363,12 @@ export class BatchApplier {
   }
 
   #announce(first: number, last: number): void {
-    const extension = this.#extension();
+    const consumerMachine = this.#consumerMachine();
     const { store } = this.#state;
-    if (this.#headTrimmed) extension.messagesRemovedBelow(store.firstSeq as Seq);
+    if (this.#headTrimmed) consumerMachine.messagesRemovedBelow(store.firstSeq as Seq);
     if (last < first) return;
     store.announceLive(first, (runFirst, runLast) => {
-      extension.messagesStored(runFirst as Seq, runLast as Seq);
+      consumerMachine.messagesStored(runFirst as Seq, runLast as Seq);
     });
   }
 

@@ -2,8 +2,8 @@
  * Owns the layout of a stream's log entries.
  *
  * Every body starts with `u8 kind | u8 level | f64 timestampUs`, big-endian. What follows depends on the kind:
- * batch (1): `u32 count`, then `count` messages in stored form; operation (2): JSON; extension operation (3) and
- * extension progress (4): defined by the extension; atomic batch (5): like a batch; placed batch (6): see
+ * batch (1): `u32 count`, then `count` messages in stored form; operation (2): JSON; consumer machine operation (3) and
+ * consumer machine progress (4): defined by the consumer machine; atomic batch (5): like a batch; placed batch (6): see
  * placed-batch.ts; produced batch (7): see produced-batch.ts; prefix batch (8): like a batch; placed batch whose
  * message ids are remembered (9): like a placed batch.
  */
@@ -13,8 +13,8 @@ import { APPLY_LEVEL, FIRST_LEVEL } from '../apply-level.ts';
 
 export const ENTRY_BATCH = 1;
 export const ENTRY_OPERATION = 2;
-export const ENTRY_EXTENSION_OPERATION = 3;
-export const ENTRY_EXTENSION_PROGRESS = 4;
+export const ENTRY_CONSUMER_OPERATION = 3;
+export const ENTRY_CONSUMER_PROGRESS = 4;
 /** Either all messages of the batch are stored, or none. */
 export const ENTRY_ATOMIC_BATCH = 5;
 export const ENTRY_PLACED_BATCH = 6;
@@ -83,10 +83,10 @@ export function entryKind(body: Buffer): StreamEntryKind | undefined {
       return body.length < BATCH_HEADER_BYTES ? undefined : ENTRY_PRODUCED_BATCH;
     case ENTRY_OPERATION:
       return ENTRY_OPERATION;
-    case ENTRY_EXTENSION_OPERATION:
-      return ENTRY_EXTENSION_OPERATION;
-    case ENTRY_EXTENSION_PROGRESS:
-      return ENTRY_EXTENSION_PROGRESS;
+    case ENTRY_CONSUMER_OPERATION:
+      return ENTRY_CONSUMER_OPERATION;
+    case ENTRY_CONSUMER_PROGRESS:
+      return ENTRY_CONSUMER_PROGRESS;
     case undefined:
     default:
       return undefined;

@@ -6,7 +6,7 @@ import { LimitSweep } from '../removal/limit-sweep.ts';
 import { Purger } from '../removal/purge.ts';
 import type { PurgeStep } from '../removal/purge-step.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
-import type { OperationResult, StreamConfig, StreamExtension, StreamOperation } from '../types.ts';
+import type { OperationResult, StreamConfig, ConsumerMachine, StreamOperation } from '../types.ts';
 
 /** Removes every message below `below`, because all are older than `max_age`. Proposed by the stream's leader. */
 export interface ExpireOperation {
@@ -36,20 +36,20 @@ type DeleteMessage = Extract<StreamOperation, { readonly op: 'deleteMessage' }>;
 export class OperationApplier {
   readonly #state: ReplicatedState;
   readonly #sweep: LimitSweep;
-  readonly #extension: () => StreamExtension;
+  readonly #consumerMachine: () => ConsumerMachine;
   readonly #configChanged: (config: StreamConfig) => void;
   readonly #purger: Purger;
 
   constructor(options: {
     readonly state: ReplicatedState;
-    readonly extension: () => StreamExtension;
+    readonly consumerMachine: () => ConsumerMachine;
     readonly configChanged: (config: StreamConfig) => void;
   }) {
     this.#state = options.state;
-    this.#sweep = new LimitSweep(options.state, options.extension);
-    this.#extension = options.extension;
+    this.#sweep = new LimitSweep(options.state, options.consumerMachine);
+    this.#consumerMachine = options.consumerMachine;
     this.#configChanged = options.configChanged;
-    this.#purger = new Purger(options.state, options.extension);
+    this.#purger = new Purger(options.state, options.consumerMachine);
   }
 
   apply(operation: LoggedOperation): OperationResult {
@@ -84,7 +84,7 @@ export class OperationApplier {
     state.startAgain();
     state.life = life;
     state.origin = origin;
-    this.#extension().startedAgain();
+    this.#consumerMachine().startedAgain();
     return before;
   }
 
@@ -94,7 +94,7 @@ export class OperationApplier {
     const before = state.config;
     state.config = config;
     state.configRevision = revision;
-    this.#extension().configChanged(config, state.entryLevel);
+    this.#consumerMachine().configChanged(config, state.entryLevel);
     this.#sweep.begin(before);
     this.#configChanged(config);
     return done(0);

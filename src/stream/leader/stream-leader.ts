@@ -34,7 +34,7 @@ import type { StreamClock } from '../stream-clock.ts';
 import type {
   OperationResult,
   StreamConfig,
-  StreamExtension,
+  ConsumerMachine,
   StreamOperation,
   StreamReader,
   Submission,
@@ -46,7 +46,7 @@ import { Upkeep } from './upkeep.ts';
 const NO_MESSAGES = Buffer.alloc(4);
 
 /** Objects that a stream's leader uses and that outlive its term. */
-export interface LeaderSurroundings {
+export interface LeaderDependencies {
   readonly createdUs: TimestampUs;
   readonly group: GroupHandle;
   readonly runtime: Runtime;
@@ -59,7 +59,7 @@ export interface LeaderSurroundings {
   readonly gate: StoreGate | undefined;
   /** Number of messages per step of a purge. */
   readonly purgeStep: number;
-  readonly extension: () => StreamExtension;
+  readonly consumerMachine: () => ConsumerMachine;
   /** Returns whether all members know the rules of an apply level. */
   readonly rulesAreKnown: (level: number) => boolean;
   /** Called before messages are proposed to an idle group. */
@@ -71,7 +71,7 @@ export class StreamLeader {
   readonly term: Term;
   readonly proposer: Proposer;
   readonly admission: StoreAdmission;
-  readonly #surroundings: LeaderSurroundings;
+  readonly #dependencies: LeaderDependencies;
   readonly #state: ReplicatedState;
   readonly #intake: PublishIntake;
   /** Computes the values of counters; undefined unless the stream was created as a counter stream. */
@@ -83,14 +83,14 @@ export class StreamLeader {
   /** Settles when the stream's identity is recorded. */
   #identified: Promise<unknown> = Promise.resolve();
 
-  constructor(term: Term, state: ReplicatedState, surroundings: LeaderSurroundings) {
-    const { group, runtime, clock, replies, read } = surroundings;
+  constructor(term: Term, state: ReplicatedState, dependencies: LeaderDependencies) {
+    const { group, runtime, clock, replies, read } = dependencies;
     this.term = term;
     this.#state = state;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     const nowUs = (): TimestampUs => clock.nowUs();
-    const level = (): number => (surroundings.rulesAreKnown(APPLY_LEVEL) ? APPLY_LEVEL : FIRST_LEVEL);
-    this.proposer = new Proposer(group, { term, nowUs, level, beforeBatch: surroundings.beforeBatch });
+    const level = (): number => (dependencies.rulesAreKnown(APPLY_LEVEL) ? APPLY_LEVEL : FIRST_LEVEL);
+    this.proposer = new Proposer(group, { term, nowUs, level, beforeBatch: dependencies.beforeBatch });
     const { proposer } = this;
     this.#counters = state.config.allowMsgCounter
       ? new CounterSink({ proposer, group, nowUs, replies, state, read })
@@ -100,21 +100,21 @@ export class StreamLeader {
       proposer: this.#sink,
       replies,
       rewritersFor: (config) => rewritersFor(config, runtime),
-      budget: surroundings.batches,
+      budget: dependencies.batches,
       runtime,
-      abandoned: surroundings.batchAbandoned,
+      abandoned: dependencies.batchAbandoned,
       config: state.config,
     });
     const take = (submission: Submission): void => {
       this.#take(submission);
     };
-    this.admission = new StoreAdmission({ gate: surroundings.gate, replies, state, proposer, take });
+    this.admission = new StoreAdmission({ gate: dependencies.gate, replies, state, proposer, take });
   }
 
   /** Call it when this leader has applied everything acknowledged by earlier ones; further calls do nothing. */
   ready(): void {
     if (this.#upkeep !== undefined) return;
-    const { group, runtime, logger, clock, read } = this.#surroundings;
+    const { group, runtime, logger, clock, read } = this.#dependencies;
     const state = this.#state;
     if (group.startedAfterMemoryLoss && state.life === '') this.#identify();
     const context: UpkeepContext = {
@@ -169,7 +169,7 @@ export class StreamLeader {
   async place(batch: Buffer): Promise<Seq> {
     this.admission.checkRoom(batch.length);
     const { mirror, duplicateWindowMs } = this.#state.config;
-    const keepsIds = mirror !== undefined && duplicateWindowMs > 0 && this.#surroundings.rulesAreKnown(LEVEL_2);
+    const keepsIds = mirror !== undefined && duplicateWindowMs > 0 && this.#dependencies.rulesAreKnown(LEVEL_2);
     const kind = keepsIds ? ENTRY_PLACED_BATCH_WITH_IDS : ENTRY_PLACED_BATCH;
     return (await this.proposer.execute(kind, batch)) as Seq;
   }
@@ -177,7 +177,7 @@ export class StreamLeader {
   /** See `StreamInstance.identity`. */
   async identity(): Promise<string> {
     await this.#identified;
-    const created = formatRfc3339(this.#surroundings.createdUs);
+    const created = formatRfc3339(this.#dependencies.createdUs);
     const { life } = this.#state;
     return shortHash(life === '' ? created : `${created} ${life}`);
   }
@@ -203,7 +203,7 @@ export class StreamLeader {
   }
 
   #newPurgeKeeper(): PurgeKeeper {
-    const { runtime, purgeStep, extension, rulesAreKnown } = this.#surroundings;
+    const { runtime, purgeStep, consumerMachine, rulesAreKnown } = this.#dependencies;
     const { store, purges } = this.#state;
     return new PurgeKeeper(
       {
@@ -211,7 +211,7 @@ export class StreamLeader {
         propose: (step) => this.#log(rulesAreKnown(LEVEL_2) ? { ...step, freesIds: true } : step),
         pause: () => yieldToEventLoop(runtime),
         messagesPerStep: purgeStep,
-        consumers: extension(),
+        consumers: consumerMachine(),
       },
       purges,
     );

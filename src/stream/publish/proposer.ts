@@ -145,7 +145,7 @@ export class Proposer {
     });
   }
 
-  /** Proposes progress of the extension. Returns false if that is impossible now. */
+  /** Proposes progress of the consumer machine. Returns false if that is impossible now. */
   proposeProgress(kind: StreamEntryKind, payload: Buffer): boolean {
     if (this.#isOver || !this.#group.canPropose) return false;
     const index = this.#propose(entryWith(kind, this.#nowUs(), payload));

@@ -5,18 +5,18 @@
  */
 import type { Seq } from '../../base/brand.ts';
 import type { ReplicatedState, Sweep } from '../replicated-state.ts';
-import type { StreamConfig, StreamExtension } from '../types.ts';
+import type { StreamConfig, ConsumerMachine } from '../types.ts';
 
 /** Most messages checked or removed per step: a few milliseconds of work. */
 const SEQS_PER_STEP = 16_384;
 
 export class LimitSweep {
   readonly #state: ReplicatedState;
-  readonly #extension: () => StreamExtension;
+  readonly #consumerMachine: () => ConsumerMachine;
 
-  constructor(state: ReplicatedState, extension: () => StreamExtension) {
+  constructor(state: ReplicatedState, consumerMachine: () => ConsumerMachine) {
     this.#state = state;
-    this.#extension = extension;
+    this.#consumerMachine = consumerMachine;
   }
 
   /** Starts a sweep after the configuration changed from `before` to the current one. */
@@ -78,7 +78,7 @@ export class LimitSweep {
     let isWanted = known.get(id);
     if (isWanted === undefined) {
       const start = subjects.startOf(id);
-      isWanted = this.#extension().needs(subjects.segment(id), start, start + subjects.lengthOf(id));
+      isWanted = this.#consumerMachine().needs(subjects.segment(id), start, start + subjects.lengthOf(id));
       known.set(id, isWanted);
     }
     return isWanted;
@@ -95,7 +95,7 @@ export class LimitSweep {
       (config.maxMsgs > 0 && store.messages > config.maxMsgs) ||
       (config.maxBytes > 0 && store.bytes > config.maxBytes && store.messages > 0);
     while (before - store.messages < budget && isOver()) store.remove(store.firstSeq, false);
-    if (store.messages < before) this.#extension().messagesRemovedBelow(store.firstSeq as Seq);
+    if (store.messages < before) this.#consumerMachine().messagesRemovedBelow(store.firstSeq as Seq);
     return !isOver();
   }
 }

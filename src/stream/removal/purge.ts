@@ -12,7 +12,7 @@ import type { ReplicatedState } from '../replicated-state.ts';
 import { collectMatching, type YieldTurn } from '../store/store-queries.ts';
 import { canMatch, requestedFilter, subjectFilter } from '../store/subject-filter.ts';
 import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
-import type { OperationResult, StreamExtension, StreamOperation, SubjectFilter } from '../types.ts';
+import type { OperationResult, ConsumerMachine, StreamOperation, SubjectFilter } from '../types.ts';
 
 /** Number of live messages that one step covers. */
 export const MESSAGES_PER_PURGE_STEP = 16_384;
@@ -29,11 +29,11 @@ export type Purge = Extract<StreamOperation, { readonly op: 'purge' }>;
 /** Applies the steps of purges on every replica. */
 export class Purger {
   readonly #state: ReplicatedState;
-  readonly #extension: () => StreamExtension;
+  readonly #consumerMachine: () => ConsumerMachine;
 
-  constructor(state: ReplicatedState, extension: () => StreamExtension) {
+  constructor(state: ReplicatedState, consumerMachine: () => ConsumerMachine) {
     this.#state = state;
-    this.#extension = extension;
+    this.#consumerMachine = consumerMachine;
   }
 
   apply(step: PurgeStep): OperationResult {
@@ -66,11 +66,11 @@ export class Purger {
     return purged;
   }
 
-  /** Removes all messages below `below`, and notifies the extension. `purge`: whether a purge is the reason. */
+  /** Removes all messages below `below`, and notifies the consumer machine. `purge`: whether a purge is the reason. */
   removeBelow(below: number, purge: boolean): number {
     const { store } = this.#state;
     const removed = store.removeBelow(below);
-    if (removed > 0) this.#extension().messagesRemovedBelow(store.firstSeq as Seq, purge);
+    if (removed > 0) this.#consumerMachine().messagesRemovedBelow(store.firstSeq as Seq, purge);
     return removed;
   }
 }
@@ -80,7 +80,7 @@ export interface PurgeContext {
   propose(step: PurgeStep): Promise<OperationResult>;
   readonly pause: YieldTurn;
   readonly messagesPerStep: number;
-  readonly consumers: Pick<StreamExtension, 'consumerCount' | 'concernedBy'>;
+  readonly consumers: Pick<ConsumerMachine, 'consumerCount' | 'concernedBy'>;
 }
 
 /**

@@ -3,7 +3,7 @@
  * name, limit or key is wrong. An adviser finds that out, with further requests if necessary.
  */
 import type { Context } from '../context.ts';
-import { AdvisedError, apiCode, ApiError, CONSUMER_NOT_FOUND, describe, STREAM_NOT_FOUND } from '../failure.ts';
+import { AdvisedError, apiCode, ApiRefusal, CONSUMER_NOT_FOUND, describe, STREAM_NOT_FOUND } from '../failure.ts';
 import { harmlessLine } from '../output/index.ts';
 import type { Adviser, Failure } from './adviser.ts';
 import { invalidMember } from './config-members.ts';
@@ -47,7 +47,7 @@ export async function withAdvice(error: unknown, input: Failure['input'], contex
 
 /** A request for a stream is its configuration. A request for a consumer has it in `config`. */
 function configOf(error: unknown): Failure['config'] {
-  const request = error instanceof ApiError ? error.request : undefined;
+  const request = error instanceof ApiRefusal ? error.request : undefined;
   if (typeof request !== 'object' || request === null) return {};
   return { ...('config' in request && typeof request.config === 'object' ? request.config : request) };
 }

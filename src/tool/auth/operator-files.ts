@@ -15,7 +15,7 @@ export const CONFIGURATION = 'auth.conf';
 export const SYSTEM_ACCOUNT = 'SYS';
 
 /** A key pair, and the signed JWT of its operator or account. */
-export interface Identity {
+export interface SigningIdentity {
   readonly name: string;
   readonly public: string;
   readonly seed: string;
@@ -30,29 +30,29 @@ export class OperatorFiles {
   }
 
   /** @throws {ToolError} if the directory already has an operator */
-  async create(operator: Identity): Promise<void> {
+  async create(operator: SigningIdentity): Promise<void> {
     await mkdir(join(this.#directory, ACCOUNTS), { recursive: true });
     await mkdir(join(this.#directory, CREDENTIALS), { recursive: true });
     await this.#writeNew(OPERATOR, operator, `${this.#directory} has an operator already`);
   }
 
   /** @throws {ToolError} if it does not exist */
-  async operator(): Promise<Identity> {
+  async operator(): Promise<SigningIdentity> {
     return this.#read(OPERATOR, `${this.#directory} has no operator; "millrace auth init" makes one`);
   }
 
   /** @throws {ToolError} if an account of this name exists */
-  async addAccount(account: Identity): Promise<void> {
+  async addAccount(account: SigningIdentity): Promise<void> {
     await this.#writeNew(join(ACCOUNTS, `${account.name}.json`), account, `account ${account.name} exists already`);
   }
 
   /** @throws {ToolError} if it does not exist */
-  async account(name: string): Promise<Identity> {
+  async account(name: string): Promise<SigningIdentity> {
     return this.#read(join(ACCOUNTS, `${name}.json`), `there is no account ${name}`);
   }
 
   /** Sorted by name. */
-  async accounts(): Promise<readonly Identity[]> {
+  async accounts(): Promise<readonly SigningIdentity[]> {
     const files = (await readdir(join(this.#directory, ACCOUNTS))).filter((file) => file.endsWith('.json')).sort();
     return Promise.all(files.map((file) => this.account(file.slice(0, -'.json'.length))));
   }
@@ -75,7 +75,7 @@ export class OperatorFiles {
     return path;
   }
 
-  async #writeNew(file: string, identity: Identity, taken: string): Promise<void> {
+  async #writeNew(file: string, identity: SigningIdentity, taken: string): Promise<void> {
     try {
       await writeFile(join(this.#directory, file), `${JSON.stringify(identity, null, 2)}\n`, {
         ...OWNER_ONLY,
@@ -87,9 +87,9 @@ export class OperatorFiles {
     }
   }
 
-  async #read(file: string, missing: string): Promise<Identity> {
+  async #read(file: string, missing: string): Promise<SigningIdentity> {
     try {
-      return JSON.parse(await readFile(join(this.#directory, file), 'utf8')) as Identity;
+      return JSON.parse(await readFile(join(this.#directory, file), 'utf8')) as SigningIdentity;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw new ToolError(missing, { cause: error });
       throw error;

@@ -2,7 +2,7 @@
 import { command } from '../command.ts';
 import { UsageError } from '../failure.ts';
 import { argument, bytes, duration, limit, list, nameArgument, text, withDefault } from '../parameters/index.ts';
-import { OperatorFiles, SYSTEM_ACCOUNT, type Identity } from './operator-files.ts';
+import { OperatorFiles, SYSTEM_ACCOUNT, type SigningIdentity } from './operator-files.ts';
 
 const DIRECTORY = argument('DIRECTORY', 'Directory with the operator, its accounts and credentials');
 const ACCOUNT = nameArgument('ACCOUNT', 'Name of the account');
@@ -25,7 +25,7 @@ type KeyPair = ReturnType<Nkeys['createUser']>;
 
 const textOf = (seed: Uint8Array): string => new TextDecoder().decode(seed);
 
-async function pairOf({ seed }: Identity): Promise<KeyPair> {
+async function pairOf({ seed }: SigningIdentity): Promise<KeyPair> {
   const { fromSeed } = await import('@nats-io/nkeys');
   return fromSeed(new TextEncoder().encode(seed));
 }
@@ -142,7 +142,7 @@ export const ADD_USER = command({
 
 async function createCredentials(
   files: OperatorFiles,
-  account: Identity,
+  account: SigningIdentity,
   { user, expires, claims }: { readonly user: string; readonly expires: number | undefined; readonly claims: object },
 ): Promise<string> {
   const { encodeUser, fmtCreds } = await import('@nats-io/jwt');

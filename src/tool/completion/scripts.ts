@@ -2,13 +2,13 @@
  * Owns the completion scripts for shells. A script contains all commands and options, because starting the program at
  * each Tab would be slow.
  */
-import type { Place, Word } from './words.ts';
+import type { CompletionPlace, Word } from './words.ts';
 
 const PROGRAM = 'millrace';
 
 export type Shell = 'bash' | 'zsh' | 'fish';
 
-export function completionScript(shell: Shell, places: readonly Place[], common: readonly Word[]): string {
+export function completionScript(shell: Shell, places: readonly CompletionPlace[], common: readonly Word[]): string {
   switch (shell) {
     case 'bash':
       return bash(places, common);
@@ -22,7 +22,7 @@ export function completionScript(shell: Shell, places: readonly Place[], common:
 const words = (list: readonly Word[]): string => list.map(({ word }) => word).join(' ');
 
 /** Finds the longest known path among the words before the cursor, as a shell function of both bash and zsh. */
-function cases(places: readonly Place[]): string {
+function cases(places: readonly CompletionPlace[]): string {
   return places
     .map(({ path, commands, options }) => {
       return `    '${path.join(' ')}') commands='${words(commands)}' options='${words(options)}' ;;\n`;
@@ -33,7 +33,7 @@ function cases(places: readonly Place[]): string {
 const WALK = `  local path='' next word commands='' options='' found
 `;
 
-function lookUp(places: readonly Place[], common: readonly Word[]): string {
+function lookUp(places: readonly CompletionPlace[], common: readonly Word[]): string {
   return `_${PROGRAM}_words() {
   # Sets commands and options to what may follow the path $1. False: there is no such path.
   case "$1" in
@@ -44,7 +44,7 @@ ${cases(places)}    *) return 1 ;;
 `;
 }
 
-function bash(places: readonly Place[], common: readonly Word[]): string {
+function bash(places: readonly CompletionPlace[], common: readonly Word[]): string {
   return `# Completion of ${PROGRAM} in bash. Put into ~/.bashrc: source <(${PROGRAM} completion bash)
 ${lookUp(places, common)}
 _${PROGRAM}() {
@@ -67,7 +67,7 @@ complete -o default -F _${PROGRAM} ${PROGRAM}
 `;
 }
 
-function zsh(places: readonly Place[], common: readonly Word[]): string {
+function zsh(places: readonly CompletionPlace[], common: readonly Word[]): string {
   return `#compdef ${PROGRAM}
 # Completion of ${PROGRAM} in zsh. Put into ~/.zshrc, after compinit: source <(${PROGRAM} completion zsh)
 ${lookUp(places, common)}
@@ -96,7 +96,7 @@ function quoted(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
 }
 
-function fish(places: readonly Place[], common: readonly Word[]): string {
+function fish(places: readonly CompletionPlace[], common: readonly Word[]): string {
   const lines = places.flatMap(({ path, commands, options }) => {
     const at = `-n '__${PROGRAM}_at "${path.join(' ')}"'`;
     return [

@@ -1,5 +1,5 @@
 /** Owns the words that can follow each command, collected from the declarations of the commands. */
-import type { Command, CommandEntry, Group } from '../command.ts';
+import type { Command, CommandEntry, CommandGroup } from '../command.ts';
 import { COMMON_OPTIONS } from '../connection/index.ts';
 import type { Parameters } from '../parameters/index.ts';
 import { optionName } from '../parse.ts';
@@ -10,7 +10,7 @@ export interface Word {
 }
 
 /** The words that can follow `path`. */
-export interface Place {
+export interface CompletionPlace {
   readonly path: readonly string[];
   readonly commands: readonly Word[];
   readonly options: readonly Word[];
@@ -23,9 +23,11 @@ export const COMMON_WORDS = optionsOf(COMMON_OPTIONS);
 export async function places(
   commands: Readonly<Record<string, CommandEntry>>,
   aliases: Readonly<Record<string, string>>,
-): Promise<readonly Place[]> {
+): Promise<readonly CompletionPlace[]> {
   const top = Object.entries(commands).map(([word, { summary: help }]) => ({ word, help }));
-  const found: Place[] = [{ path: [], commands: [...top, { word: 'help', help: 'Show the help texts' }], options: [] }];
+  const found: CompletionPlace[] = [
+    { path: [], commands: [...top, { word: 'help', help: 'Show the help texts' }], options: [] },
+  ];
   for (const [name, { load }] of Object.entries(commands)) {
     const loaded = await load();
     const others = Object.keys(aliases).filter((alias) => aliases[alias] === name);
@@ -34,7 +36,7 @@ export async function places(
   return found;
 }
 
-function placesOf(found: Command | Group, path: readonly string[]): readonly Place[] {
+function placesOf(found: Command | CommandGroup, path: readonly string[]): readonly CompletionPlace[] {
   if (found.kind === 'command') return [{ path, commands: [], options: optionsOf(found.parameters) }];
   const commands = Object.entries(found.commands).map(([word, { summary: help }]) => ({ word, help }));
   const options = found.alone === undefined ? [] : optionsOf(found.alone.parameters);

@@ -3,7 +3,7 @@
  * the answers. Here an answer stays as the server sent it, so that --json can print it.
  */
 import type { NatsConnection } from '@nats-io/transport-node';
-import { ApiError, describe, isNoResponders, ToolError } from '../failure.ts';
+import { ApiRefusal, describe, isNoResponders, ToolError } from '../failure.ts';
 
 interface Answer {
   readonly error?: { readonly code: number; readonly err_code: number; readonly description: string };
@@ -86,6 +86,6 @@ export class ApiClient {
 /** `request`: the body that was answered. @throws {ApiError} if the answer is an error */
 export function parseAnswer(text: string, request?: unknown): object {
   const answer = JSON.parse(text) as Answer;
-  if (answer.error !== undefined) throw new ApiError(answer.error.description, answer.error.err_code, request);
+  if (answer.error !== undefined) throw new ApiRefusal(answer.error.description, answer.error.err_code, request);
   return answer;
 }

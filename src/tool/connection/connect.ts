@@ -11,7 +11,7 @@ import { decodeText } from '../../base/text-encoding.ts';
 import { describe, ToolError } from '../failure.ts';
 import type { ConnectionSettings } from './settings.ts';
 
-export interface ConnectOptions {
+export interface ConnectionChoices {
   /** Reconnects without limit, for commands that run until Ctrl-C. */
   readonly lasting: boolean;
   /** Called with errors that belong to no request, such as missing permissions. */
@@ -19,7 +19,10 @@ export interface ConnectOptions {
 }
 
 /** @throws {ToolError} */
-export async function openConnection(settings: ConnectionSettings, options: ConnectOptions): Promise<NatsConnection> {
+export async function openConnection(
+  settings: ConnectionSettings,
+  options: ConnectionChoices,
+): Promise<NatsConnection> {
   const wanted = await libraryOptions(settings, options);
   let connection: NatsConnection;
   try {
@@ -42,7 +45,7 @@ function unwrap(error: unknown): unknown {
 
 async function libraryOptions(
   settings: ConnectionSettings,
-  { lasting }: ConnectOptions,
+  { lasting }: ConnectionChoices,
 ): Promise<NodeConnectionOptions> {
   const options: NodeConnectionOptions = {
     servers: [...settings.servers],

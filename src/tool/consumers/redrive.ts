@@ -3,7 +3,7 @@ import type { ConsumerInfo, JetStreamClient, StreamInfo } from '@nats-io/jetstre
 import { fromByteString } from '../../base/byte-string.ts';
 import { DEAD_REASON, DEAD_SEQUENCE } from '../../base/dead-letter-headers.ts';
 import { isSubjectSubset } from '../../base/subjects.ts';
-import { RedriveError, Redriver, type DeadLetter, type RedriveClient } from '../../redrive/index.ts';
+import { RedriveError, Redriver, type StoredDeadLetter, type RedriveClient } from '../../redrive/index.ts';
 import { command } from '../command.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { describe, ToolError, UsageError } from '../failure.ts';
@@ -64,7 +64,7 @@ export const REDRIVE = command({
 });
 
 /** Returns the test whether the options choose a dead letter. @throws {UsageError} */
-function chooser(input: RedriveInput): (letter: DeadLetter) => boolean {
+function chooser(input: RedriveInput): (letter: StoredDeadLetter) => boolean {
   const { stream, consumer, subject = '>', sequence, reason, since } = input;
   checkSubject(subject);
   const malformed = sequence?.find((seq) => !/^[1-9]\d*$/.test(seq));

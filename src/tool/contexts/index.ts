@@ -10,8 +10,8 @@ import { flag, nameArgument, optional, text } from '../parameters/index.ts';
 
 const NAME = nameArgument('NAME', 'Name of the context');
 
-function contextsOf({ surroundings }: Context): SavedContexts {
-  return new SavedContexts(surroundings.env);
+function contextsOf({ io }: Context): SavedContexts {
+  return new SavedContexts(io.env);
 }
 
 const SAVE = command({
@@ -149,8 +149,8 @@ const EDIT = command({
   },
 });
 
-async function editFile(path: string, { surroundings }: Context): Promise<void> {
-  const { env, stdin, stdout } = surroundings;
+async function editFile(path: string, { io }: Context): Promise<void> {
+  const { env, stdin, stdout } = io;
   const editor = env['VISUAL'] ?? env['EDITOR'];
   if (!stdin.isTTY || !stdout.isTTY) throw new UsageError('nothing to change: give options, or call it on a terminal');
   if (editor === undefined) throw new ToolError(`neither $VISUAL nor $EDITOR is set; the settings are in ${path}`);

@@ -5,12 +5,12 @@
 import type { StreamInfo, StreamState } from '@nats-io/jetstream';
 import { ArchiveError, type ArchivedMessage } from '../../archive/index.ts';
 import type { ApiClient } from '../connection/index.ts';
-import { ApiError, apiCode, ToolError } from '../failure.ts';
+import { ApiRefusal, apiCode, ToolError } from '../failure.ts';
 import {
   archivedMessages,
   encodeArchive,
   withoutOrigin,
-  type ArchivedConsumer,
+  type BackupConsumer,
   type Messages,
 } from '../streams/archives.ts';
 import { streamInfo } from '../streams/configure.ts';
@@ -138,7 +138,7 @@ export async function load(
   { name }: Pick<Move, 'name'>,
   content: {
     readonly state: StreamState;
-    readonly consumers: readonly ArchivedConsumer[];
+    readonly consumers: readonly BackupConsumer[];
     readonly messages: Messages;
   },
 ): Promise<StreamInfo> {
@@ -156,7 +156,7 @@ export async function load(
     }
     if (code === NAME_IN_USE)
       throw new ToolError(`${name} is open here already: another import has finished it`, { cause: error });
-    throw error instanceof ApiError ? new ToolError(`${name}: ${error.message}`, { cause: error }) : error;
+    throw error instanceof ApiRefusal ? new ToolError(`${name}: ${error.message}`, { cause: error }) : error;
   }
 }
 

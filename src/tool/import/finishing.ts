@@ -7,7 +7,7 @@
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { Context } from '../context.ts';
 import { apiCode, describe, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
-import { archivedMessages, encodeArchive, withoutOrigin, type ArchivedConsumer } from '../streams/archives.ts';
+import { archivedMessages, encodeArchive, withoutOrigin, type BackupConsumer } from '../streams/archives.ts';
 import { unacknowledged } from '../streams/close.ts';
 import {
   awaitAcks,
@@ -55,7 +55,7 @@ export class Finish {
   readonly #copies: readonly MirrorCopy[];
   readonly #wholes: readonly Move[];
   readonly #pauses = new Map<string, Readonly<Record<string, string>>>();
-  readonly #consumers = new Map<string, readonly ArchivedConsumer[]>();
+  readonly #consumers = new Map<string, readonly BackupConsumer[]>();
   readonly #compared = new Map<string, number>();
   /** Names of streams that are open on the target. */
   readonly #opened = new Set<string>();

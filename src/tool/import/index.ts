@@ -83,7 +83,7 @@ export const IMPORT = command({
       await importFolder(from, input, context);
       return;
     }
-    const settings = sourceSettings(from, input, context.options, context.surroundings.env);
+    const settings = sourceSettings(from, input, context.options, context.io.env);
     const connection = await context.openTo(settings, follow);
     try {
       const to = await context.connect({ lasting: follow });
@@ -163,7 +163,7 @@ async function follow(copies: readonly MirrorCopy[], sides: Sides, context: Cont
   const signal = context.untilInterrupted();
   const wish = { isSwitch: false };
   let wake = (): void => undefined;
-  const { stdin } = context.surroundings;
+  const { stdin } = context.io;
   const enter = (): void => {
     wish.isSwitch = true;
     wake();

@@ -7,7 +7,7 @@ import type { ApiClient } from '../connection/index.ts';
 import { apiCode, MESSAGE_NOT_FOUND, ToolError } from '../failure.ts';
 import { isClosed } from '../streams/closed-stream.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
-import type { StoredMessage } from '../streams/stored-message.ts';
+import type { MessageGetAnswer } from '../streams/stored-message.ts';
 import { formatBytes } from '../units.ts';
 import { copyOrigin, finalConfig, isCopied, isLinkable, mustComeWhole } from './configurations.ts';
 import { microseconds } from './single-messages.ts';
@@ -121,7 +121,7 @@ export async function hasCome(
 
 async function timeOf(api: ApiClient, stream: string, seq: number): Promise<number | undefined> {
   try {
-    const { message } = await api.request<StoredMessage>(`STREAM.MSG.GET.${stream}`, { seq });
+    const { message } = await api.request<MessageGetAnswer>(`STREAM.MSG.GET.${stream}`, { seq });
     return microseconds(message.time);
   } catch (error) {
     if (apiCode(error) === MESSAGE_NOT_FOUND) return undefined;

@@ -1,7 +1,7 @@
 /** Owns the transfer of consumers with their configuration, position and unacknowledged messages. */
 import type { ConsumerInfo, StreamState } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
-import { archivedMessages, type ArchivedConsumer } from '../streams/archives.ts';
+import { archivedMessages, type BackupConsumer } from '../streams/archives.ts';
 import { consumersOf, isClients, withoutPause } from '../streams/closed-stream.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
 import { isUnreadable, load } from './copying.ts';
@@ -17,7 +17,7 @@ export async function positionsOf(
   api: ApiClient,
   name: string,
   pauses: Readonly<Record<string, string>>,
-): Promise<readonly ArchivedConsumer[]> {
+): Promise<readonly BackupConsumer[]> {
   const infos = (await consumersOf(api, name)).filter((info) => isClients(info) && !isOrdered(info));
   if (infos.length === 0) return [];
   const archived = (await archivedConsumers(api, name)) ?? infos.map(archivedFrom);
@@ -33,8 +33,8 @@ function isOrdered({ config }: ConsumerInfo): boolean {
 }
 
 /** Undefined if the server's snapshots have another format. */
-async function archivedConsumers(api: ApiClient, name: string): Promise<readonly ArchivedConsumer[] | undefined> {
-  const consumers: ArchivedConsumer[] = [];
+async function archivedConsumers(api: ApiClient, name: string): Promise<readonly BackupConsumer[] | undefined> {
+  const consumers: BackupConsumer[] = [];
   const { chunks } = await openSnapshot(api, name, { consumers: true, windowBytes: WINDOW_BYTES });
   const messages = archivedMessages(chunks, `the snapshot of ${name}`, consumers);
   try {
@@ -55,7 +55,7 @@ function archivedFrom({
   ack_floor: floor,
   delivered,
   num_ack_pending: pending,
-}: ConsumerInfo): ArchivedConsumer {
+}: ConsumerInfo): BackupConsumer {
   const position = ({ consumer_seq, stream_seq }: ConsumerInfo['delivered']): object => ({ consumer_seq, stream_seq });
   const state = {
     delivered: position(pending > 0 ? floor : delivered),
@@ -74,7 +74,7 @@ function adapted(json: object): object {
 export async function setPositions(
   { to }: Sides,
   move: Pick<Move, 'name'>,
-  consumers: readonly ArchivedConsumer[],
+  consumers: readonly BackupConsumer[],
 ): Promise<void> {
   if (consumers.length === 0) return;
   const wanted = new Set(consumers.map(({ name }) => name));
@@ -89,11 +89,7 @@ interface Progress {
 }
 
 /** Drops unacknowledged messages that were removed from the stream after the position was read. */
-async function withoutMissing(
-  to: ApiClient,
-  stream: string,
-  { name, json }: ArchivedConsumer,
-): Promise<ArchivedConsumer> {
+async function withoutMissing(to: ApiClient, stream: string, { name, json }: BackupConsumer): Promise<BackupConsumer> {
   const { state, ...rest } = json as { readonly state?: Progress };
   const found: [string, unknown][] = [];
   for (const [seq, delivery] of Object.entries(state?.pending ?? {})) {

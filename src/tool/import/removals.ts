@@ -1,7 +1,7 @@
 /** Owns deleting copied messages that the source has removed since: acknowledged, purged, deleted or expired ones. */
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
-import { ApiError } from '../failure.ts';
+import { ApiRefusal } from '../failure.ts';
 import { streamInfo } from '../streams/configure.ts';
 import type { Sides } from './moves.ts';
 
@@ -35,6 +35,6 @@ async function remove(api: ApiClient, name: string, seq: number): Promise<void> 
   try {
     await api.request(`STREAM.MSG.DELETE.${name}`, { seq, no_erase: true });
   } catch (error) {
-    if (!(error instanceof ApiError)) throw error;
+    if (!(error instanceof ApiRefusal)) throw error;
   }
 }

@@ -3,7 +3,7 @@ import type { ArchivedMessage } from '../../archive/index.ts';
 import { messageRange, type MessageQuery } from '../../base/message-range.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { apiCode, MESSAGE_NOT_FOUND } from '../failure.ts';
-import type { StoredMessage } from '../streams/stored-message.ts';
+import type { MessageGetAnswer } from '../streams/stored-message.ts';
 
 /** Number of concurrent requests. */
 export const AT_ONCE = 256;
@@ -26,7 +26,7 @@ export async function singleMessage(
   query: MessageQuery,
 ): Promise<ArchivedMessage | undefined> {
   try {
-    const { message } = await api.request<StoredMessage>(`STREAM.MSG.GET.${stream}`, query);
+    const { message } = await api.request<MessageGetAnswer>(`STREAM.MSG.GET.${stream}`, query);
     return {
       seq: message.seq,
       timestampUs: microseconds(message.time),

@@ -8,7 +8,7 @@ import { checkSubject } from '../parameters/index.ts';
 import { fill, type TemplateValues } from './template.ts';
 
 /** Subject, content and headers of all messages of a command, before placeholders are replaced. */
-export interface MessageSource {
+export interface BodySource {
   readonly subject: string;
   readonly body: string | Uint8Array;
   readonly headers: readonly (readonly [string, string])[];
@@ -41,7 +41,7 @@ export async function readBody(
     return readFile(file);
   }
   if (body !== undefined && body !== '-') return body;
-  const { stdin } = context.surroundings;
+  const { stdin } = context.io;
   if (stdin.isTTY && body === undefined) throw new UsageError('BODY is missing; "-" reads it from the terminal');
   const chunks: Uint8Array[] = [];
   for await (const chunk of stdin) chunks.push(chunk as Uint8Array);
@@ -55,7 +55,7 @@ const BYTE_ORDER_MARK = Buffer.from('\uFEFF');
 /** Yields the lines of stdin as bytes, without line ends, and without the byte order mark that some editors write. */
 export async function* stdinLines(context: Context): AsyncGenerator<Uint8Array> {
   let isFirst = true;
-  for await (const line of splitLines(context.surroundings.stdin)) {
+  for await (const line of splitLines(context.io.stdin)) {
     const isMarked = isFirst && BYTE_ORDER_MARK.equals(line.subarray(0, BYTE_ORDER_MARK.length));
     isFirst = false;
     yield isMarked ? line.subarray(BYTE_ORDER_MARK.length) : line;
@@ -81,7 +81,7 @@ function withoutReturn(line: Buffer): Buffer {
 }
 
 /** @throws {UsageError} if it is not a valid subject for publishing */
-export function fillSubject({ subject, templates }: MessageSource, values: TemplateValues): string {
+export function fillSubject({ subject, templates }: BodySource, values: TemplateValues): string {
   const filled = templates === 'nowhere' ? subject : fill(subject, values);
   checkSubject(filled);
   if (/(^|\.)[*>](\.|$)/.test(filled))
@@ -89,7 +89,7 @@ export function fillSubject({ subject, templates }: MessageSource, values: Templ
   return filled;
 }
 
-export function fillBody({ body, templates }: MessageSource, values: TemplateValues): string | Uint8Array {
+export function fillBody({ body, templates }: BodySource, values: TemplateValues): string | Uint8Array {
   if (typeof body === 'string') return templates === 'nowhere' ? body : fill(body, values);
   const text = templates === 'everywhere' ? asText(body) : undefined;
   return text === undefined ? body : fill(text, values);
@@ -97,7 +97,7 @@ export function fillBody({ body, templates }: MessageSource, values: TemplateVal
 
 /** Undefined: there are no headers. */
 export async function fillHeaders(
-  { headers: pairs, templates }: MessageSource,
+  { headers: pairs, templates }: BodySource,
   values: TemplateValues,
 ): Promise<MsgHdrs | undefined> {
   if (pairs.length === 0) return undefined;

@@ -6,14 +6,14 @@ import type { MsgHdrs, NatsConnection, Payload } from '@nats-io/transport-node';
 import { parseAnswer } from '../connection/index.ts';
 import { isNoResponders, ToolError } from '../failure.ts';
 
-export interface Outgoing {
+export interface MessageToPublish {
   readonly subject: string;
   readonly body: Payload;
   readonly headers: MsgHdrs | undefined;
 }
 
 export interface Publishing {
-  publish(message: Outgoing): Promise<void>;
+  publish(message: MessageToPublish): Promise<void>;
   /** Called after the last message. */
   finish(): Promise<void>;
 }
@@ -31,7 +31,7 @@ export class PlainPublishing implements Publishing {
     this.#options = reply === undefined ? {} : { reply };
   }
 
-  async publish({ subject, body, headers }: Outgoing): Promise<void> {
+  async publish({ subject, body, headers }: MessageToPublish): Promise<void> {
     this.#connection.publish(subject, body, { ...this.#options, ...(headers !== undefined && { headers }) });
     this.#count += 1;
     if (this.#count % FLUSH_EVERY === 0) await this.#connection.flush();
@@ -73,7 +73,7 @@ export class StoredPublishing implements Publishing {
     this.#mostInFlight = mostInFlight;
   }
 
-  async publish(message: Outgoing): Promise<void> {
+  async publish(message: MessageToPublish): Promise<void> {
     if (this.#refusal !== undefined) throw this.#refusal.error;
     this.#last = this.#settle(ask(this.#options, message), this.#last);
     this.#last.catch((error: unknown) => {
@@ -104,14 +104,14 @@ export class StoredPublishing implements Publishing {
 export class BatchPublishing implements Publishing {
   readonly #options: StoringOptions;
   readonly #id = randomBytes(12).toString('hex');
-  #held: Outgoing | undefined;
+  #held: MessageToPublish | undefined;
   #count = 0;
 
   constructor(options: StoringOptions) {
     this.#options = options;
   }
 
-  async publish(message: Outgoing): Promise<void> {
+  async publish(message: MessageToPublish): Promise<void> {
     const held = this.#held;
     this.#held = message;
     if (held === undefined) return;
@@ -128,7 +128,11 @@ export class BatchPublishing implements Publishing {
     await this.#options.stored((await ask(this.#options, last)) as PubAck);
   }
 
-  async #member({ subject, body, headers }: Outgoing): Promise<Outgoing & { readonly headers: MsgHdrs }> {
+  async #member({
+    subject,
+    body,
+    headers,
+  }: MessageToPublish): Promise<MessageToPublish & { readonly headers: MsgHdrs }> {
     const transport = await import('@nats-io/transport-node');
     const marked = headers ?? transport.headers();
     this.#count += 1;
@@ -139,7 +143,10 @@ export class BatchPublishing implements Publishing {
 }
 
 /** Within a batch, the server answers with an empty message. @throws {ApiError} if the answer is an error */
-async function ask({ connection, timeoutMs }: StoringOptions, { subject, body, headers }: Outgoing): Promise<object> {
+async function ask(
+  { connection, timeoutMs }: StoringOptions,
+  { subject, body, headers }: MessageToPublish,
+): Promise<object> {
   const options = { timeout: timeoutMs, ...(headers !== undefined && { headers }) };
   const answer = await connection.request(subject, body, options).catch((error: unknown) => {
     if (isNoResponders(error)) throw new ToolError(`no stream stores ${subject}`, { cause: error });

@@ -29,7 +29,7 @@ export const RECEIVING_OPTIONS = {
 type ReceivingInput = Input<typeof RECEIVING_OPTIONS>;
 
 /** Takes the messages of all subscriptions together, and numbers them in the order of their arrival. */
-export class Receiver {
+export class MessageReceiver {
   readonly #input: ReceivingInput;
   readonly #printMessage: PrintMessage;
   readonly #context: Context;

@@ -18,7 +18,7 @@ import {
   withDefault,
   subjectArgument,
 } from '../parameters/index.ts';
-import { fillBody, fillHeaders, templatesOf, type MessageSource } from './body.ts';
+import { fillBody, fillHeaders, templatesOf, type BodySource } from './body.ts';
 import { stopAfter } from './stop-after.ts';
 import { TEMPLATE_HELP } from './template.ts';
 
@@ -100,7 +100,7 @@ interface AnswerInput {
 type Answerer = (request: Msg, count: number) => Promise<string | Uint8Array | undefined>;
 
 /** @throws {UsageError} when --command can't be understood. */
-function answerer({ body, command: line }: AnswerInput, source: MessageSource, context: Context): Answerer {
+function answerer({ body, command: line }: AnswerInput, source: BodySource, context: Context): Answerer {
   if (line !== undefined) {
     const program = new ExternalCommand(line, 'Request|\\d+');
     return (request) => programAnswer(program, request, context);

@@ -16,7 +16,7 @@ import {
   toggle,
   withDefault,
 } from '../parameters/index.ts';
-import { fillBody, fillHeaders, fillSubject, readBody, templatesOf, type MessageSource } from './body.ts';
+import { fillBody, fillHeaders, fillSubject, readBody, templatesOf, type BodySource } from './body.ts';
 import { TEMPLATE_HELP } from './template.ts';
 
 export const REQ = command({
@@ -80,7 +80,7 @@ function expectedAnswers({ replies, replyTimeout, waitForEmpty }: AnswersInput):
 }
 
 interface Question {
-  readonly source: MessageSource;
+  readonly source: BodySource;
   readonly count: number;
   readonly answers: ExpectedAnswers;
   readonly print: PrintMessage;

@@ -7,7 +7,7 @@ import { MESSAGE_FORM, printerOf, type PrintMessage } from '../message-form.ts';
 import { checkSubject, flag, manyArguments, text, type Input } from '../parameters/index.ts';
 import { Exchanges } from './exchanges.ts';
 import { drawRates } from './rates.ts';
-import { Receiver, RECEIVING_OPTIONS } from './receiver.ts';
+import { MessageReceiver, RECEIVING_OPTIONS } from './receiver.ts';
 import { readsStream, readStream, REPLAY_OPTIONS } from './replay.ts';
 
 const PARAMETERS = {
@@ -56,7 +56,7 @@ async function listen(input: SubInput, print: PrintMessage, context: Context): P
   await connection.flush();
   context.note(`Listening on ${subjects.join(', ')}`);
   onInterruption(signal, listening.stop);
-  const receiver = new Receiver(input, input.graph ? drawn : print, context, listening.stop);
+  const receiver = new MessageReceiver(input, input.graph ? drawn : print, context, listening.stop);
   const ended = new AbortController();
   const drawing = input.graph ? drawRates(receiver, context, AbortSignal.any([signal, ended.signal])) : undefined;
   await listening.deliver(receiver);
@@ -72,7 +72,7 @@ const drawn: PrintMessage = () => Promise.resolve();
 
 interface Listening {
   /** Resolves when `stop` was called and all messages until then are taken, or the receiver wants no more. */
-  deliver(receiver: Receiver): Promise<void>;
+  deliver(receiver: MessageReceiver): Promise<void>;
   readonly stop: () => void;
 }
 

@@ -43,7 +43,7 @@ export const PUT = command({
     if (name === undefined) throw new UsageError('--name is missing');
     const store = await openStore(context, input.bucket);
     const size = input.file === '-' ? undefined : (await stat(input.file)).size;
-    const source = input.file === '-' ? context.surroundings.stdin : createReadStream(input.file);
+    const source = input.file === '-' ? context.io.stdin : createReadStream(input.file);
     const meta: ObjectStoreMeta = { name };
     if (input.description !== undefined) meta.description = input.description;
     if (input.chunkSize !== undefined) meta.options = { max_chunk_size: input.chunkSize };
@@ -94,7 +94,7 @@ export const GET = command({
         progress.add(length);
       });
       await pipeline(Readable.fromWeb(data), counted, target, {
-        end: target !== context.surroundings.stdout,
+        end: target !== context.io.stdout,
       });
       progress.end();
       const failure = await error;
@@ -102,7 +102,7 @@ export const GET = command({
       if (failure instanceof Error) throw failure;
     };
     if (output === '-') {
-      await read(context.surroundings.stdout);
+      await read(context.io.stdout);
       return;
     }
     const path = output ?? basename(name);

@@ -1,6 +1,6 @@
 /** Owns writing results to stdout: as text for users, or with --json as JSON. */
 import { once } from 'node:events';
-import { facts, table, type Column, type Section } from './table.ts';
+import { facts, table, type Column, type TableSection } from './table.ts';
 import type { Style } from './style.ts';
 import { harmlessLine } from './width.ts';
 
@@ -83,7 +83,7 @@ export class Output {
     return isTTY === true && columns !== undefined && columns > 0 ? columns : Infinity;
   }
 
-  facts(sections: readonly Section[]): string {
+  facts(sections: readonly TableSection[]): string {
     return facts(sections, this.style);
   }
 }

@@ -59,13 +59,13 @@ function pad(text: string, width: number, align: 'right' | undefined): string {
 /** A name with its value. Undefined: the fact is left out. */
 export type Fact = readonly [name: string, value: string | undefined];
 
-export interface Section {
+export interface TableSection {
   readonly title: string;
   readonly facts: readonly Fact[];
 }
 
 /** Formats sections of `name: value` lines with aligned values. Sections without facts are left out. */
-export function facts(sections: readonly Section[], style: Style): string {
+export function facts(sections: readonly TableSection[], style: Style): string {
   const filled = sections
     .map(({ title, facts }) => ({ title, facts: facts.filter(([, value]) => value !== undefined) }))
     .filter((section) => section.facts.length > 0);

@@ -6,7 +6,7 @@ const PING = '$SYS.REQ.SERVER.PING';
 export const NO_SERVER_ANSWERS =
   'no server answers: this needs a user of the system account; name one with --user and --password, or --creds';
 
-export interface ServerIdentity {
+export interface AnsweringServer {
   readonly name: string;
   readonly id: string;
   readonly host: string;
@@ -22,7 +22,7 @@ export interface Traffic {
 }
 
 export interface Statistics {
-  readonly server: ServerIdentity;
+  readonly server: AnsweringServer;
   readonly statsz: {
     readonly start: string;
     readonly mem: number;
@@ -38,12 +38,12 @@ export interface Statistics {
 }
 
 export interface ServerAnswer<T> {
-  readonly server: ServerIdentity;
+  readonly server: AnsweringServer;
   readonly data: T;
 }
 
 interface RawAnswer<T> {
-  readonly server: ServerIdentity;
+  readonly server: AnsweringServer;
   readonly data?: T;
   readonly error?: { readonly code: number; readonly description: string };
 }
@@ -88,7 +88,7 @@ export async function documentsOf<T>(
 /** Requests the document of one server, given by its identity. */
 export async function documentOf<T>(
   context: Context,
-  server: ServerIdentity,
+  server: AnsweringServer,
   document: string,
   options: object = {},
   timeout = context.settings.timeoutMs,
@@ -149,6 +149,6 @@ async function ask<T>(
 
 const NO_RESPONDERS = 503;
 
-function sorted<T extends { readonly server: ServerIdentity }>(answers: readonly T[]): T[] {
+function sorted<T extends { readonly server: AnsweringServer }>(answers: readonly T[]): T[] {
   return [...answers].sort((a, b) => (a.server.name < b.server.name ? -1 : 1));
 }

@@ -18,7 +18,7 @@ const MOST_MESSAGE_BYTES = 64 * 1024 * 1024;
 /** Size of a compressed block. */
 const BLOCK_BYTES = 128 * 1024;
 
-export interface ArchivedConsumer {
+export interface BackupConsumer {
   readonly name: string;
   readonly json: object;
 }
@@ -32,7 +32,7 @@ export type Messages = AsyncIterable<readonly ArchivedMessage[]>;
 export async function* archivedMessages(
   chunks: AsyncIterable<Uint8Array>,
   name: string,
-  consumers: ArchivedConsumer[] = [],
+  consumers: BackupConsumer[] = [],
 ): AsyncGenerator<readonly ArchivedMessage[]> {
   let found: ArchivedMessage[] = [];
   const reader = new ArchiveReader(
@@ -64,7 +64,7 @@ export async function* archivedMessages(
 
 export interface ArchiveContent {
   readonly state: StreamState;
-  readonly consumers: readonly ArchivedConsumer[];
+  readonly consumers: readonly BackupConsumer[];
   readonly messages: Messages;
 }
 

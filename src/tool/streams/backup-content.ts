@@ -3,7 +3,7 @@
  * into one archive. Loaded when a backup is verified, has several parts, or is not restored unchanged.
  */
 import type { ArchivedMessage } from '../../archive/index.ts';
-import { archivedMessages, encodeArchive, withoutOrigin, type ArchivedConsumer } from './archives.ts';
+import { archivedMessages, encodeArchive, withoutOrigin, type BackupConsumer } from './archives.ts';
 import { readPart, type Backup, type BackupPart } from './backup-files.ts';
 import { openConfig } from './closed-stream.ts';
 
@@ -17,7 +17,7 @@ export async function checkBackup(directory: string, backup: Backup): Promise<nu
 function messagesOf(
   directory: string,
   part: BackupPart,
-  consumers?: ArchivedConsumer[],
+  consumers?: BackupConsumer[],
 ): AsyncGenerator<readonly ArchivedMessage[]> {
   return archivedMessages(readPart(directory, part), part.file, consumers);
 }
@@ -52,7 +52,7 @@ export function hasSources({ parts }: Backup): boolean {
 /** Yields one archive with the content of all parts, in the form that servers restore. */
 export async function* joinParts(directory: string, backup: Backup): AsyncGenerator<Buffer> {
   const newest = backup.parts.at(-1)!;
-  const consumers: ArchivedConsumer[] = [];
+  const consumers: BackupConsumer[] = [];
   // The archive starts with the consumers.
   const reading = messagesOf(directory, newest, consumers);
   await reading.next();

@@ -19,7 +19,7 @@ export interface Snapshot {
   readonly state: StreamState;
 }
 
-export interface SnapshotRequest {
+export interface BackupRequest {
   readonly consumers: boolean;
   /** Whether the server verifies all messages first. */
   readonly check?: boolean;
@@ -33,7 +33,7 @@ export interface SnapshotRequest {
 export async function openSnapshot(
   api: ApiClient,
   stream: string,
-  { consumers, check = false, startSeq = 0, windowBytes = WINDOW_BYTES }: SnapshotRequest,
+  { consumers, check = false, startSeq = 0, windowBytes = WINDOW_BYTES }: BackupRequest,
 ): Promise<{ readonly snapshot: Snapshot; readonly chunks: AsyncGenerator<Uint8Array> }> {
   const { createInbox } = await import('@nats-io/transport-node');
   const inbox = createInbox(api.inboxPrefix);

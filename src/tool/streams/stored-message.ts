@@ -7,7 +7,7 @@ import { flag, numberArgument, optional, text, time, toggle } from '../parameter
 import { FORCE, NAME } from './configure.ts';
 
 /** A message in the API's form. */
-export interface StoredMessage {
+export interface MessageGetAnswer {
   readonly message: {
     readonly subject: string;
     readonly seq: number;
@@ -35,7 +35,7 @@ export const GET = command({
   run: async (input, context) => {
     const print = printerOf(input, context, 1);
     const api = await context.api();
-    const answer = await api.request<StoredMessage>(`STREAM.MSG.GET.${input.stream}`, query(input));
+    const answer = await api.request<MessageGetAnswer>(`STREAM.MSG.GET.${input.stream}`, query(input));
     if (context.output.json) {
       await context.output.document(answer, String);
       return;
@@ -64,7 +64,7 @@ function query({ seq, last, lastFor, subject, since }: Selection): object {
   return { seq };
 }
 
-export async function shownMessage(stream: string, { message }: StoredMessage): Promise<ShownMessage> {
+export async function shownMessage(stream: string, { message }: MessageGetAnswer): Promise<ShownMessage> {
   const { MsgHdrsImpl } = await import('@nats-io/transport-node');
   const headers = message.hdrs === undefined ? undefined : MsgHdrsImpl.decode(Buffer.from(message.hdrs, 'base64'));
   return {

@@ -6,7 +6,7 @@ import { apiCode, MESSAGE_NOT_FOUND, UsageError } from '../failure.ts';
 import { MESSAGE_FORM, printerOf } from '../message-form.ts';
 import { count, numberArgument, optional, text, time } from '../parameters/index.ts';
 import { NAME, streamInfo } from './configure.ts';
-import { shownMessage, type StoredMessage } from './stored-message.ts';
+import { shownMessage, type MessageGetAnswer } from './stored-message.ts';
 
 const PAGE = 10;
 
@@ -53,9 +53,9 @@ async function next(
   api: ApiClient,
   stream: string,
   query: Query & { readonly next_by_subj: string },
-): Promise<StoredMessage | undefined> {
+): Promise<MessageGetAnswer | undefined> {
   try {
-    return await api.request<StoredMessage>(`STREAM.MSG.GET.${stream}`, query);
+    return await api.request<MessageGetAnswer>(`STREAM.MSG.GET.${stream}`, query);
   } catch (error) {
     if (apiCode(error) === MESSAGE_NOT_FOUND) return undefined;
     throw error;
@@ -64,7 +64,7 @@ async function next(
 
 /** Asks for the next page. False without a terminal. */
 async function wantsMore(context: Context): Promise<boolean> {
-  if (!context.surroundings.stdout.isTTY) return false;
+  if (!context.io.stdout.isTTY) return false;
   const answer = await context.ask('Next page? [Enter, or q] ');
   return answer !== undefined && !/^[qn]/i.test(answer);
 }

@@ -3,7 +3,7 @@ import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import type { Column } from '../output/index.ts';
 import { choice, integer, nameArgument, optional, withDefault } from '../parameters/index.ts';
-import { documentOf, serverNamed, serverStatistics, type ServerIdentity } from '../servers/all-servers.ts';
+import { documentOf, serverNamed, serverStatistics, type AnsweringServer } from '../servers/all-servers.ts';
 import { formatBytes, formatCount } from '../units.ts';
 import { Rate, watch, WATCHING } from '../watching.ts';
 
@@ -109,7 +109,7 @@ export const TOP = command({
   },
 });
 
-async function chosenServer(name: string | undefined, context: Context): Promise<ServerIdentity> {
+async function chosenServer(name: string | undefined, context: Context): Promise<AnsweringServer> {
   const own = (await context.connect()).info!.server_id;
   return serverNamed(await serverStatistics(context), name ?? own).server;
 }

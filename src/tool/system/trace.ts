@@ -28,7 +28,7 @@ interface Step {
 }
 
 /** One server's report about the traced message. */
-export interface Trace {
+export interface TraceReport {
   readonly server: { readonly name: string };
   readonly request: { readonly header?: Readonly<Record<string, readonly string[]>> };
   /** Number of further servers that report because of this one. */
@@ -68,9 +68,12 @@ interface TracedMessage {
 }
 
 /** Resolves when all servers have reported, or after the timeout. @throws {ToolError} when none has. */
-async function collect(context: Context, { subject, body, headers, inbox }: TracedMessage): Promise<readonly Trace[]> {
+async function collect(
+  context: Context,
+  { subject, body, headers, inbox }: TracedMessage,
+): Promise<readonly TraceReport[]> {
   const connection = await context.connect();
-  const traces: Trace[] = [];
+  const traces: TraceReport[] = [];
   const reports = connection.subscribe(inbox);
   const timer = setTimeout(() => {
     reports.unsubscribe();
@@ -78,7 +81,7 @@ async function collect(context: Context, { subject, body, headers, inbox }: Trac
   connection.publish(subject, body, { headers });
   let expected = 1;
   for await (const report of reports) {
-    const trace = report.json<Trace>();
+    const trace = report.json<TraceReport>();
     traces.push(trace);
     expected += trace.hops ?? 0;
     if (traces.length >= expected) break;
@@ -93,8 +96,8 @@ async function collect(context: Context, { subject, body, headers, inbox }: Trac
  * Lists the servers in the order of the message's path, each hop below the server that it came from. Exported for its
  * tests.
  */
-export function traceText(traces: readonly Trace[], withTimes: boolean): string {
-  const hopOf = ({ request }: Trace): string => request.header?.['Nats-Trace-Hop']?.[0] ?? '';
+export function traceText(traces: readonly TraceReport[], withTimes: boolean): string {
+  const hopOf = ({ request }: TraceReport): string => request.header?.['Nats-Trace-Hop']?.[0] ?? '';
   const depthOf = (hop: string): number => (hop === '' ? 0 : hop.split('.').length);
   const ordered = [...traces].sort((a, b) => hopOf(a).localeCompare(hopOf(b), 'en', { numeric: true }));
   const lines = ordered.flatMap((trace) => {

@@ -6,14 +6,14 @@ import type { PasswordCheck } from './login-turns.ts';
 const BCRYPT_HASH = /^\$2[abxy]\$\d{2}\$/;
 
 /** `matches` is undefined if the check failed. */
-export type Verdict = (matches: boolean | undefined) => void;
+export type SecretCallback = (matches: boolean | undefined) => void;
 
 export interface Secret {
   /**
    * Checks the secret `given` by the client `claimant`. Calls `settle` once, immediately if possible. Otherwise it
    * returns a function that cancels the check.
    */
-  check(given: string, claimant: string, settle: Verdict): (() => void) | undefined;
+  check(given: string, claimant: string, settle: SecretCallback): (() => void) | undefined;
 }
 
 export function createSecret(expected: string, threads: BcryptThreads): Secret {
@@ -27,7 +27,7 @@ class PlainSecret implements Secret {
     this.#expected = Buffer.from(expected);
   }
 
-  check(given: string, _claimant: string, settle: Verdict): undefined {
+  check(given: string, _claimant: string, settle: SecretCallback): undefined {
     const bytes = Buffer.from(given);
     settle(bytes.length === this.#expected.length && timingSafeEqual(bytes, this.#expected));
   }
@@ -35,7 +35,7 @@ class PlainSecret implements Secret {
 
 /** One check for all clients that wait with the same password. */
 interface SharedCheck extends PasswordCheck {
-  readonly waiting: Set<Verdict>;
+  readonly waiting: Set<SecretCallback>;
 }
 
 /** Remembers only the last correct password, so memory is limited by the number of users. */
@@ -53,7 +53,7 @@ class HashedSecret implements Secret {
     this.#threads = threads;
   }
 
-  check(given: string, claimant: string, settle: Verdict): (() => void) | undefined {
+  check(given: string, claimant: string, settle: SecretCallback): (() => void) | undefined {
     const digest = createHmac('sha256', HashedSecret.#key).update(this.#hash).update(given).digest('base64');
     if (digest === this.#right) {
       settle(true);

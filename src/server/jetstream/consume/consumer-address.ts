@@ -3,7 +3,7 @@
  * consumer.
  */
 import { shortHash } from '../../../base/short-hash.ts';
-import type { MessageParts } from './consumer-frames.ts';
+import type { ForwardedParts } from './consumer-frames.ts';
 
 const NEXT_PREFIX = '$JS.API.CONSUMER.MSG.NEXT.';
 const DOT = 0x2e;
@@ -16,7 +16,7 @@ const DOTS_IN_ACK = 8;
 const NO_DOMAIN = '_';
 
 /** The consumer that a subject names. */
-export type Address =
+export type ConsumerAddress =
   | {
       readonly kind: 'ack' | 'flowControl';
       readonly stream: string;
@@ -27,7 +27,7 @@ export type Address =
     }
   | { readonly kind: 'next'; readonly stream: string; readonly consumer: string };
 
-export type ReplyAddress = Address & { readonly kind: 'ack' | 'flowControl' };
+export type ReplyAddress = ConsumerAddress & { readonly kind: 'ack' | 'flowControl' };
 
 export class AddressReader {
   readonly #domain: string;
@@ -41,9 +41,9 @@ export class AddressReader {
 
   /** Returns undefined if the subject names no consumer, or one in another domain or account. */
   read(
-    { buffer, subjectStart, subjectEnd }: Pick<MessageParts, 'buffer' | 'subjectStart' | 'subjectEnd'>,
+    { buffer, subjectStart, subjectEnd }: Pick<ForwardedParts, 'buffer' | 'subjectStart' | 'subjectEnd'>,
     account: string,
-  ): Address | undefined {
+  ): ConsumerAddress | undefined {
     const last = this.#lastAck;
     if (last !== undefined && startsWith(buffer, subjectStart, subjectEnd, last.prefix)) {
       if (last.account === undefined || last.account === account) return last;

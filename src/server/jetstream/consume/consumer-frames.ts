@@ -12,7 +12,7 @@ const PREFIX_BYTES = 14;
 const INITIAL_BYTES = 16 * 1024;
 
 /** The parts of a message, as offsets into the buffer from which it was parsed. */
-export interface MessageParts {
+export interface ForwardedParts {
   readonly buffer: Buffer;
   readonly subjectStart: number;
   readonly subjectEnd: number;
@@ -27,7 +27,7 @@ export interface MessageParts {
 /** A message for a stream's consumer, on its way to the stream's leader. */
 export interface ConsumerMessage {
   readonly account: string;
-  readonly parts: MessageParts;
+  readonly parts: ForwardedParts;
   /** Undefined if the message came from another node. */
   readonly publisher: Publisher | undefined;
   /** True if a former leader forwarded the message. This node may accept it, but never forwards it again. */
@@ -42,7 +42,7 @@ export class ConsumerFrameWriter {
     return this.#bytes;
   }
 
-  add(account: Buffer, parts: MessageParts): void {
+  add(account: Buffer, parts: ForwardedParts): void {
     const { buffer, subjectStart, subjectEnd, replyStart, replyEnd, headersStart, headersEnd } = parts;
     const { payloadStart, payloadEnd } = parts;
     const subject = subjectEnd - subjectStart;

@@ -15,8 +15,8 @@ import { noRespondersStatus } from '../../protocol/index.ts';
 import type { Flushable, TurnEnd } from '../../router/index.ts';
 import type { Publication, Publisher, Router, ServiceHandler } from '../../router/types.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
-import { AddressReader, type Address } from './consumer-address.ts';
-import { ConsumerFrameWriter, messagesOf, type ConsumerMessage, type MessageParts } from './consumer-frames.ts';
+import { AddressReader, type ConsumerAddress } from './consumer-address.ts';
+import { ConsumerFrameWriter, messagesOf, type ConsumerMessage, type ForwardedParts } from './consumer-frames.ts';
 import { LocalConsumers } from './local-consumers.ts';
 import { SentFrames } from './sent-frames.ts';
 import { WaitingMessage, type MessageOutcomes } from './waiting-message.ts';
@@ -112,14 +112,14 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     return leader !== this.#cluster.node || this.#local.isServing(group) ? leader : undefined;
   }
 
-  #wait(group: GroupId, address: Address, message: ConsumerMessage): void {
+  #wait(group: GroupId, address: ConsumerAddress, message: ConsumerMessage): void {
     // Answers to flow control are dropped: the next leader starts flow control again, and does not know of earlier
     // requests.
     if (address.kind === 'flowControl') return;
     this.#laneFor(group, message).send(this.#waitingMessage(address, message));
   }
 
-  #waitingMessage(address: Address, message: ConsumerMessage): WaitingMessage {
+  #waitingMessage(address: ConsumerAddress, message: ConsumerMessage): WaitingMessage {
     const { buffer, payloadStart, payloadEnd } = message.parts;
     const kind = address.kind === 'ack' ? ackKind(buffer, payloadStart, payloadEnd) : 'next';
     // A pull request may have been served already, and a repeated `-NAK` would count as another one.
@@ -161,7 +161,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     return assignment !== undefined && this.#local.handle(assignment.group, address!, parts);
   }
 
-  #forward(writers: Map<NodeId, ConsumerFrameWriter>, leader: NodeId, account: string, parts: MessageParts): boolean {
+  #forward(writers: Map<NodeId, ConsumerFrameWriter>, leader: NodeId, account: string, parts: ForwardedParts): boolean {
     let writer = writers.get(leader);
     if (writer === undefined) writers.set(leader, (writer = new ConsumerFrameWriter()));
     if (this.#cluster.pendingTraffic(leader) + writer.bytes > MAX_LINK_BYTES) return false;

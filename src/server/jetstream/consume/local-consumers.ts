@@ -1,8 +1,8 @@
 /** Owns handing messages of clients to the consumers of a stream that this node leads. */
 import type { ConsumerSet } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
-import type { Address, ReplyAddress } from './consumer-address.ts';
-import type { MessageParts } from './consumer-frames.ts';
+import type { ConsumerAddress, ReplyAddress } from './consumer-address.ts';
+import type { ForwardedParts } from './consumer-frames.ts';
 
 const NO_PAYLOAD: Buffer = Buffer.alloc(0);
 
@@ -31,7 +31,7 @@ export class LocalConsumers {
   }
 
   /** Returns false if there is no such consumer. */
-  handle(group: GroupId, address: Address, parts: MessageParts): boolean {
+  handle(group: GroupId, address: ConsumerAddress, parts: ForwardedParts): boolean {
     const consumers = this.#consumersOf(group);
     if (consumers === undefined) return false;
     const { buffer } = parts;
@@ -54,7 +54,7 @@ export class LocalConsumers {
     }
   }
 
-  #handleAck(consumers: ConsumerSet, address: ReplyAddress, parts: MessageParts, reply: string): boolean {
+  #handleAck(consumers: ConsumerSet, address: ReplyAddress, parts: ForwardedParts, reply: string): boolean {
     const ack = this.#ack;
     ack.subject = parts.buffer;
     ack.start = parts.subjectStart + address.prefix.length;

@@ -1,7 +1,7 @@
 /** Owns a message for a stream's consumer that waits for the stream's leader, or was lost on the way there. */
 import type { NodeId } from '../../../base/brand.ts';
 import { LeaderTask, type Lane } from '../leader-route.ts';
-import type { ConsumerMessage, MessageParts } from './consumer-frames.ts';
+import type { ConsumerMessage, ForwardedParts } from './consumer-frames.ts';
 
 /** The memory that a message needs in addition to its bytes. */
 const OVERHEAD_BYTES = 200;
@@ -53,7 +53,7 @@ export class WaitingMessage extends LeaderTask {
   }
 }
 
-function copyOf(parts: MessageParts): MessageParts {
+function copyOf(parts: ForwardedParts): ForwardedParts {
   const { buffer } = parts;
   const subject = buffer.subarray(parts.subjectStart, parts.subjectEnd);
   const reply = buffer.subarray(parts.replyStart, parts.replyEnd);

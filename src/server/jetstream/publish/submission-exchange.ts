@@ -10,7 +10,7 @@ import { TRAFFIC, type ClusterNode } from '../../../cluster/index.ts';
 import type { GroupId, LogIndex } from '../../../raft/index.ts';
 import type { StreamInstance, SubmissionOutcome } from '../../../stream/index.ts';
 import type { OpenSubmission } from './open-submission.ts';
-import type { ToldProgress } from '../requests/told-progress.ts';
+import type { SeenIndexes } from '../requests/seen-indexes.ts';
 import type { SubmissionPort } from './stream-ingest.ts';
 import {
   decodeOutcome,
@@ -33,7 +33,7 @@ type Settle = (outcome: SubmissionOutcome) => void;
 export class SubmissionExchange {
   readonly #cluster: ClusterNode;
   readonly #localStream: (group: GroupId) => StreamInstance | undefined;
-  readonly #told: ToldProgress;
+  readonly #seen: SeenIndexes;
   readonly #outstanding = new Map<NodeId, Map<number, Settle>>();
   /** By sending node: groups of which a submission was refused, and later ones may still arrive. */
   readonly #refusing = new Map<NodeId, Set<GroupId>>();
@@ -42,12 +42,12 @@ export class SubmissionExchange {
   constructor(options: {
     readonly cluster: ClusterNode;
     readonly localStream: (group: GroupId) => StreamInstance | undefined;
-    readonly told: ToldProgress;
+    readonly seen: SeenIndexes;
   }) {
     const { cluster } = options;
     this.#cluster = cluster;
     this.#localStream = options.localStream;
-    this.#told = options.told;
+    this.#seen = options.seen;
     cluster.onTraffic(TRAFFIC.submissions, (from, frame) => {
       this.#receiveSubmission(from, frame);
     });
@@ -135,7 +135,7 @@ export class SubmissionExchange {
     const settle = waiting?.get(decoded.id);
     if (settle === undefined) return;
     waiting?.delete(decoded.id);
-    if (decoded.outcome.kind === 'applied') this.#told.note(decoded.group, decoded.appliedIndex);
+    if (decoded.outcome.kind === 'applied') this.#seen.note(decoded.group, decoded.appliedIndex);
     settle(decoded.outcome);
   }
 

@@ -49,7 +49,14 @@ export function decodeApiRequest(frame: Buffer): { request: ApiRequest; envelope
   };
   const { account, subject, forwarded, notBefore, group, revision, timeoutMs } = json;
   return {
-    request: { account, subject, headers, body: reader.rest(), forwarded, ...(notBefore !== undefined && { notBefore }) },
+    request: {
+      account,
+      subject,
+      headers,
+      body: reader.rest(),
+      forwarded,
+      ...(notBefore !== undefined && { notBefore }),
+    },
     envelope: { group, revision, timeoutMs },
   };
 }

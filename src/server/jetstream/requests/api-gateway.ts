@@ -17,7 +17,7 @@ import type { NodeBackend } from './node-backend.ts';
 import { API_SERVICE } from './node-backend.ts';
 import type { RemoteGets } from './remote-gets.ts';
 import type { StreamCaptures } from '../publish/stream-captures.ts';
-import type { ToldProgress } from './told-progress.ts';
+import type { SeenIndexes } from './seen-indexes.ts';
 
 /** The reference server's `request_queue_limit`. Requests that wait for a leader don't count. */
 const MAX_REQUESTS_UNDER_WAY = 10_000;
@@ -41,7 +41,7 @@ export class ApiGateway implements ServiceHandler {
   readonly #consumers: ConsumerGateway;
   readonly #directGets: DirectGetGateway;
   readonly #captures: StreamCaptures;
-  readonly #told: ToldProgress;
+  readonly #seen: SeenIndexes;
   #underWay = 0;
 
   constructor(options: {
@@ -54,7 +54,7 @@ export class ApiGateway implements ServiceHandler {
     readonly advisories: Advisories;
     readonly consumers: ConsumerGateway;
     readonly captures: StreamCaptures;
-    readonly told: ToldProgress;
+    readonly seen: SeenIndexes;
     readonly remoteGets: RemoteGets;
   }) {
     this.#api = options.api;
@@ -65,7 +65,7 @@ export class ApiGateway implements ServiceHandler {
     this.#advisories = options.advisories;
     this.#consumers = options.consumers;
     this.#captures = options.captures;
-    this.#told = options.told;
+    this.#seen = options.seen;
     this.#directGets = new DirectGetGateway({
       backend: options.backend,
       router: options.router,
@@ -100,7 +100,7 @@ export class ApiGateway implements ServiceHandler {
       .catch((error: unknown) => this.#api.failed(subject, error))
       .then((response) => {
         if (response.kind === 'json' && response.progress !== undefined) {
-          this.#told.note(response.progress.group, response.progress.appliedIndex);
+          this.#seen.note(response.progress.group, response.progress.appliedIndex);
         }
         this.#publish(response, request, reply, publisher);
         if (response.kind === 'json' && !subject.startsWith(RESET_PREFIX))

@@ -13,7 +13,21 @@ import type {
   StreamAssignment,
 } from '../../../cluster/index.ts';
 import { META_GROUP, type GroupId, type Term } from '../../../raft/index.ts';
-import type { AccountLimits, AccountUsage, Api, ApiBackend, ApiMemory, ApiRequest, ApiResponse, JsonResponse, LocalStream, RestoreRequest, ServerLimits, SnapshotRequest, StreamAction } from '../../api/index.ts';
+import type {
+  AccountLimits,
+  AccountUsage,
+  Api,
+  ApiBackend,
+  ApiMemory,
+  ApiRequest,
+  ApiResponse,
+  JsonResponse,
+  ApiStream,
+  RestoreRequest,
+  ServerLimits,
+  SnapshotRequest,
+  StreamAction,
+} from '../../api/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import type { ClusterUsage } from '../upkeep/cluster-usage.ts';
@@ -31,7 +45,7 @@ import { newestRulesAreKnown } from '../apply-rules.ts';
 import type { LocalStreams } from '../local-streams.ts';
 import type { LeaderBalancer } from '../upkeep/leader-balancer.ts';
 import { ReadableReplicas } from './readable-replicas.ts';
-import type { ToldProgress } from './told-progress.ts';
+import type { SeenIndexes } from './seen-indexes.ts';
 import { VisibleCatalogue } from './visible-catalogue.ts';
 
 /** Name of the request between nodes. */
@@ -52,7 +66,7 @@ export interface NodeBackendOptions {
   readonly route: LeaderRoute;
   readonly streams: LocalStreams;
   readonly advisories: Advisories;
-  readonly told: ToldProgress;
+  readonly seen: SeenIndexes;
   readonly usage: ClusterUsage;
   readonly balancer: LeaderBalancer;
   readonly runtime: Runtime;
@@ -132,7 +146,7 @@ export class NodeBackend implements ApiBackend {
     return this.#cluster.clustered;
   }
 
-  sendArchive(stream: LocalStream & { readonly account: string }, request: SnapshotRequest): void {
+  sendArchive(stream: ApiStream & { readonly account: string }, request: SnapshotRequest): void {
     this.#archives.send(stream, request);
   }
 

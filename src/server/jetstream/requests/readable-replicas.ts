@@ -3,13 +3,13 @@ import type { Runtime } from '../../../base/runtime.ts';
 import type { Catalogue, ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
 import type { LogIndex } from '../../../raft/index.ts';
 import type { StreamInstance } from '../../../stream/index.ts';
-import type { ApiReplicas, ApiRequest, LocalStream, ReadOutcome } from '../../api/index.ts';
+import type { ApiReplicas, ApiRequest, ApiStream, ReadOutcome } from '../../api/index.ts';
 import { assignedConfig } from '../../api/index.ts';
 import { DirectMirrors } from './direct-mirrors.ts';
 import type { LeaderRoute } from '../leader-route.ts';
-import type { LocalStream as OpenStream, LocalStreams } from '../local-streams.ts';
+import type { LocalStream, LocalStreams } from '../local-streams.ts';
 import { ReadConfirmations } from './read-confirmations.ts';
-import type { ToldProgress } from './told-progress.ts';
+import type { SeenIndexes } from './seen-indexes.ts';
 
 /**
  * How long a read waits for a replica that is not up to date: longer than an election, and shorter than clients wait.
@@ -23,7 +23,7 @@ export interface ReadableReplicasOptions {
   readonly route: LeaderRoute;
   readonly runtime: Runtime;
   readonly streams: LocalStreams;
-  readonly told: ToldProgress;
+  readonly seen: SeenIndexes;
 }
 
 export class ReadableReplicas implements ApiReplicas {
@@ -31,13 +31,13 @@ export class ReadableReplicas implements ApiReplicas {
   readonly #cluster: ClusterNode;
   readonly #mirrors: DirectMirrors;
   readonly #streams: LocalStreams;
-  readonly #told: ToldProgress;
+  readonly #seen: SeenIndexes;
 
   constructor(options: ReadableReplicasOptions) {
     const { streams } = options;
     this.#cluster = options.cluster;
     this.#streams = streams;
-    this.#told = options.told;
+    this.#seen = options.seen;
     this.#mirrors = new DirectMirrors(options);
     this.confirmations = new ReadConfirmations({
       ...options,
@@ -49,11 +49,11 @@ export class ReadableReplicas implements ApiReplicas {
   start(): void {
     this.#mirrors.start();
     this.#cluster.onCatalogueChange(({ previous, current }) => {
-      if (previous !== undefined && previous.group !== current?.group) this.#told.forget(previous.group);
+      if (previous !== undefined && previous.group !== current?.group) this.#seen.forget(previous.group);
     });
   }
 
-  localStream(account: string, name: string): LocalStream | undefined {
+  localStream(account: string, name: string): ApiStream | undefined {
     const local = this.#streams.find(account, name);
     if (local === undefined || !this.#streams.isReadable(local.assignment.group)) return undefined;
     const { instance, consumers, sourcing, leaderSinceUs } = local;
@@ -73,17 +73,17 @@ export class ReadableReplicas implements ApiReplicas {
     const local = this.#streams.find(account, name);
     if (local === undefined) return this.#mirrors.local(account, name);
     const { assignment, instance } = local;
-    const isCurrent = instance.appliedIndex >= this.#told.of(assignment.group);
+    const isCurrent = instance.appliedIndex >= this.#seen.of(assignment.group);
     return isCurrent && this.#answersDirectGets(local) && !readsLinearizably(local) ? instance : undefined;
   }
 
   /** This node's replica, if it answers direct gets and these must be confirmed first. */
-  linearizableReplica(account: string, name: string): OpenStream | undefined {
+  linearizableReplica(account: string, name: string): LocalStream | undefined {
     const local = this.#streams.find(account, name);
     return local !== undefined && readsLinearizably(local) && this.#answersDirectGets(local) ? local : undefined;
   }
 
-  #answersDirectGets({ assignment, instance }: OpenStream): boolean {
+  #answersDirectGets({ assignment, instance }: LocalStream): boolean {
     return instance.config.allowDirect && this.#streams.isReadable(assignment.group);
   }
 
@@ -100,8 +100,8 @@ export class ReadableReplicas implements ApiReplicas {
     return replica?.whenApplied(index, CATCH_UP_PATIENCE_MS) ?? Promise.resolve(true);
   }
 
-  toldProgress({ group }: StreamAssignment): LogIndex {
-    return this.#told.of(group);
+  seenIndex({ group }: StreamAssignment): LogIndex {
+    return this.#seen.of(group);
   }
 
   directMirrorsOf(account: string, name: string): readonly StreamAssignment[] {
@@ -110,6 +110,6 @@ export class ReadableReplicas implements ApiReplicas {
 }
 
 /** An edit reaches the catalogue and the replica at different times. The earlier of the two switches the rule on. */
-function readsLinearizably({ assignment, instance }: OpenStream): boolean {
+function readsLinearizably({ assignment, instance }: LocalStream): boolean {
   return instance.config.linearizableReads === true || assignedConfig(assignment).linearizableReads === true;
 }

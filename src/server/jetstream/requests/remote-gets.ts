@@ -36,7 +36,7 @@ const NO_ANSWERS = Buffer.alloc(0);
 
 export interface RemoteGetsOptions {
   readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'isUp' | 'request' | 'serve'>;
-  readonly replicas: Pick<ReadableReplicas, 'caughtUp' | 'currentReplica' | 'toldProgress'>;
+  readonly replicas: Pick<ReadableReplicas, 'caughtUp' | 'currentReplica' | 'seenIndex'>;
   readonly router: Pick<Router, 'publishReplies' | 'flushSoon'>;
   readonly runtime: Runtime;
 }
@@ -78,9 +78,9 @@ export class RemoteGets {
 
   async #send(assignment: StreamAssignment, gets: readonly WaitingGet[]): Promise<void> {
     const { cluster, replicas, runtime } = this.#options;
-    const replicas = assignment.members.filter((member) => cluster.isUp(member));
-    const replica = replicas[Math.floor(runtime.random() * replicas.length)];
-    const question = encodeQuestion(assignment.group, replicas.toldProgress(assignment), gets);
+    const holders = assignment.members.filter((member) => cluster.isUp(member));
+    const replica = holders[Math.floor(runtime.random() * holders.length)];
+    const question = encodeQuestion(assignment.group, replicas.seenIndex(assignment), gets);
     // The normal path handles whatever failed.
     const asking = replica && cluster.request(replica, SERVICE, question, ANSWER_TIMEOUT_MS).catch(() => undefined);
     const answers = await asking;

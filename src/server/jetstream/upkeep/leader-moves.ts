@@ -20,7 +20,7 @@ export interface MovableStream {
   readonly heirs: readonly NodeId[];
 }
 
-export interface Move {
+export interface LeaderMove {
   readonly group: GroupId;
   readonly to: NodeId;
 }
@@ -30,8 +30,8 @@ export function chooseMoves(
   ownLoad: number,
   streams: readonly MovableStream[],
   loads: ReadonlyMap<NodeId, number>,
-): Move[] {
-  const moves: Move[] = [];
+): LeaderMove[] {
+  const moves: LeaderMove[] = [];
   const left = new Set(streams);
   const expected = new Map(loads);
   for (let own = ownLoad; own >= MIN_LOAD && moves.length < MAX_MOVES;) {

@@ -60,8 +60,8 @@ export class StoreLimits {
         const roomBytes = isLow ? 0 : this.#roomBytes(storage);
         // A stream that removes as much as it stores needs no additional room.
         if (isLow || (bytes > 0 && bytes > roomBytes)) {
- return stream.seekRoom() ? { kind: 'moving' } : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes };
-}
+          return stream.seekRoom() ? { kind: 'moving' } : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes };
+        }
         return this.#options.quotas.shortage(account, storage, { bytes, replicas: stream.replicas() });
       },
     };

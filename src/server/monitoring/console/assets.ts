@@ -1,7 +1,7 @@
 /** Owns the files of the console's page, and the security headers for browsers. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
-import type { Answer } from '../endpoints.ts';
+import type { EndpointAnswer } from '../endpoints.ts';
 
 /** Allows only the page's own scripts, styles and requests, and forbids other pages to embed it. */
 const POLICY = [
@@ -35,16 +35,16 @@ const DIRECTORY = existsSync(join(import.meta.dirname, 'page'))
   : join(import.meta.dirname, '..', 'console');
 
 /** Files by path. The page's links are relative, so that they work after a base path. */
-let assets: ReadonlyMap<string, Answer> | undefined;
+let assets: ReadonlyMap<string, EndpointAnswer> | undefined;
 
-export function findAsset(path: string): Answer | undefined {
+export function findAsset(path: string): EndpointAnswer | undefined {
   assets ??= new Map(
     readdirSync(DIRECTORY).map((file) => [file === PAGE ? '/console' : `/console/${file}`, assetOf(file)]),
   );
   return assets.get(path);
 }
 
-function assetOf(file: string): Answer {
+function assetOf(file: string): EndpointAnswer {
   const contentType = CONTENT_TYPES[extname(file)] ?? 'application/octet-stream';
   const body = readFileSync(join(DIRECTORY, file), 'utf8');
   return { status: 200, contentType, body, headers: { ...PAGE_HEADERS, 'Cache-Control': 'no-cache' } };

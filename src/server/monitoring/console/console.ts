@@ -2,11 +2,11 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Logger } from '../../../base/logger.ts';
 import type { ConsoleOptions } from '../../config/index.ts';
-import type { Answer } from '../endpoints.ts';
+import type { EndpointAnswer } from '../endpoints.ts';
 import type { History } from '../history/index.ts';
 import type { LedStreams } from '../led-streams.ts';
 import type { MonitoringSources } from '../sources.ts';
-import { ACTIONS, withoutContent, type Input } from './actions/index.ts';
+import { ACTIONS, withoutContent, type ActionInput } from './actions/index.ts';
 import { findAsset, PAGE_HEADERS } from './assets.ts';
 import { ConsoleError } from './console-error.ts';
 import { Gathering, type ConsolePeers } from './gathering.ts';
@@ -52,7 +52,7 @@ export class Console {
   }
 
   /** Answers a request. Undefined: there is no such page. */
-  async answer(request: ConsoleRequest): Promise<Answer | undefined> {
+  async answer(request: ConsoleRequest): Promise<EndpointAnswer | undefined> {
     const { path } = request;
     if (path.startsWith(DO)) return this.#do(path.slice(DO.length), request);
     if (!path.startsWith(DATA)) return findAsset(path);
@@ -68,7 +68,7 @@ export class Console {
     return this.#gathering.answerPeer(body);
   }
 
-  async #do(name: string, request: ConsoleRequest): Promise<Answer> {
+  async #do(name: string, request: ConsoleRequest): Promise<EndpointAnswer> {
     try {
       return json(200, await this.#run(name, request));
     } catch (error) {
@@ -113,7 +113,7 @@ export class Console {
  * Reads the input of an action. The checks ensure that it comes from the console's own page: browsers do not let pages
  * of other origins set this type and header without asking.
  */
-async function readInput({ method, headers, body }: ConsoleRequest): Promise<Input> {
+async function readInput({ method, headers, body }: ConsoleRequest): Promise<ActionInput> {
   const site = headers['sec-fetch-site'] ?? 'same-origin';
   if (method !== 'POST' || headers['content-type'] !== 'application/json' || site !== 'same-origin') {
     throw new ConsoleError(400, 'Expected a POST request with JSON from the console itself');
@@ -129,7 +129,7 @@ async function readInput({ method, headers, body }: ConsoleRequest): Promise<Inp
  * Refuses an action on a stream of another account than the login's. The JetStream API knows a stream only by its name,
  * so it would act on the stream with that name in the login's account.
  */
-function checkAccount(input: Input, loginAccount: string, { headers }: ConsoleRequest): void {
+function checkAccount(input: ActionInput, loginAccount: string, { headers }: ConsoleRequest): void {
   // A program that names no account means its own. A browser, which sends `Origin`, shows the streams of all accounts.
   const named = input['account'] ?? (headers.origin === undefined ? loginAccount : undefined);
   if (typeof named !== 'string') throw new ConsoleError(400, 'The request names no account: load the page again');
@@ -138,7 +138,7 @@ function checkAccount(input: Input, loginAccount: string, { headers }: ConsoleRe
   }
 }
 
-function json(status: number, value: object): Answer {
+function json(status: number, value: object): EndpointAnswer {
   const headers = { ...PAGE_HEADERS, ...DATA_HEADERS };
   return { status, contentType: 'application/json', body: JSON.stringify(value), headers };
 }

@@ -26,7 +26,7 @@ export interface SessionParts {
   readonly runtime: Runtime;
 }
 
-export interface Outgoing {
+export interface SessionRequest {
   readonly subject: string;
   /** A header block including its blank line. */
   readonly headers?: Buffer;
@@ -84,7 +84,7 @@ export class UserSession {
   }
 
   /** Publishes a message, and resolves with its sequence when a stream has stored it. @throws {ConsoleError} */
-  async store(message: Outgoing): Promise<{ readonly seq: number; readonly isDuplicate: boolean }> {
+  async store(message: SessionRequest): Promise<{ readonly seq: number; readonly isDuplicate: boolean }> {
     // Subscribers of the subject get the message too, and may answer before the stream does.
     const ack = await this.#request(message, (answer) => 'stream' in answer || answer.error?.err_code !== undefined);
     const { seq, duplicate = false } = ack as { readonly seq: number; readonly duplicate?: boolean };
@@ -92,7 +92,7 @@ export class UserSession {
   }
 
   /** Publishes a message that gets no answer. @throws {ConsoleError} */
-  publish(message: Outgoing): void {
+  publish(message: SessionRequest): void {
     this.#checkMayPublish(message.subject);
     if (!this.#send(message, '')) throw new ConsoleError(503, NO_ANSWER);
   }
@@ -104,7 +104,7 @@ export class UserSession {
   }
 
   /** Resolves with the first answer that is a JSON object and `isAwaited`. */
-  async #request(message: Outgoing, isAwaited: (answer: ApiAnswer) => boolean): Promise<ApiAnswer> {
+  async #request(message: SessionRequest, isAwaited: (answer: ApiAnswer) => boolean): Promise<ApiAnswer> {
     const { account, permissions } = this.identity;
     const { router, runtime } = this.#parts;
     const reply = INBOX + randomToken(runtime);
@@ -134,7 +134,7 @@ export class UserSession {
     throw new ConsoleError(error.code ?? 500, error.description ?? 'JetStream refused', error.err_code);
   }
 
-  #send(message: Outgoing, reply: string): boolean {
+  #send(message: SessionRequest, reply: string): boolean {
     const { router } = this.#parts;
     const isTaken = router.publish(this.identity.account, { ...message, subject: byteString(message.subject), reply });
     router.flushSoon();

@@ -8,7 +8,7 @@ import type { ConsumerProgress } from '../../../consumer/index.ts';
 import type { LedStream, LedStreams } from '../led-streams.ts';
 import { Slice } from '../slice.ts';
 import type { TrafficTotals } from '../sources.ts';
-import { SeriesTable, type Charted, type Place } from './series-table.ts';
+import { SeriesTable, type Charted, type SeriesPlace } from './series-table.ts';
 import { INTERVAL_MS, Series, type Line, type Sample } from './series.ts';
 
 export type { Charted } from './series-table.ts';
@@ -152,7 +152,7 @@ export class History {
     return progress && consumerSample(progress);
   }
 
-  #record(place: Place | undefined, sample: ActiveSample | undefined): void {
+  #record(place: SeriesPlace | undefined, sample: ActiveSample | undefined): void {
     if (place === undefined) return;
     if (sample === undefined) {
       place.series.interrupt();

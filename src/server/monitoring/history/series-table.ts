@@ -12,7 +12,7 @@ export interface Charted {
   readonly consumer: string;
 }
 
-export interface Place {
+export interface SeriesPlace {
   readonly charted: Charted;
   readonly series: Series;
   /** When the stream or consumer was last active, or its chart was last shown. */
@@ -21,7 +21,7 @@ export interface Place {
 
 export class SeriesTable {
   readonly #capacity: number;
-  readonly #places = new Map<string, Place>();
+  readonly #places = new Map<string, SeriesPlace>();
   /** No place was used before this time. It spares most offers the search for the stalest one. */
   #stalestUs = 0;
 
@@ -29,11 +29,11 @@ export class SeriesTable {
     this.#capacity = capacity;
   }
 
-  places(): Place[] {
+  places(): SeriesPlace[] {
     return [...this.#places.values()];
   }
 
-  get(charted: Charted): Place | undefined {
+  get(charted: Charted): SeriesPlace | undefined {
     return this.#places.get(keyOf(charted));
   }
 
@@ -41,12 +41,12 @@ export class SeriesTable {
   offer(
     charted: Charted,
     { activeUs, nowUs }: { readonly activeUs: number; readonly nowUs: number },
-  ): Place | undefined {
+  ): SeriesPlace | undefined {
     return this.#add(charted, { usedUs: activeUs, evictsBeforeUs: Math.min(activeUs, nowUs - PROTECTED_US) });
   }
 
   /** Adds a series in any case, because a user looks at its chart. */
-  demand(charted: Charted, nowUs: number): Place | undefined {
+  demand(charted: Charted, nowUs: number): SeriesPlace | undefined {
     return this.#add(charted, { usedUs: nowUs, evictsBeforeUs: Infinity });
   }
 
@@ -54,7 +54,7 @@ export class SeriesTable {
   #add(
     charted: Charted,
     { usedUs, evictsBeforeUs }: { readonly usedUs: number; readonly evictsBeforeUs: number },
-  ): Place | undefined {
+  ): SeriesPlace | undefined {
     const isFull = this.#places.size >= this.#capacity;
     if (isFull && evictsBeforeUs <= this.#stalestUs) return undefined;
     const key = keyOf(charted);

@@ -37,7 +37,7 @@ interface Accounts {
   readonly exporter: AccountSubjects;
 }
 
-interface Surroundings {
+interface Dependencies {
   readonly runtime: Runtime;
   readonly path: MessagePath;
   readonly nextInternalId: () => number;
@@ -47,16 +47,16 @@ interface Surroundings {
 }
 
 export class ServiceImports {
-  readonly #surroundings: Surroundings;
+  readonly #dependencies: Dependencies;
 
-  constructor(options: Omit<Surroundings, 'waysBack'>) {
-    this.#surroundings = { ...options, waysBack: new Map() };
+  constructor(options: Omit<Dependencies, 'waysBack'>) {
+    this.#dependencies = { ...options, waysBack: new Map() };
   }
 
   /** Adds an import. The returned function removes it. */
   add(accounts: Accounts, terms: ImportedSubject & ServiceTerms): () => void {
-    const wayBack = new WayBack(accounts, terms.response, this.#surroundings);
-    const service = new ServiceImport(wayBack, terms, this.#surroundings);
+    const wayBack = new WayBack(accounts, terms.response, this.#dependencies);
+    const service = new ServiceImport(wayBack, terms, this.#dependencies);
     const remove = accounts.importer.add(service, { subject: byteString(terms.local) });
     return () => {
       remove();
@@ -66,7 +66,7 @@ export class ServiceImports {
 
   /** Stops waiting for answers. */
   close(): void {
-    for (const { replies } of this.#surroundings.waysBack.values()) replies.closeAll();
+    for (const { replies } of this.#dependencies.waysBack.values()) replies.closeAll();
   }
 
   /**
@@ -76,7 +76,7 @@ export class ServiceImports {
   openedReply(account: string, subject: string): { readonly account: string; readonly reply: Buffer } | undefined {
     if (!subject.startsWith(REPLY_PREFIX)) return undefined;
     const end = subject.lastIndexOf('.') + 1;
-    const wayBack = this.#surroundings.waysBack.get(subject.slice(0, end));
+    const wayBack = this.#dependencies.waysBack.get(subject.slice(0, end));
     if (wayBack?.accounts.exporter.name !== account) return undefined;
     const opened = wayBack.replies.find(subject.slice(end));
     return opened && { account: wayBack.accounts.importer.name, reply: opened.reply };
@@ -88,23 +88,23 @@ class ServiceImport implements Handler {
   readonly pendingBytes = 0;
   readonly #wayBack: WayBack;
   readonly #terms: ImportedSubject & ServiceTerms;
-  readonly #surroundings: Surroundings;
+  readonly #dependencies: Dependencies;
   readonly #toRemote: SubjectTransform | undefined;
   /** One source per client, because a client must be paused and resumed as a whole. */
   readonly #sources = new WeakMap<Publisher, Source>();
   /** Imports form no cycle, but together with subject mappings they can lead a request back here. */
   #isBusy = false;
 
-  constructor(wayBack: WayBack, terms: ImportedSubject & ServiceTerms, surroundings: Surroundings) {
+  constructor(wayBack: WayBack, terms: ImportedSubject & ServiceTerms, dependencies: Dependencies) {
     this.#wayBack = wayBack;
     this.#terms = terms;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     this.#toRemote = transformsOf(terms).toRemote;
   }
 
   take(message: Message, from: Sender): boolean {
     if (this.#isBusy) return false;
-    const { path, names } = this.#surroundings;
+    const { path, names } = this.#dependencies;
     const { share, allowTrace = false } = this.#terms;
     const client = from.publisher ?? from.account.ownPublisher;
     const source = this.#sourceFor(client);
@@ -153,19 +153,19 @@ class WayBack implements Subscriber {
   readonly wantsNoResponders = false;
   readonly accounts: Accounts;
   readonly replies: ReplyTable;
-  readonly #surroundings: Surroundings;
+  readonly #dependencies: Dependencies;
   readonly #unsubscribe: () => void;
   /** For answers that are requests themselves. Few are, so it is created when needed. */
   #reverse: WayBack | undefined;
   /** Receivers of the last answer. A publisher of many answers is slowed down to their speed. */
   #last: MatchResult | undefined;
 
-  constructor(accounts: Accounts, rule: ResponseRule, surroundings: Surroundings) {
-    this.connectionId = surroundings.nextInternalId();
+  constructor(accounts: Accounts, rule: ResponseRule, dependencies: Dependencies) {
+    this.connectionId = dependencies.nextInternalId();
     this.accounts = accounts;
-    this.replies = new ReplyTable(surroundings.runtime, rule);
-    this.#surroundings = surroundings;
-    surroundings.waysBack.set(this.replies.prefix, this);
+    this.replies = new ReplyTable(dependencies.runtime, rule);
+    this.#dependencies = dependencies;
+    dependencies.waysBack.set(this.replies.prefix, this);
     this.#unsubscribe = accounts.exporter.add(this, { subject: `${this.replies.prefix}>` });
   }
 
@@ -197,7 +197,7 @@ class WayBack implements Subscriber {
     answer.assign(message);
     answer.setAddress(opened.reply, 0, opened.reply.length);
     if (answer.replyEnd > answer.replyStart) {
-      this.#reverse ??= new WayBack({ importer: exporter, exporter: importer }, replies.rule, this.#surroundings);
+      this.#reverse ??= new WayBack({ importer: exporter, exporter: importer }, replies.rule, this.#dependencies);
       this.#reverse.open(answer, NO_BYTES);
     }
     const source = new Source(
@@ -206,7 +206,7 @@ class WayBack implements Subscriber {
       publisher && new ImportedPublisher(importer.name, publisher, undefined),
     );
     const match = source.match(answer);
-    const taken = this.#surroundings.path.deliver(source, match, answer);
+    const taken = this.#dependencies.path.deliver(source, match, answer);
     this.#last = taken ? match : undefined;
     if (!taken && !isLast) replies.close(opened);
     return taken;
@@ -215,7 +215,7 @@ class WayBack implements Subscriber {
   close(): void {
     this.#unsubscribe();
     this.replies.closeAll();
-    this.#surroundings.waysBack.delete(this.replies.prefix);
+    this.#dependencies.waysBack.delete(this.replies.prefix);
     this.#reverse?.close();
   }
 }

@@ -1,7 +1,7 @@
 /** Owns `server check message`: age and content of the last message of a subject. */
 import { UsageError } from '../../failure.ts';
 import { duration, flag, nameArgument, optional, text, withDefault } from '../../parameters/index.ts';
-import type { StoredMessage } from '../../streams/stored-message.ts';
+import type { MessageGetAnswer } from '../../streams/stored-message.ts';
 import { formatAge } from '../../units.ts';
 import { checkCommand } from './check-command.ts';
 import { chosenName } from './chosen-name.ts';
@@ -24,7 +24,7 @@ export const MESSAGE = checkCommand({
     const pattern = readPattern(input.content);
     const api = await context.api();
     const body = { last_by_subj: input.subject };
-    const { message } = await api.request<StoredMessage>(`STREAM.MSG.GET.${findings.item}`, body);
+    const { message } = await api.request<MessageGetAnswer>(`STREAM.MSG.GET.${findings.item}`, body);
     const content = Buffer.from(message.data ?? '', 'base64').toString();
     const storedMs = input.bodyTimestamp ? Number(content) * 1000 : Date.parse(message.time);
     if (Number.isNaN(storedMs)) findings.criticals.push('its content is not a time');

@@ -4,7 +4,7 @@ import type { Context } from '../../context.ts';
 import type { Column } from '../../output/index.ts';
 import { duration, flag, withDefault } from '../../parameters/index.ts';
 import { formatCountOf } from '../../units.ts';
-import { documentOf, type ServerIdentity } from '../all-servers.ts';
+import { documentOf, type AnsweringServer } from '../all-servers.ts';
 
 interface Affected {
   readonly account: string;
@@ -84,7 +84,7 @@ function planText({ survivors, lost, clusterHasMajority, streams }: Report, { ou
 }
 
 /** Asks the connected server: other servers may be among the lost ones. */
-async function connectedServer(context: Context): Promise<ServerIdentity> {
+async function connectedServer(context: Context): Promise<AnsweringServer> {
   const { server_id: id, server_name: name, host, version: ver } = (await context.connect()).info!;
   return { id, name, host, ver };
 }

@@ -6,7 +6,7 @@ import { ToolError } from '../../failure.ts';
 import type { Column } from '../../output/index.ts';
 import { flag, text } from '../../parameters/index.ts';
 import { formatBytes, formatCount, formatCountOf } from '../../units.ts';
-import { documentOf, serverStatistics, type ServerIdentity } from '../all-servers.ts';
+import { documentOf, serverStatistics, type AnsweringServer } from '../all-servers.ts';
 
 /**
  * Log index, digest of the state at that index, and digest of the entries before it. Null: the replica's log starts
@@ -95,7 +95,7 @@ const COLUMNS: readonly Column<Verdict>[] = [
   { title: '', cell: ({ detail }) => detail },
 ];
 
-function storesStreams({ jetstream }: ServerIdentity): boolean {
+function storesStreams({ jetstream }: AnsweringServer): boolean {
   return jetstream !== false;
 }
 
@@ -107,7 +107,7 @@ function settle(before: readonly Verdict[], now: readonly Verdict[]): readonly V
   return now.map((one) => confirmed.get(`${one.stream} ${one.account}`) ?? one);
 }
 
-async function heldBy(servers: readonly ServerIdentity[], filter: object, context: Context): Promise<readonly Held[]> {
+async function heldBy(servers: readonly AnsweringServer[], filter: object, context: Context): Promise<readonly Held[]> {
   const all = await Promise.all(
     servers.map(async (server) => {
       const held: Held[] = [];
@@ -171,7 +171,7 @@ interface RecordCheck {
 }
 
 async function readDisks(
-  servers: readonly ServerIdentity[],
+  servers: readonly AnsweringServer[],
   filter: object,
   context: Context,
 ): Promise<readonly Damage[]> {

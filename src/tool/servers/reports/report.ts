@@ -3,7 +3,7 @@ import { command, type Command } from '../../command.ts';
 import type { Context } from '../../context.ts';
 import { text, type Input, type Parameters } from '../../parameters/index.ts';
 import { watch, WATCHING } from '../../watching.ts';
-import type { ServerIdentity } from '../all-servers.ts';
+import type { AnsweringServer } from '../all-servers.ts';
 
 const SYSTEM_ACCOUNT = 'Needs a user of the system account.';
 
@@ -14,7 +14,7 @@ export const FILTERS = {
 
 type Filters = Input<typeof FILTERS>;
 
-export function isMeant({ host, cluster }: Filters): (answer: { readonly server: ServerIdentity }) => boolean {
+export function isMeant({ host, cluster }: Filters): (answer: { readonly server: AnsweringServer }) => boolean {
   return ({ server }) =>
     (host === undefined || server.name === host) && (cluster === undefined || server.cluster === cluster);
 }

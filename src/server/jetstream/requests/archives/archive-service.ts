@@ -7,7 +7,7 @@ import type { Runtime } from '../../../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../../../cluster/index.ts';
 import { META_GROUP, type GroupId } from '../../../../raft/index.ts';
 import type { StreamConfig } from '../../../../stream/index.ts';
-import type { ApiBackend, LocalStream, RestoreRequest, SnapshotRequest } from '../../../api/index.ts';
+import type { ApiBackend, ApiStream, RestoreRequest, SnapshotRequest } from '../../../api/index.ts';
 import type { Router } from '../../../router/types.ts';
 import type { Advisories } from '../../upkeep/advisories.ts';
 import type { LeaderRoute } from '../../leader-route.ts';
@@ -52,7 +52,7 @@ export class ArchiveService {
     if (cluster.metaStatus()?.leader === cluster.node) this.#clean();
   }
 
-  send(local: LocalStream & { readonly account: string }, request: SnapshotRequest): void {
+  send(local: ApiStream & { readonly account: string }, request: SnapshotRequest): void {
     const { router, runtime, advisories, logger } = this.#options;
     const { account, stream } = local;
     const session = new SnapshotSession({ router, runtime, account, local, request, id: advisories.newId() });

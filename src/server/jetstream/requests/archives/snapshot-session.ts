@@ -7,7 +7,7 @@ import type { Seq } from '../../../../base/brand.ts';
 import type { Runtime, Timer } from '../../../../base/runtime.ts';
 import { ArchiveWriter, S2Encoder } from '../../../../archive/index.ts';
 import type { StreamCursor } from '../../../../stream/index.ts';
-import { archivedConsumerJson, streamStateJson, type LocalStream, type SnapshotRequest } from '../../../api/index.ts';
+import { archivedConsumerJson, streamStateJson, type ApiStream, type SnapshotRequest } from '../../../api/index.ts';
 import type { Router } from '../../../router/types.ts';
 
 /** Time limit for the receiver to subscribe. */
@@ -36,7 +36,7 @@ export interface SnapshotSessionOptions {
   readonly router: Router;
   readonly runtime: Runtime;
   readonly account: string;
-  readonly local: LocalStream;
+  readonly local: ApiStream;
   readonly request: SnapshotRequest;
   /** Unique id of the session, part of the subjects of its acks. */
   readonly id: string;

@@ -2,7 +2,7 @@
 import { parseRfc3339 } from '../../../../base/rfc3339.ts';
 import { activeIn, SETTING_PREFIX } from '../../../../base/setting-keys.ts';
 import {
-  DeadLetter,
+  StoredDeadLetter,
   RedriveError,
   Redriver,
   type RedriveClient,
@@ -11,7 +11,7 @@ import {
 import { ConsoleError } from '../console-error.ts';
 import type { Answers, ConsumerInfo, StreamInfo } from '../shapes.ts';
 import type { UserSession } from '../user-session.ts';
-import { name, sequence, type Input } from './input.ts';
+import { name, sequence, type ActionInput } from './input.ts';
 import { headerBlock } from './publishing.ts';
 import { countOf } from './reading.ts';
 import { pageOf, StoredMessages, type ApiMessage } from './stored-messages.ts';
@@ -24,7 +24,10 @@ const AT_ONCE = 16;
 /** One request sends back at most so many batches. The page then asks for the rest. */
 const MAX_BATCHES = 128;
 
-export async function findDeadLetterStreams(session: UserSession, input: Input): Promise<Answers['deadLetterStreams']> {
+export async function findDeadLetterStreams(
+  session: UserSession,
+  input: ActionInput,
+): Promise<Answers['deadLetterStreams']> {
   const { stream, consumer } = originOf(input);
   const { metadata } = (await session.ask<ConsumerInfo>(`CONSUMER.INFO.${stream}.${consumer}`)).config;
   const prefix = metadata?.[SETTING_PREFIX + SETTING];
@@ -36,18 +39,18 @@ export async function findDeadLetterStreams(session: UserSession, input: Input):
 }
 
 /** Returns the consumer's dead letters in the stream `holder`, newest first, up to sequence `upTo` if that is given. */
-export function readDeadLetters(session: UserSession, input: Input): Promise<Answers['deadLetters']> {
+export function readDeadLetters(session: UserSession, input: ActionInput): Promise<Answers['deadLetters']> {
   const origin = originOf(input);
   const messages = new StoredMessages(session, name(input, 'holder')).newestFirst(
     '>',
     sequence(input, 'upTo') || Infinity,
   );
-  const test = (message: ApiMessage): boolean => DeadLetter.from(decoded(message))?.isFrom(origin) === true;
+  const test = (message: ApiMessage): boolean => StoredDeadLetter.from(decoded(message))?.isFrom(origin) === true;
   return pageOf(messages, { count: countOf(input), step: -1, only: { test, maxScanned: MAX_SCANNED } });
 }
 
 /** Sends the consumer's dead letters back, from sequence `from` of the stream `holder` to `upTo`, or to its end. */
-export async function redrive(session: UserSession, input: Input): Promise<Answers['redrive']> {
+export async function redrive(session: UserSession, input: ActionInput): Promise<Answers['redrive']> {
   const origin = originOf(input);
   const holderName = name(input, 'holder');
   // A user who may publish but not delete would leave each dead letter behind.
@@ -67,7 +70,7 @@ export async function redrive(session: UserSession, input: Input): Promise<Answe
   return { redriven, upTo };
 }
 
-function originOf(input: Input): { readonly stream: string; readonly consumer: string } {
+function originOf(input: ActionInput): { readonly stream: string; readonly consumer: string } {
   return { stream: name(input, 'stream'), consumer: name(input, 'consumer') };
 }
 

@@ -5,11 +5,11 @@ import type { Answers } from '../shapes.ts';
 import type { UserSession } from '../user-session.ts';
 import { viewRequest } from '../view-request.ts';
 import { findDeadLetterStreams, readDeadLetters, redrive } from './dead-letters.ts';
-import { name, object, sequence, text, type Input } from './input.ts';
+import { name, object, sequence, text, type ActionInput } from './input.ts';
 import { publish, putKey } from './publishing.ts';
 import { readKeys, readLatestMessages, readMessages, readPayloads, readSubjects } from './reading.ts';
 
-export { withoutContent, type Input } from './input.ts';
+export { withoutContent, type ActionInput } from './input.ts';
 
 const MAX_PAUSE_MINUTES = 7 * 24 * 60;
 
@@ -18,7 +18,7 @@ interface ActionContext {
   readonly maxPayloadBytes: number;
 }
 
-type Run = (session: UserSession, input: Input, context: ActionContext) => Promise<object>;
+type Run = (session: UserSession, input: ActionInput, context: ActionContext) => Promise<object>;
 
 interface Action {
   /** Whether the action changes something. The configuration must allow that. */
@@ -60,7 +60,11 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
 } satisfies Record<keyof Answers, Action>;
 
 /** The API has no request for the keys, so the permission to read the stream's messages decides. */
-async function readBlockedKeys(session: UserSession, input: Input, { gathering }: ActionContext): Promise<object> {
+async function readBlockedKeys(
+  session: UserSession,
+  input: ActionInput,
+  { gathering }: ActionContext,
+): Promise<object> {
   const { account } = session.identity;
   const [stream, consumer] = [name(input, 'stream'), name(input, 'consumer')];
   session.checkMayAsk(`STREAM.MSG.GET.${stream}`);
@@ -68,12 +72,12 @@ async function readBlockedKeys(session: UserSession, input: Input, { gathering }
   return { keys: (await gathering.view(viewRequest('blockedKeys', (key) => parameters.get(key))!)).rows };
 }
 
-function saveStream(session: UserSession, input: Input): Promise<object> {
+function saveStream(session: UserSession, input: ActionInput): Promise<object> {
   const stream = name(input, 'stream');
   return session.ask(`STREAM.${input['isNew'] === true ? 'CREATE' : 'UPDATE'}.${stream}`, object(input, 'config'));
 }
 
-function saveConsumer(session: UserSession, input: Input): Promise<object> {
+function saveConsumer(session: UserSession, input: ActionInput): Promise<object> {
   const [stream, consumer, config] = [name(input, 'stream'), name(input, 'consumer'), object(input, 'config')];
   // Client libraries put a single filter into the subject, and permissions may rely on that.
   const filter = text(config, 'filter_subject');
@@ -81,12 +85,12 @@ function saveConsumer(session: UserSession, input: Input): Promise<object> {
   return session.ask(operation, { stream_name: stream, config, action: input['isNew'] === true ? 'create' : 'update' });
 }
 
-function purgeStream(session: UserSession, input: Input): Promise<object> {
+function purgeStream(session: UserSession, input: ActionInput): Promise<object> {
   const filter = text(input, 'subject');
   return session.ask(`STREAM.PURGE.${name(input, 'stream')}`, filter === '' ? {} : { filter });
 }
 
-function pauseConsumer(session: UserSession, input: Input): Promise<object> {
+function pauseConsumer(session: UserSession, input: ActionInput): Promise<object> {
   const minutes = Math.min(MAX_PAUSE_MINUTES, Math.max(0, Number(input['minutes']) || 0));
   const until = minutes === 0 ? {} : { pause_until: new Date(Date.now() + minutes * 60_000).toISOString() };
   return session.ask(`CONSUMER.PAUSE.${name(input, 'stream')}.${name(input, 'consumer')}`, until);

@@ -3,8 +3,8 @@ import { byteString } from '../../../../base/byte-string.ts';
 import { isLiteralSubject, isSubjectSubset } from '../../../../base/subjects.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Answers, StreamInfo } from '../shapes.ts';
-import type { Outgoing, UserSession } from '../user-session.ts';
-import { name, text, type Input } from './input.ts';
+import type { SessionRequest, UserSession } from '../user-session.ts';
+import { name, text, type ActionInput } from './input.ts';
 
 /** The characters that client libraries allow in a key. */
 const KEY = /^[-/_=.a-zA-Z0-9]+$/;
@@ -15,7 +15,7 @@ interface Limits {
 }
 
 /** Publishes `data` (base64) with `headers` (lines of `Name: value`) on a subject of the named stream. */
-export async function publish(session: UserSession, input: Input, limits: Limits): Promise<Answers['publish']> {
+export async function publish(session: UserSession, input: ActionInput, limits: Limits): Promise<Answers['publish']> {
   const stream = name(input, 'stream');
   const message = messageOf(text(input, 'subject'), input, limits);
   const { config } = await streamWithSubject(session, { stream, subject: message.subject });
@@ -24,7 +24,7 @@ export async function publish(session: UserSession, input: Input, limits: Limits
   return {};
 }
 
-export async function putKey(session: UserSession, input: Input, limits: Limits): Promise<Answers['putKey']> {
+export async function putKey(session: UserSession, input: ActionInput, limits: Limits): Promise<Answers['putKey']> {
   const [bucket, key] = [name(input, 'bucket'), text(input, 'key')];
   if (!KEY.test(key) || !isLiteralSubject(key)) {
     throw new ConsoleError(400, 'A key consists of letters, digits and - / _ =, with single dots between its parts');
@@ -39,7 +39,7 @@ export function headerBlock(lines: readonly string[]): Buffer {
   return Buffer.from(lines.length === 0 ? '' : ['NATS/1.0', ...lines, '', ''].join('\r\n'), 'latin1');
 }
 
-function messageOf(subject: string, input: Input, { maxPayloadBytes }: Limits): Outgoing {
+function messageOf(subject: string, input: ActionInput, { maxPayloadBytes }: Limits): SessionRequest {
   if (!isLiteralSubject(subject)) throw new ConsoleError(400, `"${subject}" is not a subject without wildcards`);
   const lines = text(input, 'headers')
     .split(/\r?\n/)

@@ -3,7 +3,7 @@ import { parseRfc3339 } from '../../../../base/rfc3339.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Answers } from '../shapes.ts';
 import type { UserSession } from '../user-session.ts';
-import { filter, name, sequence, text, type Input } from './input.ts';
+import { filter, name, sequence, text, type ActionInput } from './input.ts';
 import { pageOf, StoredMessages, type ApiMessage } from './stored-messages.ts';
 
 const MAX_MESSAGES = 50;
@@ -19,7 +19,7 @@ const SHOWN_SUBJECTS = 100;
 const PAST_ALL_SUBJECTS = 2 ** 31 - 1;
 
 /** Returns messages from sequence `from` on, oldest first. */
-export function readMessages(session: UserSession, input: Input): Promise<Answers['messages']> {
+export function readMessages(session: UserSession, input: ActionInput): Promise<Answers['messages']> {
   const stored = new StoredMessages(session, name(input, 'stream'));
   return pageOf(stored.oldestFirst(filter(input, 'subject'), sequence(input, 'from')), {
     count: countOf(input),
@@ -28,7 +28,7 @@ export function readMessages(session: UserSession, input: Input): Promise<Answer
 }
 
 /** Returns messages newest first: those up to sequence `upTo` and before the time `before`, if these are given. */
-export async function readLatestMessages(session: UserSession, input: Input): Promise<Answers['latestMessages']> {
+export async function readLatestMessages(session: UserSession, input: ActionInput): Promise<Answers['latestMessages']> {
   const stored = new StoredMessages(session, name(input, 'stream'));
   const before = text(input, 'before');
   if (before !== '' && parseRfc3339(before) === undefined)
@@ -39,7 +39,7 @@ export async function readLatestMessages(session: UserSession, input: Input): Pr
 }
 
 /** Returns whole payloads from sequence `from` to `upTo`, for a download. */
-export async function readPayloads(session: UserSession, input: Input): Promise<Answers['payloads']> {
+export async function readPayloads(session: UserSession, input: ActionInput): Promise<Answers['payloads']> {
   const stored = new StoredMessages(session, name(input, 'stream'));
   const upTo = sequence(input, 'upTo') || Infinity;
   const payloads: string[] = [];
@@ -54,7 +54,7 @@ export async function readPayloads(session: UserSession, input: Input): Promise<
 }
 
 /** Returns keys with their latest values, in the order in which they were written, or with `isNewestFirst` reversed. */
-export async function readKeys(session: UserSession, input: Input): Promise<Answers['keys']> {
+export async function readKeys(session: UserSession, input: ActionInput): Promise<Answers['keys']> {
   const bucket = name(input, 'bucket');
   const stored = new StoredMessages(session, `KV_${bucket}`);
   const prefix = `$KV.${bucket}.`;
@@ -73,7 +73,7 @@ interface SubjectsAnswer {
   readonly state: { readonly subjects?: Readonly<Record<string, number>> };
 }
 
-export async function readSubjects(session: UserSession, input: Input): Promise<Answers['subjects']> {
+export async function readSubjects(session: UserSession, input: ActionInput): Promise<Answers['subjects']> {
   const operation = `STREAM.INFO.${name(input, 'stream')}`;
   const from = (offset: number): Promise<SubjectsAnswer> =>
     session.ask(operation, { subjects_filter: filter(input, 'subject'), offset });
@@ -84,6 +84,6 @@ export async function readSubjects(session: UserSession, input: Input): Promise<
   return { total, isRanked, subjects: subjects.sort((a, b) => b.messages - a.messages).slice(0, SHOWN_SUBJECTS) };
 }
 
-export function countOf(input: Input): number {
+export function countOf(input: ActionInput): number {
   return Math.min(MAX_MESSAGES, Math.max(1, Number(input['count']) || 1));
 }

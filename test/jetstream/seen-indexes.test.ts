@@ -9,19 +9,19 @@ import {
   encodeApiResponse,
 } from '../../src/server/jetstream/requests/api-frames.ts';
 import { decodeOutcome, encodeOutcome } from '../../src/server/jetstream/publish/submission-frames.ts';
-import { ToldProgress } from '../../src/server/jetstream/requests/told-progress.ts';
+import { SeenIndexes } from '../../src/server/jetstream/requests/seen-indexes.ts';
 
 const GROUP = 7 as GroupId;
 const index = (value: number): LogIndex => value as LogIndex;
 
 test('the progress that clients know of only increases until the stream is deleted', () => {
-  const told = new ToldProgress();
-  assert.equal(told.of(GROUP), 0);
-  for (const each of [3, 9, 5]) told.note(GROUP, index(each));
-  assert.equal(told.of(GROUP), 9);
-  assert.equal(told.of(8 as GroupId), 0);
-  told.forget(GROUP);
-  assert.equal(told.of(GROUP), 0);
+  const seen = new SeenIndexes();
+  assert.equal(seen.of(GROUP), 0);
+  for (const each of [3, 9, 5]) seen.note(GROUP, index(each));
+  assert.equal(seen.of(GROUP), 9);
+  assert.equal(seen.of(8 as GroupId), 0);
+  seen.forget(GROUP);
+  assert.equal(seen.of(GROUP), 0);
 });
 
 test("every answer to a publish includes the leader's progress", () => {

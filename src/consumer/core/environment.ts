@@ -3,13 +3,13 @@
  * clients. The core only reads these; it requests every change as an effect.
  */
 import type { Runtime } from '../../base/runtime.ts';
-import type { ExtensionHost } from '../../stream/index.ts';
+import type { ConsumerHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
 import type { DeliveryTarget } from '../types.ts';
 
-export interface Surroundings {
+export interface CoreEnvironment {
   readonly stream: Pick<
-    ExtensionHost,
+    ConsumerHost,
     | 'config'
     | 'isLive'
     | 'namesSourcesForServers'

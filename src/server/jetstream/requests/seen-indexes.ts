@@ -4,7 +4,7 @@
  */
 import type { GroupId, LogIndex } from '../../../raft/index.ts';
 
-export class ToldProgress {
+export class SeenIndexes {
   readonly #indexes = new Map<GroupId, LogIndex>();
 
   /** An answer shows clients the state after log entry `index`. */

@@ -11,7 +11,7 @@ import type { GroupCare, LogIndex, RecordCheck, StateDigest } from '../types.ts'
 /** Bytes verified between two turns of the event loop: about a millisecond of checksums. */
 const SLICE_BYTES = 1024 * 1024;
 
-export class CaredGroup implements GroupCare {
+export class GroupMaintainer implements GroupCare {
   readonly #host: GroupHost<Group>;
   readonly #group: Group;
 

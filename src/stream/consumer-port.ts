@@ -1,12 +1,15 @@
-/** Owns what a stream offers its extension in addition to reads: proposals, the removal of messages, and its time. */
+/**
+ * Owns what a stream offers its consumer machine in addition to reads: proposals, the removal of messages, and its
+ * time.
+ */
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import { ENTRY_EXTENSION_OPERATION, ENTRY_EXTENSION_PROGRESS } from './entries/entry-format.ts';
+import { ENTRY_CONSUMER_OPERATION, ENTRY_CONSUMER_PROGRESS } from './entries/entry-format.ts';
 import type { StreamRoles } from './stream-roles.ts';
 import type { StreamClock } from './stream-clock.ts';
 import { StreamReads, type ReadOptions } from './stream-reads.ts';
-import type { ExtensionHost } from './types.ts';
+import type { ConsumerHost } from './types.ts';
 
-export class ExtensionPort extends StreamReads implements ExtensionHost {
+export class ConsumerPort extends StreamReads implements ConsumerHost {
   readonly #clock: StreamClock;
 
   constructor(roles: StreamRoles, options: ReadOptions & { readonly clock: StreamClock }) {
@@ -23,14 +26,14 @@ export class ExtensionPort extends StreamReads implements ExtensionHost {
   }
 
   async proposeOperation(body: Buffer): Promise<unknown> {
-    const result = await this.roles.requireLeader().proposer.execute(ENTRY_EXTENSION_OPERATION, body);
+    const result = await this.roles.requireLeader().proposer.execute(ENTRY_CONSUMER_OPERATION, body);
     // A consumer of a memory stream must exist again after a loss of all memory, so the client waits for the disk.
     if (this.config.storage === 'memory') await this.group.lastingWritten();
     return result;
   }
 
   proposeProgress(body: Buffer): boolean {
-    return this.roles.leader?.proposer.proposeProgress(ENTRY_EXTENSION_PROGRESS, body) ?? false;
+    return this.roles.leader?.proposer.proposeProgress(ENTRY_CONSUMER_PROGRESS, body) ?? false;
   }
 
   removeMessage(seq: Seq): void {

@@ -20,8 +20,8 @@ const SETTLING_MS = 50;
 
 /**
  * Closes the connection once its client has all answers, and then resolves. If a request is always open, the client
- * gets its last answers through another node (`router/stopping/late-replies.ts`). If there is no other node, the server stops
- * reading from the client, and closes the connection after the last answer.
+ * gets its last answers through another node (`router/stopping/late-replies.ts`). If there is no other node, the server
+ * stops reading from the client, and closes the connection after the last answer.
  *
  * A client loses messages that it writes just when it learns of the end. This is least likely right after it has sent
  * something.
