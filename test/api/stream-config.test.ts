@@ -10,8 +10,12 @@ import {
   overlapWith,
 } from '../../src/stream/index.ts';
 import type { StreamConfig, StreamConfigLimits, StreamConfigRequest } from '../../src/stream/index.ts';
-import { streamConfigJson, toStreamConfigRequest, STREAM_CONFIG_REQUEST } from '../../src/server/api/stream-wire.ts';
-import type { StreamConfigJson } from '../../src/server/api/stream-wire.ts';
+import {
+  streamConfigJson,
+  toStreamConfigRequest,
+  STREAM_CONFIG_REQUEST,
+} from '../../src/server/api/streams/stream-wire.ts';
+import type { StreamConfigJson } from '../../src/server/api/streams/stream-wire.ts';
 import { decodeRequest } from '../../src/server/api/decoder.ts';
 
 const LIMITS: StreamConfigLimits = {

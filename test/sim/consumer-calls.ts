@@ -8,8 +8,8 @@ import {
   CONSUMER_CREATE,
   CONSUMER_CREATE_FILTERED,
   CONSUMER_CREATE_NAMED,
-} from '../../src/server/api/consumer-create.ts';
-import { CONSUMER_DELETE } from '../../src/server/api/consumer-delete.ts';
+} from '../../src/server/api/consumers/consumer-create.ts';
+import { CONSUMER_DELETE } from '../../src/server/api/consumers/consumer-delete.ts';
 import type { UpstreamRequest } from '../../src/sourcing/index.ts';
 import type { OpenStream } from './simulated-node.ts';
 

@@ -5,7 +5,7 @@ import { success } from './call.ts';
 import type { Endpoint } from './call.ts';
 import { NO_USAGE, tierName } from './account-tiers.ts';
 import type { AccountLimits, TierUsage } from './backend.ts';
-import { assignedConfig } from './stream-info-json.ts';
+import { assignedConfig } from './streams/stream-info-json.ts';
 
 export const ACCOUNT_INFO: Endpoint = {
   subject: 'INFO',

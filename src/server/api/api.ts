@@ -23,7 +23,7 @@ import { failure } from './call.ts';
 import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
 import { headerValue } from './headers.ts';
 import { findEndpoint } from './routes.ts';
-import { assignedConfig } from './stream-info-json.ts';
+import { assignedConfig } from './streams/stream-info-json.ts';
 
 /** Time limit for finding the leader and getting its answer. Clients wait 5 s by default. */
 const LEADER_TIMEOUT_MS = 4000;

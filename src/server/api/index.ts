@@ -1,11 +1,17 @@
 /** Public interface of api/. */
 export { Api } from './api.ts';
-export { archivedConsumerJson, readArchivedConsumer } from './archived-consumer.ts';
-export { consumerInfoJson } from './consumer-wire.ts';
-export { consumerClusterJson, consumerGroupName, replicasOf } from './consumer-cluster.ts';
-export { assignedConfig, peersJson, replicasJson, streamInfoJson, type ReplicaJson } from './stream-info-json.ts';
-export { replaceMember, shrinkTo } from './stream-members.ts';
-export { dynamicMetadata, streamStateJson } from './stream-wire.ts';
+export { archivedConsumerJson, readArchivedConsumer } from './consumers/archived-consumer.ts';
+export { consumerInfoJson } from './consumers/consumer-wire.ts';
+export { consumerClusterJson, consumerGroupName, replicasOf } from './consumers/consumer-cluster.ts';
+export {
+  assignedConfig,
+  peersJson,
+  replicasJson,
+  streamInfoJson,
+  type ReplicaJson,
+} from './streams/stream-info-json.ts';
+export { replaceMember, shrinkTo } from './streams/stream-members.ts';
+export { dynamicMetadata, streamStateJson } from './streams/stream-wire.ts';
 export { peerId } from './wire.ts';
 export type * from './backend.ts';
 export { findEndpoint } from './routes.ts';

@@ -7,35 +7,35 @@ import {
   CONSUMER_CREATE_FILTERED,
   CONSUMER_CREATE_NAMED,
   CONSUMER_DURABLE_CREATE,
-} from './consumer-create.ts';
-import { CONSUMER_DELETE } from './consumer-delete.ts';
-import { CONSUMER_INFO } from './consumer-info.ts';
-import { CONSUMER_PAUSE } from './consumer-pause.ts';
-import { CONSUMER_LIST } from './consumer-list.ts';
-import { CONSUMER_NAMES } from './consumer-names.ts';
-import { CONSUMER_UNPIN } from './consumer-unpin.ts';
-import { CONSUMER_RESET } from './consumer-reset.ts';
-import { DIRECT_GET, DIRECT_GET_LAST } from './direct-get.ts';
-import { MESSAGE_DELETE } from './message-delete.ts';
-import { MESSAGE_GET } from './message-get.ts';
+} from './consumers/consumer-create.ts';
+import { CONSUMER_DELETE } from './consumers/consumer-delete.ts';
+import { CONSUMER_INFO } from './consumers/consumer-info.ts';
+import { CONSUMER_PAUSE } from './consumers/consumer-pause.ts';
+import { CONSUMER_LIST } from './consumers/consumer-list.ts';
+import { CONSUMER_NAMES } from './consumers/consumer-names.ts';
+import { CONSUMER_UNPIN } from './consumers/consumer-unpin.ts';
+import { CONSUMER_RESET } from './consumers/consumer-reset.ts';
+import { DIRECT_GET, DIRECT_GET_LAST } from './messages/direct-get.ts';
+import { MESSAGE_DELETE } from './messages/message-delete.ts';
+import { MESSAGE_GET } from './messages/message-get.ts';
 import { META_RESCUE, SERVER_EVACUATE, SERVER_REMOVE } from './server-members.ts';
 import { CONSUMER_LEADER_STEPDOWN, META_LEADER_STEPDOWN, STREAM_LEADER_STEPDOWN } from './stepdown.ts';
-import { STREAM_CREATE } from './stream-create.ts';
-import { STREAM_DELETE } from './stream-delete.ts';
-import { STREAM_INFO } from './stream-info.ts';
-import { STREAM_LIST } from './stream-list.ts';
-import { ACCOUNT_STREAM_CANCEL_MOVE, ACCOUNT_STREAM_MOVE, STREAM_CANCEL_MOVE } from './stream-move.ts';
-import { STREAM_NAMES } from './stream-names.ts';
+import { STREAM_CREATE } from './streams/stream-create.ts';
+import { STREAM_DELETE } from './streams/stream-delete.ts';
+import { STREAM_INFO } from './streams/stream-info.ts';
+import { STREAM_LIST } from './streams/stream-list.ts';
+import { ACCOUNT_STREAM_CANCEL_MOVE, ACCOUNT_STREAM_MOVE, STREAM_CANCEL_MOVE } from './streams/stream-move.ts';
+import { STREAM_NAMES } from './streams/stream-names.ts';
 import {
   CONSUMER_PEER_EVACUATE,
   CONSUMER_PEER_REMOVE,
   STREAM_PEER_EVACUATE,
   STREAM_PEER_REMOVE,
-} from './stream-peers.ts';
-import { STREAM_PURGE } from './stream-purge.ts';
-import { STREAM_RESTORE } from './stream-restore.ts';
-import { STREAM_SNAPSHOT } from './stream-snapshot.ts';
-import { STREAM_UPDATE } from './stream-update.ts';
+} from './streams/stream-peers.ts';
+import { STREAM_PURGE } from './streams/stream-purge.ts';
+import { STREAM_RESTORE } from './streams/stream-restore.ts';
+import { STREAM_SNAPSHOT } from './streams/stream-snapshot.ts';
+import { STREAM_UPDATE } from './streams/stream-update.ts';
 
 const API_PREFIX = '$JS.API.';
 

@@ -10,7 +10,7 @@ import type { ApiBackend } from './backend.ts';
 import { decodeBody, failure, isEmptyBody, success } from './call.ts';
 import type { Answer, Call, Endpoint } from './call.ts';
 import { int, text } from './decoder.ts';
-import { replaceMember } from './stream-members.ts';
+import { replaceMember } from './streams/stream-members.ts';
 import { peerId } from './wire.ts';
 
 const REQUEST = { rootType: 'JSApiMetaServerRemoveRequest', fields: { peer: text, peer_id: text } } as const;

@@ -7,7 +7,7 @@ import type { ApiBackend } from './backend.ts';
 import { decodeOptionalBody, failure, success } from './call.ts';
 import type { Answer, Call, Endpoint, StreamCall } from './call.ts';
 import { list, struct, text } from './decoder.ts';
-import { strings } from './stream-wire.ts';
+import { strings } from './streams/stream-wire.ts';
 
 const REQUEST = {
   rootType: 'JSApiLeaderStepdownRequest',
