@@ -8,7 +8,7 @@
 import type { NodeId } from '../base/brand.ts';
 import type { Logger } from '../base/logger.ts';
 import type { GroupHandle, GroupId, GroupOptions, RaftHost, StateMachine } from '../raft/index.ts';
-import { holdersOf } from './catalogue-state.ts';
+import { holdersOf } from './catalogue/catalogue-state.ts';
 import type { Catalogue, StreamAssignment } from './types.ts';
 
 /**

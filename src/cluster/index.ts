@@ -11,23 +11,23 @@
  * A standalone server omits `createLinks` and `peers`, and its host's transport drops all frames. gRPC and protobuf are
  * only loaded if there are peers.
  */
-import type { GrpcLinks } from './grpc-links.ts';
+import type { GrpcLinks } from './transport/grpc-links.ts';
 import type { ClusterNodeOptions, LinkOptions } from './options.ts';
 import { StandaloneNode } from './standalone-node.ts';
 import type { ClusterNode } from './types.ts';
 
 export * from './types.ts';
-export { holdersOf } from './catalogue-state.ts';
+export { holdersOf } from './catalogue/catalogue-state.ts';
 export { HeldGroups, type HeldGroupsOptions } from './held-groups.ts';
-export { hasTag, type PlacementRules } from './placement.ts';
+export { hasTag, type PlacementRules } from './catalogue/placement.ts';
 export { fileState, volatileState, type DurableState } from './node-state.ts';
-export type { GrpcLinks } from './grpc-links.ts';
+export type { GrpcLinks } from './transport/grpc-links.ts';
 export type { Description, LinkListener, LinkName, Links } from './links.ts';
 export type { ClusterNodeOptions, LinkOptions, PeerOptions, PeerTlsOptions } from './options.ts';
 
 /** Creates gRPC links. They start to listen when the cluster starts. */
 export async function createLinks(options: LinkOptions): Promise<GrpcLinks> {
-  const links = await import('./grpc-links.ts');
+  const links = await import('./transport/grpc-links.ts');
   return new links.GrpcLinks(options);
 }
 

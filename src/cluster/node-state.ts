@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { NodeId } from '../base/brand.ts';
 import { replaceDurably } from '../base/durable-files.ts';
 import { StorageError } from '../base/errors.ts';
-import type { Ballot, MetaGroup } from './formation-protocol.ts';
+import type { Ballot, MetaGroup } from './meta/formation-protocol.ts';
 
 export interface NodeState {
   readonly promised: Ballot | undefined;

@@ -6,7 +6,7 @@ import type { Runtime } from '../base/runtime.ts';
 import type { RaftHost } from '../raft/index.ts';
 import type { Links } from './links.ts';
 import type { DurableState } from './node-state.ts';
-import type { PlacementRules } from './placement.ts';
+import type { PlacementRules } from './catalogue/placement.ts';
 
 /** TLS settings of the links. Both sides of a connection must present a certificate. */
 export interface PeerTlsOptions {

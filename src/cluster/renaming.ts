@@ -5,7 +5,7 @@
  */
 import type { Runtime } from '../base/runtime.ts';
 import { META_GROUP, type GroupId, type GroupStatus, type RaftHost } from '../raft/index.ts';
-import type { MetaMember } from './meta-member.ts';
+import type { MetaMember } from './meta/meta-member.ts';
 import { type StreamAssignment, UNNAMED_NODE } from './types.ts';
 
 const POLL_MS = 5;

@@ -7,7 +7,7 @@ import { UnavailableError, StorageError } from '../base/errors.ts';
 import { META_GROUP } from '../raft/index.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
 import type { ClusterNodeOptions } from './options.ts';
-import { MetaMember } from './meta-member.ts';
+import { MetaMember } from './meta/meta-member.ts';
 import type {
   Catalogue,
   CatalogueChange,

@@ -9,7 +9,7 @@ import type { NodeId } from '../base/brand.ts';
 import { MEMORY_PRESSURES } from '../base/memory-pressure.ts';
 import { copyBytes, writeVarint } from '../base/byte-writing.ts';
 import type { GroupId, Term } from '../raft/index.ts';
-import type { Ballot, FormationReply, FormationRequest, MetaGroup } from './formation-protocol.ts';
+import type { Ballot, FormationReply, FormationRequest, MetaGroup } from './meta/formation-protocol.ts';
 import type { Description } from './links.ts';
 import type { NodeState } from './node-state.ts';
 import type { InterestNotice } from './types.ts';

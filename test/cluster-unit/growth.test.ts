@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '../../src/base/logger.ts';
-import { CatalogueMachine, encodeRecords } from '../../src/cluster/catalogue-machine.ts';
-import { CatalogueState } from '../../src/cluster/catalogue-state.ts';
+import { CatalogueMachine, encodeRecords } from '../../src/cluster/catalogue/catalogue-machine.ts';
+import { CatalogueState } from '../../src/cluster/catalogue/catalogue-state.ts';
 import { type ClusterNode, type DurableState, HeldGroups, UNNAMED_NODE } from '../../src/cluster/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
 import { nodeId, until } from './link-harness.ts';

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { GrpcLinks } from '../../src/cluster/grpc-links.ts';
+import { GrpcLinks } from '../../src/cluster/transport/grpc-links.ts';
 import type { Description } from '../../src/cluster/links.ts';
 import type { LinkOptions } from '../../src/cluster/options.ts';
 

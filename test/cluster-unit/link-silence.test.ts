@@ -1,7 +1,7 @@
 /** Tests after how much silence a link counts as broken. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LinkSilence } from '../../src/cluster/link-silence.ts';
+import { LinkSilence } from '../../src/cluster/transport/link-silence.ts';
 
 /** Returns the number of ticks until the link counts as broken. */
 function patience(silence: LinkSilence): number {

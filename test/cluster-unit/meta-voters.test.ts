@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import { nextVoters, type VoterChoice } from '../../src/cluster/meta-voters.ts';
+import { nextVoters, type VoterChoice } from '../../src/cluster/meta/meta-voters.ts';
 
 const nodes = (names: string): NodeId[] => names.split(' ').filter((name) => name !== '') as NodeId[];
 

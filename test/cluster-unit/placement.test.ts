@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { place, type Candidate, type Placement, type PlacementRequest } from '../../src/cluster/placement.ts';
+import { place, type Candidate, type Placement, type PlacementRequest } from '../../src/cluster/catalogue/placement.ts';
 import { nodeId } from './link-harness.ts';
 
 const GIB = 1024 ** 3;

@@ -6,10 +6,10 @@
 import type { NodeId } from '../../src/base/brand.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
 import type { Logger } from '../../src/base/logger.ts';
-import { CatalogueCurrency } from '../../src/cluster/catalogue-currency.ts';
+import { CatalogueCurrency } from '../../src/cluster/catalogue/catalogue-currency.ts';
 import { HeldGroups } from '../../src/cluster/held-groups.ts';
-import { MetaKeeper } from '../../src/cluster/meta-keeper.ts';
-import { MetaMember } from '../../src/cluster/meta-member.ts';
+import { MetaKeeper } from '../../src/cluster/meta/meta-keeper.ts';
+import { MetaMember } from '../../src/cluster/meta/meta-member.ts';
 import { Reconfigurator } from '../../src/cluster/reconfigurator.ts';
 import type { RequestHandler, StreamAssignment } from '../../src/cluster/types.ts';
 import { Rehoming } from '../../src/server/jetstream/upkeep/rehoming.ts';

@@ -2,7 +2,7 @@
  * Owns the choice of nodes for a stream's replicas: suitable nodes, first those online, then those with the most room
  * and the fewest replicas. Deterministic: ties are resolved by name.
  */
-import type { NodeId } from '../base/brand.ts';
+import type { NodeId } from '../../base/brand.ts';
 
 export interface Candidate {
   readonly node: NodeId;

@@ -3,14 +3,14 @@
  * or break together. If any of the six breaks, all are closed and opened again, so that both sides agree when a link
  * started. Everything that is sent once per link (interest, leaderships) is then sent again.
  */
-import type { NodeId } from '../base/brand.ts';
-import type { Logger } from '../base/logger.ts';
-import type { Runtime, Timer } from '../base/runtime.ts';
-import { Outbox } from './outbox.ts';
+import type { NodeId } from '../../base/brand.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import { Outbox } from '../outbox.ts';
 import { Refusal, type Intake, type GrpcOutlet } from './grpc-endpoint.ts';
 import { LinkSilence } from './link-silence.ts';
-import { FRAME, LINKS, type Description, type LinkName } from './links.ts';
-import { decodePacket, type Hello } from './wire.ts';
+import { FRAME, LINKS, type Description, type LinkName } from '../links.ts';
+import { decodePacket, type Hello } from '../wire.ts';
 
 /** Most bytes in a link's queue; further frames are refused. A single frame of any size always fits. */
 const QUEUE_BYTES: { readonly [link in LinkName]: number } = {

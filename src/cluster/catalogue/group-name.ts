@@ -1,5 +1,5 @@
 /** Owns the names of stream groups as monitoring shows them, such as `S-R3F-skjyhe78`. */
-import type { Runtime } from '../base/runtime.ts';
+import type { Runtime } from '../../base/runtime.ts';
 
 const BASE62 = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 const SUFFIX_CHARS = 8;

@@ -2,7 +2,7 @@
  * Owns the messages by which nodes form the meta group. formation.ts sends them, wire.ts encodes them, node-state.ts
  * stores them.
  */
-import type { NodeId } from '../base/brand.ts';
+import type { NodeId } from '../../base/brand.ts';
 
 /** Most voters of the meta group. Further nodes are learners, because a larger quorum would slow down every change. */
 export const MAX_META_VOTERS = 5;

@@ -6,13 +6,13 @@
  * until that has reached the shown state. Otherwise a catalogue that doesn't know some streams yet would cause their
  * deletion.
  */
-import type { NodeId } from '../base/brand.ts';
-import { crc32c } from '../base/checksum.ts';
-import { StorageError } from '../base/errors.ts';
-import { allocateRecord, RECORD_HEADER_BYTES } from '../raft/index.ts';
-import type { Entry, GroupId, GroupStatus, LogIndex, PageSink, StateMachine } from '../raft/index.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { crc32c } from '../../base/checksum.ts';
+import { StorageError } from '../../base/errors.ts';
+import { allocateRecord, RECORD_HEADER_BYTES } from '../../raft/index.ts';
+import type { Entry, GroupId, GroupStatus, LogIndex, PageSink, StateMachine } from '../../raft/index.ts';
 import { type CatalogueRecord, CatalogueState, type RecordResult } from './catalogue-state.ts';
-import type { StreamAssignment } from './types.ts';
+import type { StreamAssignment } from '../types.ts';
 
 const FORMAT_VERSION = 1;
 /** First byte of a page's key. */

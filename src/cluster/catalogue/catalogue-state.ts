@@ -2,12 +2,12 @@
  * Owns the catalogue's content on one node: streams by account and name, nodes, and how each committed record changes
  * them. Deterministic: it uses no clock, no randomness, and no node's own view of which nodes are online.
  */
-import type { NodeId, TimestampUs } from '../base/brand.ts';
-import { lowerBound } from '../base/lower-bound.ts';
-import type { GroupId } from '../raft/index.ts';
-import { META_GROUP } from '../raft/index.ts';
+import type { NodeId, TimestampUs } from '../../base/brand.ts';
+import { lowerBound } from '../../base/lower-bound.ts';
+import type { GroupId } from '../../raft/index.ts';
+import { META_GROUP } from '../../raft/index.ts';
 import { StreamSubjects } from './stream-subjects.ts';
-import type { Catalogue, CatalogueConfig, CatalogueListener, CatalogueResult, StreamAssignment } from './types.ts';
+import type { Catalogue, CatalogueConfig, CatalogueListener, CatalogueResult, StreamAssignment } from '../types.ts';
 
 /** One decided change, as stored in a log entry. The leader has made all choices in it. */
 export type CatalogueRecord =

@@ -3,11 +3,11 @@
  * first has the catalogue of its last checkpoint, until the meta group sends the rest. With the old one it might
  * consider a group new that it had held, and left, before.
  */
-import type { NodeId } from '../base/brand.ts';
-import { UnavailableError } from '../base/errors.ts';
-import type { Runtime } from '../base/runtime.ts';
-import type { GroupStatus } from '../raft/index.ts';
-import type { Requests } from './requests.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { UnavailableError } from '../../base/errors.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type { GroupStatus } from '../../raft/index.ts';
+import type { Requests } from '../requests.ts';
 
 const SERVICE = 'cluster.catalogueIndex';
 const TIMEOUT_MS = 2_000;

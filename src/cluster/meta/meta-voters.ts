@@ -2,7 +2,7 @@
  * Owns which nodes vote in the meta group: at most five, spread over the zones that `unique_tag` names. Fewer nodes vote
  * if only that lets the group survive the loss of a zone, as with three nodes in one zone and one in each of two others.
  */
-import type { NodeId } from '../base/brand.ts';
+import type { NodeId } from '../../base/brand.ts';
 import { MAX_META_VOTERS } from './formation-protocol.ts';
 
 /** The fewest voters that survive the loss of one of them. */

@@ -1,11 +1,11 @@
 /** Owns this node's part in the meta group: the group's handle, the catalogue, and notifications about changes. */
-import type { NodeId } from '../base/brand.ts';
-import { UnavailableError } from '../base/errors.ts';
-import { META_GROUP } from '../raft/index.ts';
-import type { GroupHandle, GroupStatus, RaftHost } from '../raft/index.ts';
-import { CatalogueMachine } from './catalogue-machine.ts';
-import { CatalogueState } from './catalogue-state.ts';
-import { CatalogueWriter, type CatalogueWriterOptions } from './catalogue-writer.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { UnavailableError } from '../../base/errors.ts';
+import { META_GROUP } from '../../raft/index.ts';
+import type { GroupHandle, GroupStatus, RaftHost } from '../../raft/index.ts';
+import { CatalogueMachine } from '../catalogue/catalogue-machine.ts';
+import { CatalogueState } from '../catalogue/catalogue-state.ts';
+import { CatalogueWriter, type CatalogueWriterOptions } from '../catalogue/catalogue-writer.ts';
 
 const META_GROUP_NAME = '_meta_';
 

@@ -2,24 +2,24 @@
  * Owns how this node enters the meta group: it opens the stored group, forms a new one with other nodes (formation.ts),
  * or joins an existing one. It leaves a group only if that has no streams, to enter another one.
  */
-import type { NodeId } from '../base/brand.ts';
-import { StorageError } from '../base/errors.ts';
-import type { Logger } from '../base/logger.ts';
-import type { Runtime, Timer } from '../base/runtime.ts';
-import { META_GROUP, type RaftHost } from '../raft/index.ts';
-import { GROWN } from './cluster-identity.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { StorageError } from '../../base/errors.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import { META_GROUP, type RaftHost } from '../../raft/index.ts';
+import { GROWN } from '../cluster-identity.ts';
 import { Formation } from './formation.ts';
 import type { MetaGroup } from './formation-protocol.ts';
-import { randomBase62 } from './group-name.ts';
-import type { KnownNodes } from './known-nodes.ts';
+import { randomBase62 } from '../catalogue/group-name.ts';
+import type { KnownNodes } from '../known-nodes.ts';
 import type { MetaKeeper } from './meta-keeper.ts';
 import type { MetaMember } from './meta-member.ts';
-import type { DurableState } from './node-state.ts';
-import { Renaming } from './renaming.ts';
-import type { Requests } from './requests.ts';
-import { StateKeeper } from './state-keeper.ts';
-import { UNNAMED_NODE } from './types.ts';
-import { decodeJoinReply, encodeJoinReply } from './wire.ts';
+import type { DurableState } from '../node-state.ts';
+import { Renaming } from '../renaming.ts';
+import type { Requests } from '../requests.ts';
+import { StateKeeper } from '../state-keeper.ts';
+import { UNNAMED_NODE } from '../types.ts';
+import { decodeJoinReply, encodeJoinReply } from '../wire.ts';
 
 const JOIN_SERVICE = 'cluster.join';
 /** Request of a node without JetStream to receive the catalogue, so that it can serve its clients. */

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext, type PeerCertificate, type SecureContext } from 'node:tls';
 import * as grpc from '@grpc/grpc-js';
-import type { PeerTlsOptions } from './options.ts';
+import type { PeerTlsOptions } from '../options.ts';
 
 /** Server name for a connection without a known name, because TLS allows no IP address in its place. */
 const ANY_NODE = 'node';

@@ -15,9 +15,9 @@
  * without routes doesn't know N: it accepts values, but never proposes one. A node that has a meta group, or is
  * connected to a node that has one, no longer takes part: it joins that group (see meta-entry.ts).
  */
-import type { NodeId } from '../base/brand.ts';
-import type { Logger } from '../base/logger.ts';
-import type { Runtime, Timer } from '../base/runtime.ts';
+import type { NodeId } from '../../base/brand.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
 import {
   compareBallots,
   MAX_META_VOTERS,
@@ -25,11 +25,11 @@ import {
   type FormationReply,
   type MetaGroup,
 } from './formation-protocol.ts';
-import { randomBase62 } from './group-name.ts';
-import type { KnownNodes } from './known-nodes.ts';
-import type { Requests } from './requests.ts';
-import type { StateKeeper } from './state-keeper.ts';
-import { decodeFormationReply, decodeFormationRequest, encodeFormationReply, encodeFormationRequest } from './wire.ts';
+import { randomBase62 } from '../catalogue/group-name.ts';
+import type { KnownNodes } from '../known-nodes.ts';
+import type { Requests } from '../requests.ts';
+import type { StateKeeper } from '../state-keeper.ts';
+import { decodeFormationReply, decodeFormationRequest, encodeFormationReply, encodeFormationRequest } from '../wire.ts';
 
 const FORMATION_SERVICE = 'cluster.form';
 /** Wait for nodes that start a moment later: a group of all nodes is better than one of a majority. */

@@ -7,14 +7,14 @@
  * empty requests.
  */
 import * as grpc from '@grpc/grpc-js';
-import { invariant } from '../base/errors.ts';
-import { isAllInterfaces } from '../base/listen-host.ts';
-import type { Runtime } from '../base/runtime.ts';
-import { formatAddress, parseAddress } from './addresses.ts';
-import type { Description } from './links.ts';
-import type { PeerTlsOptions } from './options.ts';
+import { invariant } from '../../base/errors.ts';
+import { isAllInterfaces } from '../../base/listen-host.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { formatAddress, parseAddress } from '../addresses.ts';
+import type { Description } from '../links.ts';
+import type { PeerTlsOptions } from '../options.ts';
 import { PeerCredentials } from './peer-credentials.ts';
-import { decodeDescription, decodeHello, decodeNodes, encodeDescription, encodeHello, type Hello } from './wire.ts';
+import { decodeDescription, decodeHello, decodeNodes, encodeDescription, encodeHello, type Hello } from '../wire.ts';
 
 const HELLO_KEY = 'millrace-hello-bin';
 const WELCOME_KEY = 'millrace-welcome-bin';

@@ -1,15 +1,15 @@
 /** Owns the gRPC links of this process to all other nodes, and which nodes are accepted. */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import type { NodeId } from '../base/brand.ts';
-import { invariant } from '../base/errors.ts';
-import type { Timer } from '../base/runtime.ts';
-import type { RaftTransport } from '../raft/index.ts';
-import { completeAddress } from './addresses.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { invariant } from '../../base/errors.ts';
+import type { Timer } from '../../base/runtime.ts';
+import type { RaftTransport } from '../../raft/index.ts';
+import { completeAddress } from '../addresses.ts';
 import { GrpcEndpoint, MAX_FRAME_BYTES, Refusal, type Acceptance } from './grpc-endpoint.ts';
-import { FRAME, type Approach, type Description, type LinkListener, type LinkName, type Links } from './links.ts';
-import type { LinkOptions, PeerTlsOptions } from './options.ts';
+import { FRAME, type Approach, type Description, type LinkListener, type LinkName, type Links } from '../links.ts';
+import type { LinkOptions, PeerTlsOptions } from '../options.ts';
 import { isEssential, PeerLink } from './peer-link.ts';
-import { encodeNodes, OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION, type Hello } from './wire.ts';
+import { encodeNodes, OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION, type Hello } from '../wire.ts';
 
 const LIVENESS_TICK_MS = 250;
 /** Limits the memory that a faulty peer can make this node use. Clusters have few nodes. */

@@ -2,10 +2,10 @@
  * Owns changes to the catalogue on the meta leader. It checks each change against the applied state *and* the proposals
  * in flight, collects the resulting records into entries, and returns the results once they are applied.
  */
-import type { NodeId } from '../base/brand.ts';
-import { UnavailableError } from '../base/errors.ts';
-import type { Runtime } from '../base/runtime.ts';
-import type { Entry, GroupHandle, GroupId, GroupStatus, LogIndex, Term } from '../raft/index.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { UnavailableError } from '../../base/errors.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type { Entry, GroupHandle, GroupId, GroupStatus, LogIndex, Term } from '../../raft/index.ts';
 import { encodeRecords, type MetaListener } from './catalogue-machine.ts';
 import {
   type CatalogueRecord,
@@ -18,7 +18,7 @@ import {
 import { groupName } from './group-name.ts';
 import { place, type Candidate, type Placement, type PlacementRules } from './placement.ts';
 import { StreamSubjects, subjectsOf } from './stream-subjects.ts';
-import type { CatalogueChange, CatalogueResult, PlacementWish, StreamAssignment } from './types.ts';
+import type { CatalogueChange, CatalogueResult, PlacementWish, StreamAssignment } from '../types.ts';
 
 /** Most records per entry, so that applying one doesn't block the leader's event loop. */
 const RECORDS_PER_ENTRY = 256;

@@ -12,11 +12,11 @@
  * voted or accepted entries before, so it must not continue under its old membership: it is removed first, and returns
  * as a learner without promises.
  */
-import type { NodeId } from '../base/brand.ts';
-import { UnavailableError } from '../base/errors.ts';
-import type { Logger } from '../base/logger.ts';
-import type { Runtime, Timer } from '../base/runtime.ts';
-import type { GroupHandle } from '../raft/index.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { UnavailableError } from '../../base/errors.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import type { GroupHandle } from '../../raft/index.ts';
 import type { MetaGroup } from './formation-protocol.ts';
 import type { MetaMember } from './meta-member.ts';
 import { nextVoters } from './meta-voters.ts';
