@@ -19,11 +19,11 @@ import {
   type LogIndex,
   type NodeStorage,
 } from '../../src/raft/index.ts';
-import { EncryptedDisk } from '../../src/raft/storage/encrypted-disk.ts';
+import { EncryptedDisk } from '../../src/raft/storage/encryption/encrypted-disk.ts';
 import { entryKey, hardStateKey, holdsRecords } from '../../src/raft/storage/keys.ts';
-import { LoggedDisk } from '../../src/raft/storage/logged-disk.ts';
-import { newStoreKey } from '../../src/raft/storage/store-lock.ts';
-import { ValueCipher } from '../../src/raft/storage/value-cipher.ts';
+import { LoggedDisk } from '../../src/raft/storage/log/logged-disk.ts';
+import { newStoreKey } from '../../src/raft/storage/encryption/store-lock.ts';
+import { ValueCipher } from '../../src/raft/storage/encryption/value-cipher.ts';
 import { storedTexts } from '../harness/stored-text.ts';
 import { Random } from '../sim/random.ts';
 import { FaultyDatabase, FaultyFiles } from './faulty-files.ts';

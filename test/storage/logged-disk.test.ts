@@ -4,7 +4,7 @@ import test from 'node:test';
 import { crc32c } from '../../src/base/checksum.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { entryKey, hardStateKey, holdsRecords } from '../../src/raft/storage/keys.ts';
-import { LoggedDisk } from '../../src/raft/storage/logged-disk.ts';
+import { LoggedDisk } from '../../src/raft/storage/log/logged-disk.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { Random } from '../sim/random.ts';
 import { FaultyDatabase, FaultyFiles } from './faulty-files.ts';

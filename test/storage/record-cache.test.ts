@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm';
 import { allocateRecord, type LogIndex } from '../../src/raft/index.ts';
 import { recordToKeep } from '../../src/raft/record.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { RecordCache, type CachedGroup } from '../../src/raft/storage/record-cache.ts';
+import { RecordCache, type CachedGroup } from '../../src/raft/storage/memory/record-cache.ts';
 
 const MIB = 1024 * 1024;
 

@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
-import { DirectoryFiles } from '../../src/raft/storage/segment-files.ts';
+import { DirectoryFiles } from '../../src/raft/storage/log/segment-files.ts';
 
 test('a sync does not count if the file system was shut down meanwhile, even if it reported success', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'millrace-segments-'));

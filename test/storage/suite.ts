@@ -9,7 +9,7 @@ import { makeMembership } from '../../src/raft/core/membership.ts';
 import { allocateRecord, chainChecksum, openRecord, sealRecord } from '../../src/raft/record.ts';
 import { GroupStorage } from '../../src/raft/storage/group-storage.ts';
 import { groupRange } from '../../src/raft/storage/keys.ts';
-import { RecordMemory } from '../../src/raft/storage/record-memory.ts';
+import { RecordMemory } from '../../src/raft/storage/memory/record-memory.ts';
 import { recoverGroup, type RecoveredGroup } from '../../src/raft/storage/recovery.ts';
 import type { Entry } from '../../src/raft/types.ts';
 import { compacted } from '../raft/compacted-record.ts';

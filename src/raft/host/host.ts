@@ -29,7 +29,7 @@ import { GroupStorage } from '../storage/group-storage.ts';
 import { INITIAL_HARD_STATE } from '../storage/hard-state.ts';
 import { IndexRanges } from '../storage/index-ranges.ts';
 import type { NodeStorage } from '../storage/node-storage.ts';
-import { RecordMemory } from '../storage/record-memory.ts';
+import { RecordMemory } from '../storage/memory/record-memory.ts';
 import { recoverGroup } from '../storage/recovery.ts';
 import { TickTimer } from './tick-timer.ts';
 import { DEFAULT_TIMING, TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';

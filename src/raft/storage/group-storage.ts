@@ -13,11 +13,11 @@ import { INITIAL_HARD_STATE, putHardState } from './hard-state.ts';
 import { IndexRanges } from './index-ranges.ts';
 import { entriesFrom, entryKey, erasedKey, groupInfoKey, indexOfEntryKey, installKey } from './keys.ts';
 import { glanceAt, type DiskBatch, type KeyRange, type KeyValueDisk } from './key-value-disk.ts';
-import { MemoryDisk } from './memory-disk.ts';
+import { MemoryDisk } from './memory/memory-disk.ts';
 import { LastingStore, type LastingPoint } from './lasting-store.ts';
 import type { NodeStorage } from './node-storage.ts';
-import type { CachedGroup, RecordCache } from './record-cache.ts';
-import type { RecordMemory } from './record-memory.ts';
+import type { CachedGroup, RecordCache } from './memory/record-cache.ts';
+import type { RecordMemory } from './memory/record-memory.ts';
 import { openJson, sealJson } from './sealed-value.ts';
 
 /** A replacement in a memory group frees about two slabs, so the arena keeps up. */

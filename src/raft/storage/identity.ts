@@ -10,7 +10,7 @@ import { exists, replaceDurably, syncDirectory, writeDurably } from '../../base/
 import { StorageError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { describeForeignData } from './foreign-data.ts';
-import { formatLock, parseLock, type StoreLock } from './store-lock.ts';
+import { formatLock, parseLock, type StoreLock } from './encryption/store-lock.ts';
 
 const FILE = 'identity.json';
 /** Replaces the identity file if that is damaged or missing. */

@@ -4,7 +4,7 @@
  * of the last durable batch is also sent with every promise, so that peers notice when this node returns with less
  * data.
  */
-import { BLOCK_BYTES } from './batch-record.ts';
+import { BLOCK_BYTES } from './log/batch-record.ts';
 import { counterOfJournalKey, JOURNAL_BASE_KEY, JOURNAL_RANGE, journalKey } from './keys.ts';
 import type { DiskBatch, KeyValueDisk } from './key-value-disk.ts';
 import { readSafeInteger, writeSafeInteger } from '../../base/safe-integer.ts';

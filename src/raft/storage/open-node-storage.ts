@@ -7,9 +7,9 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { describeDeniedAccess } from './denied-access.ts';
 import { DiskSpace } from './disk-space.ts';
-import { forgetDamage, noteDamage, wasFoundDamaged } from './damage-note.ts';
-import { encryptionOfValues, reportEncrypted } from './encrypt-store.ts';
-import { EncryptedDisk } from './encrypted-disk.ts';
+import { forgetDamage, noteDamage, wasFoundDamaged } from './log/damage-note.ts';
+import { encryptionOfValues, reportEncrypted } from './encryption/encrypt-store.ts';
+import { EncryptedDisk } from './encryption/encrypted-disk.ts';
 import {
   beginDirectory,
   checkIdentity,
@@ -28,14 +28,14 @@ import {
 } from './identity.ts';
 import { holdsRecords } from './keys.ts';
 import type { KeyValueDisk } from './key-value-disk.ts';
-import { LevelDisk } from './level-disk.ts';
-import { createLogDirectory, DirectoryFiles } from './segment-files.ts';
-import { LoggedDisk } from './logged-disk.ts';
+import { LevelDisk } from './log/level-disk.ts';
+import { createLogDirectory, DirectoryFiles } from './log/segment-files.ts';
+import { LoggedDisk } from './log/logged-disk.ts';
 import { NodeStorage, type SyncInterval } from './node-storage.ts';
-import { rebuildIndex, type RebuildOutcome } from './rebuild-index.ts';
-import type { Recoding } from './recode-values.ts';
-import { lockStoreKey, newStoreKey, openLock, type EncryptionOptions } from './store-lock.ts';
-import { ValueCipher } from './value-cipher.ts';
+import { rebuildIndex, type RebuildOutcome } from './log/rebuild-index.ts';
+import type { Recoding } from './encryption/recode-values.ts';
+import { lockStoreKey, newStoreKey, openLock, type EncryptionOptions } from './encryption/store-lock.ts';
+import { ValueCipher } from './encryption/value-cipher.ts';
 
 export interface OpenNodeStorageOptions {
   readonly directory: string;

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { MemoryDisk } from './memory-disk.ts';
+import { MemoryDisk } from './memory/memory-disk.ts';
 import { NodeStorage } from './node-storage.ts';
 
 export function openVolatileStorage(options: {

@@ -1,7 +1,7 @@
 /** Owns the batches that are in the log and not yet in the index, and finds the latest change of a key among them. */
 import type { LoggedBatch } from './batch-log.ts';
 import { placeOf, type Place } from './batch-record.ts';
-import type { KeyRange } from './key-value-disk.ts';
+import type { KeyRange } from '../key-value-disk.ts';
 
 /** A key's value, its position in the log, or undefined if the key was deleted. */
 export interface LatestChange {

@@ -1,7 +1,7 @@
 /** Owns the memory for records that all groups of a node share. */
-import { cacheBytes } from '../../base/memory-limit.ts';
+import { cacheBytes } from '../../../base/memory-limit.ts';
 import { MemoryArena } from './memory-arena.ts';
-import { PackCache } from './packs/pack-cache.ts';
+import { PackCache } from '../packs/pack-cache.ts';
 import { RecordCache } from './record-cache.ts';
 
 /** Recent records of file groups, so that consumers at the end of a stream need no disk access. */

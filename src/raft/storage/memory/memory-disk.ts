@@ -1,6 +1,6 @@
 /** Owns a disk in memory, where memory groups keep their entries and checkpoints. Its content ends with the process. */
-import { invariant } from '../../base/errors.ts';
-import type { DiskBatch, Glance, KeyRange, KeyValueDisk } from './key-value-disk.ts';
+import { invariant } from '../../../base/errors.ts';
+import type { DiskBatch, Glance, KeyRange, KeyValueDisk } from '../key-value-disk.ts';
 import { ArenaValue, MemoryArena } from './memory-arena.ts';
 import { SortedKeys } from './sorted-keys.ts';
 

@@ -1,5 +1,5 @@
 /** Owns a sorted set of strings in short lists, so that adding or deleting one takes the same time at any size. */
-import { lowerBound } from '../../base/lower-bound.ts';
+import { lowerBound } from '../../../base/lower-bound.ts';
 
 const MAX_LIST_LENGTH = 512;
 

@@ -8,13 +8,13 @@
  */
 import { link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { crc32c } from '../../base/checksum.ts';
-import { exists, syncDirectory } from '../../base/durable-files.ts';
-import { StorageError } from '../../base/errors.ts';
-import type { Logger } from '../../base/logger.ts';
+import { crc32c } from '../../../base/checksum.ts';
+import { exists, syncDirectory } from '../../../base/durable-files.ts';
+import { StorageError } from '../../../base/errors.ts';
+import type { Logger } from '../../../base/logger.ts';
 import { BatchLog, type LoggedBatch } from './batch-log.ts';
-import { DATABASE_DIRECTORY, LOG_DIRECTORY } from './identity.ts';
-import { GROUPS_RANGE, holdsRecords } from './keys.ts';
+import { DATABASE_DIRECTORY, LOG_DIRECTORY } from '../identity.ts';
+import { GROUPS_RANGE, holdsRecords } from '../keys.ts';
 import { LevelDisk } from './level-disk.ts';
 import { DirectoryFiles } from './segment-files.ts';
 import { endOf } from './log-replay.ts';

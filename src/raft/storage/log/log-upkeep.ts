@@ -5,12 +5,12 @@
  * How much garbage stays depends on the load, because cleaning a segment writes its live values again. A busy node only
  * cleans segments that are half empty. A calm one keeps garbage below an eighth of its data, plus half a segment.
  */
-import { StorageError } from '../../base/errors.ts';
-import type { GroupId } from '../types.ts';
+import { StorageError } from '../../../base/errors.ts';
+import type { GroupId } from '../../types.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
 import { placeOf, type Change } from './batch-record.ts';
-import { IndexRanges } from './index-ranges.ts';
-import { entriesOfKey, rangesWithUserData, type EntrySpan } from './keys.ts';
+import { IndexRanges } from '../index-ranges.ts';
+import { entriesOfKey, rangesWithUserData, type EntrySpan } from '../keys.ts';
 import { SegmentCleaner } from './segment-cleaner.ts';
 import { SegmentContents } from './segment-contents.ts';
 import { isSamePlace, type ReplayStart, type ValueIndex } from './value-index.ts';

@@ -2,10 +2,10 @@
  * Owns the conversion of every stored value when a store becomes encrypted. It processes the log segment by segment,
  * and removes each finished one, so it needs little space. After an interruption it can start again.
  */
-import type { BatchLog } from './batch-log.ts';
-import type { Change } from './batch-record.ts';
-import type { Recode, SegmentCleaner } from './segment-cleaner.ts';
-import type { ValueIndex } from './value-index.ts';
+import type { BatchLog } from '../log/batch-log.ts';
+import type { Change } from '../log/batch-record.ts';
+import type { Recode, SegmentCleaner } from '../log/segment-cleaner.ts';
+import type { ValueIndex } from '../log/value-index.ts';
 
 /** All keys except for the index's own. */
 const ALL_VALUES = { from: Buffer.from([0]), to: Buffer.from([0xff]) };

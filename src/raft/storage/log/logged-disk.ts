@@ -4,17 +4,17 @@
  * message to its own log, to a table, and again whenever tables are merged, and each write would have to wait for a
  * growing file.
  */
-import { invariant, StorageError } from '../../base/errors.ts';
-import { cacheBytes } from '../../base/memory-limit.ts';
-import type { GroupId } from '../types.ts';
+import { invariant, StorageError } from '../../../base/errors.ts';
+import { cacheBytes } from '../../../base/memory-limit.ts';
+import type { GroupId } from '../../types.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
 import { type Change, type Place } from './batch-record.ts';
-import type { IndexRanges } from './index-ranges.ts';
-import type { DiskBatch, DiskUsage, Glance, KeyRange, KeyValueDisk } from './key-value-disk.ts';
+import type { IndexRanges } from '../index-ranges.ts';
+import type { DiskBatch, DiskUsage, Glance, KeyRange, KeyValueDisk } from '../key-value-disk.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { findReplay } from './log-replay.ts';
 import { LogUpkeep } from './log-upkeep.ts';
-import { recodeValues, type Recoding } from './recode-values.ts';
+import { recodeValues, type Recoding } from '../encryption/recode-values.ts';
 import { UnindexedBatches } from './unindexed-batches.ts';
 import { isSamePlace, ValueIndex, type IndexDatabase } from './value-index.ts';
 

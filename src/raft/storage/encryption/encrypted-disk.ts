@@ -2,9 +2,9 @@
  * Owns a disk that encrypts values before it passes them to another one. Keys are not encrypted: they consist of kinds
  * and numbers (see keys.ts), and contain no user data.
  */
-import { invariant } from '../../base/errors.ts';
-import type { GroupId } from '../types.ts';
-import type { IndexRanges } from './index-ranges.ts';
+import { invariant } from '../../../base/errors.ts';
+import type { GroupId } from '../../types.ts';
+import type { IndexRanges } from '../index-ranges.ts';
 import {
   glanceAt,
   type DiskBatch,
@@ -12,7 +12,7 @@ import {
   type Glance,
   type KeyRange,
   type KeyValueDisk,
-} from './key-value-disk.ts';
+} from '../key-value-disk.ts';
 import type { ValueCipher } from './value-cipher.ts';
 
 /** Returned for a damaged value: its checksum is wrong, so the reader detects the damage as well. */

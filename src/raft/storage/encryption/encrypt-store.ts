@@ -4,12 +4,12 @@
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exists } from '../../base/durable-files.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { Runtime } from '../../base/runtime.ts';
-import { DATABASE_DIRECTORY } from './identity.ts';
+import { exists } from '../../../base/durable-files.ts';
+import type { Logger } from '../../../base/logger.ts';
+import type { Runtime } from '../../../base/runtime.ts';
+import { DATABASE_DIRECTORY } from '../identity.ts';
 import type { Recoding } from './recode-values.ts';
-import { DAMAGED_PREFIX } from './rebuild-index.ts';
+import { DAMAGED_PREFIX } from '../log/rebuild-index.ts';
 import type { ValueCipher } from './value-cipher.ts';
 
 const PROGRESS_MS = 10_000;

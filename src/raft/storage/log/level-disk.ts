@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
-import { exists } from '../../base/durable-files.ts';
-import { cacheBytes } from '../../base/memory-limit.ts';
-import { invariant, StorageError, type StorageErrorCode } from '../../base/errors.ts';
-import type { DiskBatch, KeyRange } from './key-value-disk.ts';
+import { exists } from '../../../base/durable-files.ts';
+import { cacheBytes } from '../../../base/memory-limit.ts';
+import { invariant, StorageError, type StorageErrorCode } from '../../../base/errors.ts';
+import type { DiskBatch, KeyRange } from '../key-value-disk.ts';
 import type { IndexDatabase } from './value-index.ts';
 
 /**
