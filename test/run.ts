@@ -10,7 +10,7 @@ import { join, relative } from 'node:path';
 import { Transform } from 'node:stream';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
-import { withSourcePlaces } from '../src/base/source-stack.ts';
+import { withSourcePlaces } from '../src/base/platform/source-stack.ts';
 import { planRun } from './harness/run-plan.ts';
 import { RunningTests } from './harness/running-tests.ts';
 import { bundleTests, programOf } from './harness/test-bundle.ts';

@@ -3,7 +3,7 @@
  * (ns) | uvarint sequence | uvarint headers length | uvarint payload length | name | headers | payload`. The stream's
  * state comes first, then its consumers, its messages in order of sequence, and finally an entry of zeros.
  */
-import { enlarged, writeVarint } from '../base/byte-writing.ts';
+import { enlarged, writeVarint } from '../base/bytes/byte-writing.ts';
 import { writeTimeUs } from './varints.ts';
 
 export const ARCHIVE_MAGIC = 'NATSARC1';

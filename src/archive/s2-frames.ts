@@ -3,7 +3,7 @@
  * Each body starts with a masked CRC32C of its uncompressed data. Archives are written with Snappy's compression, which
  * is a part of S2, and read with all of S2.
  */
-import { crc32c } from '../base/checksum.ts';
+import { crc32c } from '../base/bytes/checksum.ts';
 import { ArchiveError } from './archive-error.ts';
 import { decodeBlock } from './s2-block.ts';
 

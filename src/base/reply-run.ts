@@ -2,7 +2,7 @@
  * Owns the format in which several replies to one subject are passed on together: `u32 headersBytes | u32 bodyBytes |
  * headers | payload` for each reply, big-endian. `bodyBytes` includes headers and payload.
  */
-import { readUint32, writeUint32 } from './big-endian.ts';
+import { readUint32, writeUint32 } from './bytes/big-endian.ts';
 
 export const REPLY_PREFIX_BYTES = 8;
 

@@ -2,7 +2,7 @@
  * Owns the rules for subjects: which are valid, and whether two of them, possibly with wildcards, can match the same
  * subject.
  */
-import { SubjectTree } from './subject-tree.ts';
+import { SubjectTree } from './matching/subject-tree.ts';
 
 const DOT = 0x2e;
 const STAR = 0x2a;

@@ -1,5 +1,5 @@
 /** Owns the addresses of nodes: route URLs in the configuration, and `host:port` as nodes send them to each other. */
-import { isAllInterfaces } from '../base/listen-host.ts';
+import { isAllInterfaces } from '../base/platform/listen-host.ts';
 
 export interface Address {
   readonly host: string;

@@ -1,7 +1,7 @@
 /** Owns the state that a node of a cluster must not forget, and the file that stores it. */
 import { readFile } from 'node:fs/promises';
 import type { NodeId } from '../base/brand.ts';
-import { replaceDurably } from '../base/durable-files.ts';
+import { replaceDurably } from '../base/platform/durable-files.ts';
 import { StorageError } from '../base/errors.ts';
 import type { Ballot, MetaGroup } from './meta/formation-protocol.ts';
 

@@ -1,5 +1,5 @@
 /** Owns the node's durable state in memory. It is verified when loaded, and changes are saved one after another. */
-import { crc32c } from '../base/checksum.ts';
+import { crc32c } from '../base/bytes/checksum.ts';
 import { StorageError } from '../base/errors.ts';
 import { EMPTY_NODE_STATE, type DurableState, type NodeState } from './node-state.ts';
 import { decodeNodeState, encodeNodeState } from './wire.ts';

@@ -7,7 +7,7 @@ import './protobuf-setup.ts';
 import { millrace } from './generated/cluster.js';
 import type { NodeId } from '../base/brand.ts';
 import { MEMORY_PRESSURES } from '../base/memory-pressure.ts';
-import { copyBytes, writeVarint } from '../base/byte-writing.ts';
+import { copyBytes, writeVarint } from '../base/bytes/byte-writing.ts';
 import type { GroupId, Term } from '../raft/index.ts';
 import type { Ballot, FormationReply, FormationRequest, MetaGroup } from './meta/formation-protocol.ts';
 import type { Description } from './links.ts';

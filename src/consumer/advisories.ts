@@ -1,7 +1,7 @@
 /** Owns the advisories about consumers (`$JS.EVENT.ADVISORY.CONSUMER.>`). */
 import { byteString } from '../base/byte-string.ts';
 import type { TimestampUs } from '../base/brand.ts';
-import { formatRfc3339 } from '../base/rfc3339.ts';
+import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { DeadMessage, Outlet } from './types.ts';
 import { randomToken } from '../base/random-token.ts';

@@ -16,8 +16,8 @@
  * Checksums are chained, so stale, swapped, misplaced or missing records are detected as well as flipped bits. A
  * compacted record keeps its original checksum, so that the next entry still refers to it correctly.
  */
-import { appendChecksum, crc32c } from '../base/checksum.ts';
-import { readSafeInteger, writeSafeInteger } from '../base/safe-integer.ts';
+import { appendChecksum, crc32c } from '../base/bytes/checksum.ts';
+import { readSafeInteger, writeSafeInteger } from '../base/bytes/safe-integer.ts';
 import type { BodySpan, Entry, EntryKind, GroupId, LogIndex, Term } from './types.ts';
 
 export const RECORD_HEADER_BYTES = 40;

@@ -1,5 +1,5 @@
 /** Owns handling the process's signals, and logging uncaught errors before the process ends. */
-import { sourceStack } from '../base/source-stack.ts';
+import { sourceStack } from '../base/platform/source-stack.ts';
 import type { ServerLogger } from './logging/log.ts';
 
 export interface SignalActions {

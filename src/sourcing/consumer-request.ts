@@ -4,7 +4,7 @@
  */
 import { apiError, type ApiError } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import { formatAsSent } from '../base/go-time.ts';
+import { formatAsSent } from '../base/time/go-time.ts';
 import type { StreamSource } from '../stream/index.ts';
 import { headerText } from './header-lines.ts';
 import { filtersOf, type OriginKind, type Taker } from './origin.ts';

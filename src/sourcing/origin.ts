@@ -4,7 +4,7 @@
  */
 import { shortHash } from '../base/short-hash.ts';
 import { transformOf, type StreamSource } from '../stream/index.ts';
-import type { SubjectTransform } from '../base/subject-transform.ts';
+import type { SubjectTransform } from '../base/matching/subject-transform.ts';
 
 export type OriginKind = 'mirror' | 'source';
 

@@ -1,6 +1,6 @@
 /** Owns the batches of a source's messages in stored form, each with a header that names its origin. */
 import type { Seq } from '../base/brand.ts';
-import { enlarged } from '../base/byte-writing.ts';
+import { enlarged } from '../base/bytes/byte-writing.ts';
 import { markSourced, raisedTtl, storedMessageBytes, writeMessagePrefix } from '../stream/index.ts';
 import { sourcedHeaders } from './header-lines.ts';
 import type { UpstreamDelivery } from './types.ts';

@@ -1,5 +1,5 @@
 /** Owns the process of a command: arguments, standard streams and exit code. */
-import { sourceStack } from '../base/source-stack.ts';
+import { sourceStack } from '../base/platform/source-stack.ts';
 import { runTool } from './index.ts';
 
 // A reader such as `head` may close stdout early. That is no failure.

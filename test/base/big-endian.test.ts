@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { readUint16, readUint32, writeUint16, writeUint32 } from '../../src/base/big-endian.ts';
+import { readUint16, readUint32, writeUint16, writeUint32 } from '../../src/base/bytes/big-endian.ts';
 
 const BYTES = 12;
 

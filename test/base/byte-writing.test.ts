@@ -1,7 +1,7 @@
 /** Source of the copied pieces. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { copyBytes, WordCopier } from '../../src/base/byte-writing.ts';
+import { copyBytes, WordCopier } from '../../src/base/bytes/byte-writing.ts';
 
 const SOURCE = Buffer.from(Array.from({ length: 600 }, (_, at) => (at * 167 + 13) & 0xff));
 

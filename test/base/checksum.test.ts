@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { crc32c as nativeCrc32c } from '@node-rs/crc32';
 import fc from 'fast-check';
-import { appendChecksum, crc32c } from '../../src/base/checksum.ts';
+import { appendChecksum, crc32c } from '../../src/base/bytes/checksum.ts';
 
 const previousChecksums = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FrameReader, FrameWriter } from '../../src/base/frame-fields.ts';
+import { FrameReader, FrameWriter } from '../../src/base/bytes/frame-fields.ts';
 
 const FRAME = Buffer.from('01' + '0203' + '04050607' + '0000000100000002' + '3ff8000000000000' + '6869', 'hex');
 

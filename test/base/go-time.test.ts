@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
-import { formatAsSent, parseGoTime } from '../../src/base/go-time.ts';
-import { formatRfc3339 } from '../../src/base/rfc3339.ts';
+import { formatAsSent, parseGoTime } from '../../src/base/time/go-time.ts';
+import { formatRfc3339 } from '../../src/base/time/rfc3339.ts';
 
 const AS = 'as "2006-01-02T15:04:05Z07:00"';
 

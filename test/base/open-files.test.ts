@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { shareOpenFiles } from '../../src/base/open-files.ts';
+import { shareOpenFiles } from '../../src/base/platform/open-files.ts';
 
 test('storage always keeps some file descriptors, and clients get at least half of them', () => {
   for (const limit of [64, 150, 256, 1024, 4096, 65_536, 1_048_576]) {
@@ -16,7 +16,7 @@ test('storage always keeps some file descriptors, and clients get at least half 
 /** A program that takes all file descriptors, frees one a little later, and meanwhile opens a file. */
 const SHORTAGE = `
   import { closeSync, openSync } from 'node:fs';
-  import { openPatiently } from '${join(import.meta.dirname, '../../src/base/open-files.ts')}';
+  import { openPatiently } from '${join(import.meta.dirname, '../../src/base/platform/open-files.ts')}';
   const taken = [];
   try {
     for (;;) taken.push(openSync('/dev/null'));

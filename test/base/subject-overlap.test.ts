@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { SubjectOverlap } from '../../src/base/subject-overlap.ts';
+import { SubjectOverlap } from '../../src/base/matching/subject-overlap.ts';
 import { subjectsCollide } from '../../src/base/subjects.ts';
 
 const token = fc.constantFrom('a', 'b', '*', 'c');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import { compileSubjectTransform, type SubjectTransform } from '../../src/base/subject-transform.ts';
+import { compileSubjectTransform, type SubjectTransform } from '../../src/base/matching/subject-transform.ts';
 
 function compiled(src: string, dest: string, random = () => 0): SubjectTransform {
   const result = compileSubjectTransform(src, dest, random);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { SubjectTree } from '../../src/base/subject-tree.ts';
+import { SubjectTree } from '../../src/base/matching/subject-tree.ts';
 import { SubjectMatcher } from '../../src/base/subjects.ts';
 
 const token = fc.constantFrom('a', 'b', 'é', 'a*');

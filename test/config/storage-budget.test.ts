@@ -3,7 +3,7 @@ import { closeSync, ftruncateSync, mkdirSync, mkdtempSync, openSync, rmSync } fr
 import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fragmentSize } from '../../src/base/free-space.ts';
+import { fragmentSize } from '../../src/base/platform/free-space.ts';
 import { storageBudget, usableMemoryBytes } from '../../src/server/config/storage-budget.ts';
 import { load } from './fixture.ts';
 

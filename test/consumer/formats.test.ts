@@ -5,7 +5,7 @@ import { AckPending } from '../../src/consumer/acks/ack-pending.ts';
 import { AckReplyWriter, parseAckTokens, writeDigits } from '../../src/consumer/acks/ack-subject.ts';
 import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { FilterIndex } from '../../src/consumer/filter-index.ts';
-import { parseDurationNs } from '../../src/base/go-duration.ts';
+import { parseDurationNs } from '../../src/base/time/go-duration.ts';
 import { ProgressLog, replaySteps } from '../../src/consumer/state/progress-log.ts';
 import { SubjectMatcher } from '../../src/base/subjects.ts';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { sourceStack } from '../../src/base/source-stack.ts';
+import { sourceStack } from '../../src/base/platform/source-stack.ts';
 import { startServers } from '../harness/server-process.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../harness/properties.ts';
-import { SubjectCover } from '../../src/base/subject-cover.ts';
+import { SubjectCover } from '../../src/base/matching/subject-cover.ts';
 import type { PermissionOptions } from '../../src/server/config/index.ts';
 import { UserPermissions } from '../../src/server/client/login/permissions.ts';
 import { subjectMatches } from '../../src/server/protocol/index.ts';

@@ -1,5 +1,5 @@
 /** Owns the record of a simulation: a hash of all events, the latest log lines, and violated rules. */
-import { crc32c } from '../../src/base/checksum.ts';
+import { crc32c } from '../../src/base/bytes/checksum.ts';
 
 /** Number of log lines kept for analysing a failure. */
 const KEPT_LINES = 400;

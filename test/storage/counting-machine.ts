@@ -2,7 +2,7 @@
  * Owns a state machine for tests. It keeps the body of every applied entry, several per checkpoint page, and counts the
  * calls that it gets.
  */
-import { crc32c } from '../../src/base/checksum.ts';
+import { crc32c } from '../../src/base/bytes/checksum.ts';
 import {
   allocateRecord,
   IndexRanges,

@@ -1,7 +1,7 @@
 /** The batch log with its index, on files and a database that lose power, against a map that does not. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { crc32c } from '../../src/base/checksum.ts';
+import { crc32c } from '../../src/base/bytes/checksum.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { entryKey, hardStateKey, holdsRecords } from '../../src/raft/storage/keys.ts';
 import { LoggedDisk } from '../../src/raft/storage/log/logged-disk.ts';

@@ -7,7 +7,7 @@
  * deletion.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { crc32c } from '../../base/checksum.ts';
+import { crc32c } from '../../base/bytes/checksum.ts';
 import { StorageError } from '../../base/errors.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../raft/index.ts';
 import type { Entry, GroupId, GroupStatus, LogIndex, PageSink, StateMachine } from '../../raft/index.ts';

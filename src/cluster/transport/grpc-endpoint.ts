@@ -8,7 +8,7 @@
  */
 import * as grpc from '@grpc/grpc-js';
 import { invariant } from '../../base/errors.ts';
-import { isAllInterfaces } from '../../base/listen-host.ts';
+import { isAllInterfaces } from '../../base/platform/listen-host.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { formatAddress, parseAddress } from '../addresses.ts';
 import type { Description } from '../links.ts';

@@ -1,5 +1,5 @@
 /** Owns what the payload of an ack means: `+ACK`, `-NAK`, `+WPI`, `+NXT`, `+TERM`, and a node's receipt. */
-import { parseDurationNs } from '../../base/go-duration.ts';
+import { parseDurationNs } from '../../base/time/go-duration.ts';
 import { isInt64, parsePlainJson } from '../../base/json.ts';
 import { RECEIPT_PREFIX } from '../../base/worker-receipt.ts';
 

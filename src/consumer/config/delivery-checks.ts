@@ -19,7 +19,7 @@ import {
   requestBatchTooHigh,
 } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
-import { goDurationText } from '../../base/go-duration.ts';
+import { goDurationText } from '../../base/time/go-duration.ts';
 import { hasWildcards, isSubjectSubset, isValidSubject } from '../../base/subjects.ts';
 import { isPush } from './request.ts';
 import type { ConsumerConfigRequest, ConsumerContext } from './request.ts';

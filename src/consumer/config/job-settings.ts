@@ -1,6 +1,6 @@
 /** Owns the settings in a consumer's metadata that make it a job queue: dead letters, retries and order by key. */
 import { consumerCreateFailed } from '../../base/api-errors.ts';
-import { parseDurationNs } from '../../base/go-duration.ts';
+import { parseDurationNs } from '../../base/time/go-duration.ts';
 import { DEFAULT_ORDER_WINDOW, SettingKeys, type Features, type HeldSettings } from '../../base/setting-keys.ts';
 import { isLiteralSubject, subjectsCollide } from '../../base/subjects.ts';
 import type { StreamConfig } from '../../stream/index.ts';

@@ -7,7 +7,7 @@ import {
   invalidStreamConfig,
 } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
-import { SubjectOverlap } from '../../base/subject-overlap.ts';
+import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
 import { isSubjectSubset, isValidSubject } from '../../base/subjects.ts';
 import type { ConsumerConfigRequest } from './request.ts';
 

@@ -12,7 +12,7 @@ import {
 } from '../../base/dead-letter-headers.ts';
 import { byteString } from '../../base/byte-string.ts';
 import { withReadableSource } from '../../base/header-block.ts';
-import { formatRfc3339 } from '../../base/rfc3339.ts';
+import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { encodeMessage, type MessageView, type StoredMessage } from '../../stream/index.ts';
 import { wholeMessage } from '../delivery/message-parts.ts';
 import type { DeadMessage } from '../types.ts';

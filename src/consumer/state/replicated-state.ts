@@ -5,7 +5,7 @@
  */
 import type { ConsumerConfig, DeadReason } from '../types.ts';
 import type { TimestampUs } from '../../base/brand.ts';
-import { parseGoTime } from '../../base/go-time.ts';
+import { parseGoTime } from '../../base/time/go-time.ts';
 import { AckPending } from '../acks/ack-pending.ts';
 import type { SeqList } from '../../stream/index.ts';
 import { NO_LIST } from '../delivery/start-position.ts';

@@ -4,7 +4,7 @@
  * effect again.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { FrameReader, FrameWriter } from '../../base/frame-fields.ts';
+import { FrameReader, FrameWriter } from '../../base/bytes/frame-fields.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../record.ts';
 import type { LogIndex } from '../types.ts';
 

@@ -7,7 +7,7 @@
 import { StorageError } from '../../base/errors.ts';
 import { decodeMembership, encodeMembership } from '../core/membership.ts';
 import type { SnapshotPoint } from '../core/input.ts';
-import { writeSafeInteger } from '../../base/safe-integer.ts';
+import { writeSafeInteger } from '../../base/bytes/safe-integer.ts';
 import type { FormerFormat, GroupId, PageReader, Pages, PageSink } from '../types.ts';
 import { latestRootKey, pageKey, pagesFrom, pagesRange, partsOfPageKey, rootKey } from './keys.ts';
 import { glanceAt, type DiskBatch, type KeyRange, type KeyValueDisk } from './key-value-disk.ts';

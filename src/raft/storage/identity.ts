@@ -5,8 +5,8 @@
  */
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { crc32c } from '../../base/checksum.ts';
-import { exists, replaceDurably, syncDirectory, writeDurably } from '../../base/durable-files.ts';
+import { crc32c } from '../../base/bytes/checksum.ts';
+import { exists, replaceDurably, syncDirectory, writeDurably } from '../../base/platform/durable-files.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { describeForeignData } from './foreign-data.ts';

@@ -18,7 +18,7 @@
  *     01 <u32 group> 0a                   the entry up to which erasures are finished on this node
  */
 import type { NodeId } from '../../base/brand.ts';
-import { readSafeInteger, writeSafeInteger } from '../../base/safe-integer.ts';
+import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
 import { BULK_PAGES, type GroupId, type LogIndex } from '../types.ts';
 import type { KeyRange } from './key-value-disk.ts';
 

@@ -1,6 +1,6 @@
 /** Owns the opening of a node's storage: identity, encryption key, space, database and journal, in this order. */
 import { join } from 'node:path';
-import { crc32c } from '../../base/checksum.ts';
+import { crc32c } from '../../base/bytes/checksum.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';

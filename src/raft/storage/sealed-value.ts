@@ -2,7 +2,7 @@
  * Owns the encoding of all values except for entries: a CRC32C over key and content, then the content. The checksum
  * includes the key, so that a value stored under a wrong key is detected.
  */
-import { crc32c } from '../../base/checksum.ts';
+import { crc32c } from '../../base/bytes/checksum.ts';
 
 const CHECKSUM_BYTES = 4;
 

@@ -1,5 +1,5 @@
 /** Owns the content of one write to the disk: the changes of all groups in a turn, and the checksum for the journal. */
-import { crc32c } from '../../base/checksum.ts';
+import { crc32c } from '../../base/bytes/checksum.ts';
 import type { DiskBatch } from './key-value-disk.ts';
 import { checksumOfValue } from './sealed-value.ts';
 

@@ -13,7 +13,7 @@
  *     88  lasting         u32 group | u64 index | u64 term | u32 checksum | u32 pages | page*
  *           page          u16 key bytes | u32 value bytes | key | value
  */
-import { FrameReader, FrameWriter } from '../../base/frame-fields.ts';
+import { FrameReader, FrameWriter } from '../../base/bytes/frame-fields.ts';
 import { recordBytesAt } from '../record.ts';
 import type { LastingPoint } from '../storage/lasting-store.ts';
 import type { GroupId, LogIndex, Term } from '../types.ts';

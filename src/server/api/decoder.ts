@@ -3,7 +3,7 @@
  * refused with the same text as in the reference server. Names match without regard to case, the last of several equal
  * ones counts, `null` leaves a member unset, and the first error in the text is reported.
  */
-import { parseGoTime } from '../../base/go-time.ts';
+import { parseGoTime } from '../../base/time/go-time.ts';
 import { parseJson } from '../../base/json.ts';
 import type { JsonValue } from '../../base/json.ts';
 import type { TimestampUs } from '../../base/brand.ts';

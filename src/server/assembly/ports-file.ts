@@ -1,5 +1,5 @@
 /** Owns the ports file, which says on which ports a server listens if it was told to choose any free ones. */
-import { isAllInterfaces } from '../../base/listen-host.ts';
+import { isAllInterfaces } from '../../base/platform/listen-host.ts';
 import { writePortsFile } from '../cli/index.ts';
 import type { ServerState } from './server-state.ts';
 

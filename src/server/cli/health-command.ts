@@ -8,7 +8,7 @@ import { get as getHttps } from 'node:https';
 import { connect } from 'node:net';
 import { basename, resolve } from 'node:path';
 import { errorText } from '../../base/error-text.ts';
-import { isAllInterfaces } from '../../base/listen-host.ts';
+import { isAllInterfaces } from '../../base/platform/listen-host.ts';
 import { loadOptions, type ServerOptions } from '../config/index.ts';
 import { parseFlags } from './flags.ts';
 import { systemProcesses } from './signal-command.ts';

@@ -3,7 +3,7 @@
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { listenHost } from '../../base/listen-host.ts';
+import { listenHost } from '../../base/platform/listen-host.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ConnectionOrigin } from './connection.ts';

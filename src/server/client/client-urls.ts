@@ -1,6 +1,6 @@
 /** Owns determining the addresses at which clients reach this server, for clients and for other nodes. */
 import { networkInterfaces } from 'node:os';
-import { isAllInterfaces } from '../../base/listen-host.ts';
+import { isAllInterfaces } from '../../base/platform/listen-host.ts';
 
 /** `host:port` of the configured host. If the server listens on all interfaces, one address per external interface. */
 export function clientUrls(listen: {

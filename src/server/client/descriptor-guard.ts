@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Logger } from '../../base/logger.ts';
-import { openFileShares, type OpenFileShares } from '../../base/open-files.ts';
+import { openFileShares, type OpenFileShares } from '../../base/platform/open-files.ts';
 import type { Runtime } from '../../base/runtime.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Owns turning a draft into the options: defaults, and checks that involve more than one option. */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { goDurationText } from '../../base/go-duration.ts';
+import { goDurationText } from '../../base/time/go-duration.ts';
 import type { OptionsDraft } from './draft.ts';
 import { withDefaultDomains } from './default-domains.ts';
 import { checkGateway } from './gateway.ts';

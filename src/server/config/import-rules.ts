@@ -2,7 +2,7 @@
  * Owns checking imports against exports: the other account must export the subject to the importer, the local mapping
  * must be reversible, and imports must not form a cycle. Errors have the reference server's texts.
  */
-import { compileSubjectTransform } from '../../base/subject-transform.ts';
+import { compileSubjectTransform } from '../../base/matching/subject-transform.ts';
 import { hasWildcards, isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
 import type { ExportOptions, ImportOptions } from './options.ts';
 import type { Position, Problems } from './problems.ts';

@@ -2,7 +2,7 @@
  * Owns the table of the limits and timers of client connections. A row has all there is to say about its option: its
  * names in the file, its bounds, its default and its rule for reloads. The type follows from the row.
  */
-import { goDurationText } from '../../base/go-duration.ts';
+import { goDurationText } from '../../base/time/go-duration.ts';
 import { duration, flag, integer, type Reader, type Reading } from './readers.ts';
 
 const MAX_PAYLOAD_BYTES = 2 ** 31 - 1;

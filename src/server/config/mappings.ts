@@ -1,5 +1,5 @@
 /** Owns reading `mappings`: messages published to one subject are delivered on another instead. */
-import { compileSubjectTransform } from '../../base/subject-transform.ts';
+import { compileSubjectTransform } from '../../base/matching/subject-transform.ts';
 import type { SubjectMappingOptions } from './options.ts';
 import { text, type Reader, type Reading } from './readers.ts';
 import { readSection, section, set } from './section.ts';

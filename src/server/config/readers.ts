@@ -2,7 +2,7 @@
  * Owns reading single values of the configuration, with their types, units and limits. If a value is invalid, a reader
  * reports the problem and returns undefined.
  */
-import { parseDurationMs } from '../../base/go-duration.ts';
+import { parseDurationMs } from '../../base/time/go-duration.ts';
 import type { Position, Problems } from './problems.ts';
 import { kindName, type ConfigValue } from './values.ts';
 

@@ -1,5 +1,5 @@
 /** Owns which options a reload may change. It applies all changes or none. */
-import { goDurationText } from '../../base/go-duration.ts';
+import { goDurationText } from '../../base/time/go-duration.ts';
 import { LIMIT_ROWS } from './limits.ts';
 import { GLOBAL_ACCOUNT, type ServerOptions } from './options.ts';
 import { describeDialingTls, describeTls } from './tls.ts';

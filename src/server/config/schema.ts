@@ -2,7 +2,7 @@
  * Owns the table of all options: names, aliases, types and bounds. Defaults and checks across options are in
  * assemble.ts. The limits of connections have a table of their own in limits.ts.
  */
-import { goDurationText } from '../../base/go-duration.ts';
+import { goDurationText } from '../../base/time/go-duration.ts';
 import type { CipherName } from '../../raft/index.ts';
 import {
   CONSOLE_LEVELS,

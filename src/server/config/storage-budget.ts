@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { freeBytesSync } from '../../base/free-space.ts';
-import { memoryLimitBytes } from '../../base/memory-limit.ts';
+import { freeBytesSync } from '../../base/platform/free-space.ts';
+import { memoryLimitBytes } from '../../base/platform/memory-limit.ts';
 import type { JetStreamOptions } from './options.ts';
 
 /**

@@ -2,7 +2,7 @@
  * Owns parsing the bytes of a leaf link into operations, without copying and within limits. If a message repeats the
  * previous control line or its subject, a comparison of bytes shows that, and earlier look-ups can be reused.
  */
-import { copyBytes } from '../../base/byte-writing.ts';
+import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import { isBlank, isSeparator, Message, NO_BYTES, readSize } from '../protocol/index.ts';
 
 export type LinkFailure = 'unknownOperation' | 'malformed' | 'controlLineTooLong' | 'payloadTooLarge';

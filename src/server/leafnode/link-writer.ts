@@ -1,5 +1,5 @@
 /** Owns writing messages and interest to a leaf link. */
-import { copyBytes, writeDecimal } from '../../base/byte-writing.ts';
+import { copyBytes, writeDecimal } from '../../base/bytes/byte-writing.ts';
 import type { Message, ProtocolWriter } from '../protocol/index.ts';
 
 const SPACE = 0x20;

@@ -1,6 +1,6 @@
 /** Owns deciding which messages, and which interest, may pass a leaf connection in one direction. */
 import { byteString } from '../../base/byte-string.ts';
-import { SubjectCover } from '../../base/subject-cover.ts';
+import { SubjectCover } from '../../base/matching/subject-cover.ts';
 import { subjectsCollide, SubjectMatcher } from '../../base/subjects.ts';
 
 /** Subjects as text, with wildcards. */

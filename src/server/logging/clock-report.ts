@@ -1,6 +1,6 @@
 /** Owns logging when the system clock was changed, or the machine was suspended. */
-import { ClockWatch } from '../../base/clock-watch.ts';
-import { goDurationText } from '../../base/go-duration.ts';
+import { ClockWatch } from '../../base/time/clock-watch.ts';
+import { goDurationText } from '../../base/time/go-duration.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 

@@ -1,9 +1,9 @@
 /** Owns the HTTP server for monitoring: paths, redirects and headers. The documents themselves are in endpoints.ts. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { listenHost } from '../../base/listen-host.ts';
+import { listenHost } from '../../base/platform/listen-host.ts';
 import type { Logger } from '../../base/logger.ts';
-import { openFileShares } from '../../base/open-files.ts';
+import { openFileShares } from '../../base/platform/open-files.ts';
 import type { TlsHandshakes } from '../tls/index.ts';
 import type { ConsoleEntry } from './console-entry.ts';
 import { NOT_FOUND, type EndpointAnswer, type MonitoringEndpoints } from './endpoints.ts';

@@ -1,5 +1,5 @@
 /** Owns describing a stream and a consumer of this node in the form of the JetStream API. */
-import { formatRfc3339 } from '../../base/rfc3339.ts';
+import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { jobSettingsOf, type ConsumerInfo } from '../../consumer/index.ts';
 import { consumerClusterJson, consumerInfoJson, dynamicMetadata, streamInfoJson } from '../api/index.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';

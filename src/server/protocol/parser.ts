@@ -7,7 +7,7 @@
  * reused.
  */
 import { ArgumentList, argumentsStart, mayBecomeVerb, readVerb, type Verb } from './control-line.ts';
-import { copyBytes } from '../../base/byte-writing.ts';
+import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import { CR, LF, NO_BYTES } from './bytes.ts';
 import { Message } from './message.ts';
 

@@ -3,7 +3,7 @@
  * with one write at a time. The connection can read how much is pending, and close if the client does not read.
  */
 import type { Writable } from 'node:stream';
-import { copyBytes, WordCopier, writeDecimal } from '../../base/byte-writing.ts';
+import { copyBytes, WordCopier, writeDecimal } from '../../base/bytes/byte-writing.ts';
 import { CR, LF, SPACE } from './bytes.ts';
 import { type ChunkPool, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES } from './chunk-pool.ts';
 import type { Message } from './message.ts';

@@ -2,7 +2,7 @@
  * Owns the subject router of a node: its accounts and peers, and the ways in which the server and other nodes hand it
  * messages. All of them lead to message-path.ts. Subjects given as strings are byte strings (protocol/bytes.ts).
  */
-import { readUint32 } from '../../base/big-endian.ts';
+import { readUint32 } from '../../base/bytes/big-endian.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { REPLY_PREFIX_BYTES } from '../../base/reply-run.ts';
 import type { Runtime } from '../../base/runtime.ts';

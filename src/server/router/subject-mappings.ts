@@ -4,7 +4,7 @@
  * messages keep their subject.
  */
 import { byteString } from '../../base/byte-string.ts';
-import { compileSubjectTransform, type SubjectTransform } from '../../base/subject-transform.ts';
+import { compileSubjectTransform, type SubjectTransform } from '../../base/matching/subject-transform.ts';
 import { invariant } from '../../base/errors.ts';
 import { Message } from '../protocol/index.ts';
 

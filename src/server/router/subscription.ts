@@ -2,9 +2,9 @@
  * Owns the kinds of receivers, what each gets with a message, and the subscription with which any of them shows
  * interest in a subject filter.
  */
-import { lastingCopy } from '../../base/byte-writing.ts';
+import { lastingCopy } from '../../base/bytes/byte-writing.ts';
 import type { NodeId } from '../../base/brand.ts';
-import type { SubjectTransform } from '../../base/subject-transform.ts';
+import type { SubjectTransform } from '../../base/matching/subject-transform.ts';
 import { type Message, NO_BYTES } from '../protocol/index.ts';
 import type { Origin } from './origins.ts';
 import type { Publisher } from './types.ts';

@@ -24,8 +24,8 @@ import {
   ownMetadata,
   storedMetadata,
 } from '../../base/asset.ts';
-import { goDurationText } from '../../base/go-duration.ts';
-import { SubjectOverlap } from '../../base/subject-overlap.ts';
+import { goDurationText } from '../../base/time/go-duration.ts';
+import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
 import { isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
 import { checkRepublish, checkTransform, impliedRepublish } from './mapping-rules.ts';
 import { checkMirrorDirect, checkOrigins, mirrorDirectOf, type VisibleStream } from './origin-rules.ts';

@@ -5,7 +5,7 @@ import {
   streamTransformSourceInvalid,
   type ApiError,
 } from '../../base/api-errors.ts';
-import { compileSubjectTransform } from '../../base/subject-transform.ts';
+import { compileSubjectTransform } from '../../base/matching/subject-transform.ts';
 import { isValidSubject, subjectsCollide } from '../../base/subjects.ts';
 import type { StreamConfig, SubjectMapping } from '../types.ts';
 

@@ -6,7 +6,7 @@
  * stub, which consists of a prefix only. A batch without messages makes the stream continue at `firstSeq`.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
-import { enlarged } from '../../base/byte-writing.ts';
+import { enlarged } from '../../base/bytes/byte-writing.ts';
 import { ENTRY_HEADER_BYTES, BATCH_HEADER_BYTES } from './entry-format.ts';
 import {
   MESSAGE_PREFIX_BYTES,

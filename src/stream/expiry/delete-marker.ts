@@ -2,7 +2,7 @@
  * Owns subject delete markers. A marker replaces the last message of a subject when that expires, so that readers learn
  * of it. An expiring marker and the purge of a key leave none.
  */
-import { goDurationText } from '../../base/go-duration.ts';
+import { goDurationText } from '../../base/time/go-duration.ts';
 import { encodeMessage, MessageHeaders } from '../messages/message-headers.ts';
 import type { MessageCopy } from '../records/message-reader.ts';
 

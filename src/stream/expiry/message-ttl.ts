@@ -1,5 +1,5 @@
 /** Owns the time to live of single messages: the syntax of `Nats-TTL`, and the number that is stored. */
-import { parseDurationNs } from '../../base/go-duration.ts';
+import { parseDurationNs } from '../../base/time/go-duration.ts';
 import type { PublishHeaders } from '../messages/publish-headers.ts';
 
 /** The message has no time to live of its own. All values except this and `NEVER_EXPIRES` are seconds. */

@@ -5,7 +5,7 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import { formatRfc3339 } from '../../base/rfc3339.ts';
+import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';

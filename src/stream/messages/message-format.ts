@@ -5,7 +5,7 @@
  * big-endian. `length` is the total length, including itself. The flags tell where the message comes from. `headers` is
  * the raw block from `NATS/1.0` through the blank line, or empty. A batch is a sequence of messages without separators.
  */
-import { readUint16, readUint32, writeUint16, writeUint32 } from '../../base/big-endian.ts';
+import { readUint16, readUint32, writeUint16, writeUint32 } from '../../base/bytes/big-endian.ts';
 
 export const MESSAGE_PREFIX_BYTES = 12;
 const AT_FLAGS = 10;

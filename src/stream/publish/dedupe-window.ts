@@ -6,7 +6,7 @@
  * Millions of ids may expire with one entry. They are forgotten at once, but their memory is freed a few thousand at a
  * time, or all at once if no id is left.
  */
-import { copyBytes } from '../../base/byte-writing.ts';
+import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import { InternedStrings } from '../store/interned-strings.ts';
 import { PageTracker } from '../store/page-tracker.ts';
 

@@ -2,7 +2,7 @@
  * Owns finding the publishes that would add a subject or a message id to a stream's indexes. They are refused while a
  * replica is short of memory. Small indexes may still grow, so that streams with a few subjects work as before.
  */
-import type { SubjectTransform } from '../../base/subject-transform.ts';
+import type { SubjectTransform } from '../../base/matching/subject-transform.ts';
 import type { MessageView } from '../messages/message-format.ts';
 import { MSG_ID, PublishHeaders } from '../messages/publish-headers.ts';
 import type { ReplicatedState } from '../replicated-state.ts';

@@ -1,5 +1,5 @@
 /** Owns the stream's subject transform, which changes the subject of each new message before any other check. */
-import { compileSubjectTransform, type SubjectTransform } from '../../base/subject-transform.ts';
+import { compileSubjectTransform, type SubjectTransform } from '../../base/matching/subject-transform.ts';
 import type { MessageDraft } from '../messages/message-draft.ts';
 import type { MessageRewriter } from './message-rewriter.ts';
 import type { SubjectMapping } from '../types.ts';

@@ -2,7 +2,7 @@
  * Owns the memory that a node uses for reading, shared by all its streams: records loaded from disk, of which the
  * oldest are evicted first, records loaded ahead of readers, and the columns of blocks.
  */
-import { cacheBytes } from '../../base/memory-limit.ts';
+import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { BlockCache } from '../store/block-cache.ts';
 

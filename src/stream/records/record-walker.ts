@@ -2,7 +2,7 @@
  * Owns the search for a message in the body of its entry. Messages follow each other without an index, so the search
  * walks over them, and continues from its last position if possible.
  */
-import { readUint32 } from '../../base/big-endian.ts';
+import { readUint32 } from '../../base/bytes/big-endian.ts';
 import type { BodySpan } from '../../raft/index.ts';
 import { BATCH_HEADER_BYTES } from '../entries/entry-format.ts';
 import { readMessage, type MessageView } from '../messages/message-format.ts';

@@ -4,7 +4,7 @@
  * schedule that missed several times fires once.
  */
 import type { Logger } from '../../base/logger.ts';
-import { ClockWatch } from '../../base/clock-watch.ts';
+import { ClockWatch } from '../../base/time/clock-watch.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { DeadlineHeap } from '../expiry/deadline-heap.ts';
 import type { MessageReader } from '../records/message-reader.ts';

@@ -1,5 +1,5 @@
 /** Owns the content of a stored schedule, and the messages that it creates. */
-import { formatRfc3339 } from '../../base/rfc3339.ts';
+import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { encodeMessage, MessageHeaders } from '../messages/message-headers.ts';
 import type { MessageCopy } from '../records/message-reader.ts';
 import { parseMessageTtl } from '../expiry/message-ttl.ts';

@@ -3,8 +3,8 @@
  * Parsing needs neither a clock nor time zone data, so all replicas parse a pattern alike; only the leader computes
  * when it fires.
  */
-import { parseDurationNs } from '../../base/go-duration.ts';
-import { parseRfc3339 } from '../../base/rfc3339.ts';
+import { parseDurationNs } from '../../base/time/go-duration.ts';
+import { parseRfc3339 } from '../../base/time/rfc3339.ts';
 import { lastCronTime, nextCronTime, parseCron, type CronFields } from './cron.ts';
 
 const US_PER_SECOND = 1_000_000;

@@ -5,8 +5,8 @@
  * The first byte of a run is `more (1 bit) | lowest 5 bits of the step | step is negative (1) | run repeats (1)`. With
  * `more`, the other bits of the step follow as a varint. If the run repeats, its length follows as a varint.
  */
-import { writeVarint } from '../../base/byte-writing.ts';
-import { VarintReader } from '../../base/varint-reader.ts';
+import { writeVarint } from '../../base/bytes/byte-writing.ts';
+import { VarintReader } from '../../base/bytes/varint-reader.ts';
 
 export type Numbers = Uint32Array | Float64Array;
 

@@ -2,7 +2,7 @@
  * Owns the interned strings of up to 1,024 consecutive ids: their bytes, and columns of numbers with a row for each. A
  * page is the unit in which memory is taken, compacted and given back, so none of these steps takes long.
  */
-import { copyBytes } from '../../base/byte-writing.ts';
+import { copyBytes } from '../../base/bytes/byte-writing.ts';
 
 export const PAGE_BITS = 10;
 export const IDS_PER_PAGE = 1 << PAGE_BITS;

@@ -9,7 +9,7 @@
  * A subject that loses its last message is removed, unless it has one of the first 1,024 ids. Then it becomes dormant: it
  * keeps its id, so that its next message costs little. Dormant subjects give way when new ones need their ids.
  */
-import { copyBytes } from '../../base/byte-writing.ts';
+import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import type { Sliced } from '../../base/slices.ts';
 import { hasWildcards } from '../../base/subjects.ts';
 import { IdSet } from './id-set.ts';

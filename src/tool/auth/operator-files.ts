@@ -4,7 +4,7 @@
  */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { replaceDurably } from '../../base/durable-files.ts';
+import { replaceDurably } from '../../base/platform/durable-files.ts';
 import { ToolError } from '../failure.ts';
 
 const OWNER_ONLY = { mode: 0o600 } as const;

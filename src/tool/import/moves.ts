@@ -2,7 +2,7 @@
  * Owns the plan of an import: which streams to copy, the progress of earlier attempts, and conflicts. Changes nothing.
  */
 import type { JetStreamAccountStats, StreamInfo, StreamState } from '@nats-io/jetstream';
-import { SubjectOverlap } from '../../base/subject-overlap.ts';
+import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { apiCode, MESSAGE_NOT_FOUND, ToolError } from '../failure.ts';
 import { isClosed } from '../streams/closed-stream.ts';

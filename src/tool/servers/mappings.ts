@@ -1,5 +1,5 @@
 /** Owns `server mappings`: what a subject mapping makes of a subject. No server takes part. */
-import { compileSubjectTransform } from '../../base/subject-transform.ts';
+import { compileSubjectTransform } from '../../base/matching/subject-transform.ts';
 import { command } from '../command.ts';
 import { ToolError, UsageError } from '../failure.ts';
 import { argument, manyArguments } from '../parameters/index.ts';

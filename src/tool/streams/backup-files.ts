@@ -8,7 +8,7 @@ import { createReadStream } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StreamState } from '@nats-io/jetstream';
-import { replaceDurably } from '../../base/durable-files.ts';
+import { replaceDurably } from '../../base/platform/durable-files.ts';
 import { readJsonFile } from '../config-file.ts';
 import { ToolError } from '../failure.ts';
 import type { StreamDocument } from './stream-config.ts';

@@ -4,7 +4,7 @@
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exists } from '../../../base/durable-files.ts';
+import { exists } from '../../../base/platform/durable-files.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { DATABASE_DIRECTORY } from '../identity.ts';

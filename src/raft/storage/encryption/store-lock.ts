@@ -4,7 +4,7 @@
  * configured key can be changed without writing any value again.
  */
 import { createCipheriv, createDecipheriv, randomBytes, scrypt } from 'node:crypto';
-import { crc32c } from '../../../base/checksum.ts';
+import { crc32c } from '../../../base/bytes/checksum.ts';
 import { StorageError } from '../../../base/errors.ts';
 import type { CipherName } from './value-cipher.ts';
 

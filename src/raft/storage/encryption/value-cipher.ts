@@ -11,7 +11,7 @@
  * a whole batch of messages, so the cost per message is small.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, type CipherGCMTypes } from 'node:crypto';
-import { readSafeInteger, writeSafeInteger } from '../../../base/safe-integer.ts';
+import { readSafeInteger, writeSafeInteger } from '../../../base/bytes/safe-integer.ts';
 
 export type CipherName = 'chacha' | 'aes';
 

@@ -3,8 +3,8 @@
  * appended, so their numbers ascend from segment to segment. Each start of the node begins a new segment, so an
  * incomplete record at the end of the old one does no harm.
  */
-import { crc32c } from '../../../base/checksum.ts';
-import { openFileShares } from '../../../base/open-files.ts';
+import { crc32c } from '../../../base/bytes/checksum.ts';
+import { openFileShares } from '../../../base/platform/open-files.ts';
 import { ActiveSegment } from './active-segment.ts';
 import {
   BATCH_HEADER_BYTES,

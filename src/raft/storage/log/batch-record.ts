@@ -17,9 +17,9 @@
  * its first change deletes the key `ff 04 <u64 number>`. No such key exists, so versions that don't know this mark can
  * still read the log.
  */
-import { crc32c } from '../../../base/checksum.ts';
+import { crc32c } from '../../../base/bytes/checksum.ts';
 import { wholeChecksum } from '../../record.ts';
-import { readSafeInteger, writeSafeInteger } from '../../../base/safe-integer.ts';
+import { readSafeInteger, writeSafeInteger } from '../../../base/bytes/safe-integer.ts';
 
 export const BLOCK_BYTES = 4096;
 export const BATCH_HEADER_BYTES = 28;

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exists } from '../../../base/durable-files.ts';
+import { exists } from '../../../base/platform/durable-files.ts';
 
 const FILE = 'index-damaged';
 

@@ -5,7 +5,7 @@
  * growing file.
  */
 import { invariant, StorageError } from '../../../base/errors.ts';
-import { cacheBytes } from '../../../base/memory-limit.ts';
+import { cacheBytes } from '../../../base/platform/memory-limit.ts';
 import type { GroupId } from '../../types.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
 import { type Change, type Place } from './batch-record.ts';

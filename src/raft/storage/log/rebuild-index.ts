@@ -8,8 +8,8 @@
  */
 import { link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { crc32c } from '../../../base/checksum.ts';
-import { exists, syncDirectory } from '../../../base/durable-files.ts';
+import { crc32c } from '../../../base/bytes/checksum.ts';
+import { exists, syncDirectory } from '../../../base/platform/durable-files.ts';
 import { StorageError } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { BatchLog, type LoggedBatch } from './batch-log.ts';

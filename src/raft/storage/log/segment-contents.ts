@@ -3,7 +3,7 @@
  * group it keeps one range of indexes. The ranges of a closed segment are stored in the index, as `u32 group | u64 first
  * | u64 last`. A segment that this process has not written from its start, and that has none, is read once.
  */
-import { readSafeInteger, writeSafeInteger } from '../../../base/safe-integer.ts';
+import { readSafeInteger, writeSafeInteger } from '../../../base/bytes/safe-integer.ts';
 import type { GroupId } from '../../types.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
 import { entriesOfKey, type EntrySpan } from '../keys.ts';

@@ -5,8 +5,8 @@
 import { constants, readvSync, writev, writevSync, type Stats } from 'node:fs';
 import { mkdir, readdir, rm, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { syncDirectory } from '../../../base/durable-files.ts';
-import { openPatiently } from '../../../base/open-files.ts';
+import { syncDirectory } from '../../../base/platform/durable-files.ts';
+import { openPatiently } from '../../../base/platform/open-files.ts';
 import type { DiskSpace } from '../disk-space.ts';
 
 /** One segment of the log. */

@@ -14,7 +14,7 @@
  * nothing. Only a power cut that loses an update but keeps later ones can leave a count wrong, so nothing is ever
  * removed because of a count alone.
  */
-import { readSafeInteger, writeSafeInteger } from '../../../base/safe-integer.ts';
+import { readSafeInteger, writeSafeInteger } from '../../../base/bytes/safe-integer.ts';
 import type { LoggedBatch, LogPosition } from './batch-log.ts';
 import { placeOf, type LoggedChange, type Place } from './batch-record.ts';
 import type { DiskBatch, KeyRange, KeyValueDisk } from '../key-value-disk.ts';

@@ -1,5 +1,5 @@
 /** Owns the memory for records that all groups of a node share. */
-import { cacheBytes } from '../../../base/memory-limit.ts';
+import { cacheBytes } from '../../../base/platform/memory-limit.ts';
 import { MemoryArena } from './memory-arena.ts';
 import { PackCache } from '../packs/pack-cache.ts';
 import { RecordCache } from './record-cache.ts';

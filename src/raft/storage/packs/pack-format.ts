@@ -8,9 +8,9 @@
  * The rest of a record's header follows from these, so a record comes out of its pack as it went in.
  */
 import { promisify } from 'node:util';
-import { writeVarint } from '../../../base/byte-writing.ts';
+import { writeVarint } from '../../../base/bytes/byte-writing.ts';
 import { lowerBound } from '../../../base/lower-bound.ts';
-import { VarintReader } from '../../../base/varint-reader.ts';
+import { VarintReader } from '../../../base/bytes/varint-reader.ts';
 import {
   allocateRecord,
   chainChecksum,

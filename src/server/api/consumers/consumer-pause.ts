@@ -3,7 +3,7 @@
  * delivery.
  */
 import { CONSUMER_NOT_FOUND } from '../../../base/api-errors.ts';
-import { formatRfc3339 } from '../../../base/rfc3339.ts';
+import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import { decodeOptionalBody, failure, flawOf, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
 import { pauseJson, pauseOf, sentTimesOf } from './consumer-wire.ts';

@@ -10,8 +10,8 @@ import type {
 import { choice, duration, flag, int, largeUint64, list, sentTime, struct, text, textMap, uint64 } from '../decoder.ts';
 import type { Decoded, SentTime } from '../decoder.ts';
 import { strings } from '../streams/stream-wire.ts';
-import { formatAsSent } from '../../../base/go-time.ts';
-import { formatRfc3339 } from '../../../base/rfc3339.ts';
+import { formatAsSent } from '../../../base/time/go-time.ts';
+import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import { withoutActive } from '../../../base/setting-keys.ts';
 import { msToNanos, nanosToMs } from '../wire.ts';
 

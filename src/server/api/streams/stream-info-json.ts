@@ -8,7 +8,7 @@ import type { ApiBackend, ApiStream } from '../backend.ts';
 import { originsJson } from './origins-json.ts';
 import { dynamicMetadata, placementJson, streamConfigJson, streamStateJson } from './stream-wire.ts';
 import type { StateDetails } from './stream-wire.ts';
-import { formatRfc3339 } from '../../../base/rfc3339.ts';
+import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import { msToNanos, peerId } from '../wire.ts';
 
 /** A replica that keeps up counts as current if it was in contact within this time. */

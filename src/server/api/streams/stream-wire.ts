@@ -24,8 +24,8 @@ import {
 } from '../decoder.ts';
 import type { LongJson } from '../long-json.ts';
 import type { Decoded, SentTime, Shape } from '../decoder.ts';
-import { formatAsSent } from '../../../base/go-time.ts';
-import { formatRfc3339 } from '../../../base/rfc3339.ts';
+import { formatAsSent } from '../../../base/time/go-time.ts';
+import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import { withActive, withoutActive, type HeldSettings } from '../../../base/setting-keys.ts';
 import { msToNanos, nanosToMs } from '../wire.ts';
 

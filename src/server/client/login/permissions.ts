@@ -6,7 +6,7 @@
  * denied subject inside an allowed wildcard does not forbid the subscription; its messages are left out at delivery.
  */
 import { byteString } from '../../../base/byte-string.ts';
-import { SubjectCover } from '../../../base/subject-cover.ts';
+import { SubjectCover } from '../../../base/matching/subject-cover.ts';
 import type { PermissionOptions, SubjectRules } from '../../config/index.ts';
 import { subjectMatches } from '../../protocol/index.ts';
 import type { Permissions } from './connection-auth.ts';

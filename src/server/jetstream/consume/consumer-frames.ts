@@ -5,7 +5,7 @@
  * A message is `u32 length | u16 account | u16 subject | u16 reply | u32 headers | account | subject | reply | headers
  * | payload`. All numbers are big-endian. `length` counts the whole message, the others the bytes of their part.
  */
-import { enlarged } from '../../../base/byte-writing.ts';
+import { enlarged } from '../../../base/bytes/byte-writing.ts';
 import type { Publisher } from '../../router/types.ts';
 
 const PREFIX_BYTES = 14;

@@ -3,7 +3,7 @@
  * form`. The answer is the results in JSON, or empty if the node can't store dead letters now.
  */
 import type { TimestampUs } from '../../../base/brand.ts';
-import { FrameReader, FrameWriter } from '../../../base/frame-fields.ts';
+import { FrameReader, FrameWriter } from '../../../base/bytes/frame-fields.ts';
 import type { DeadLetterBatch, DeadLetterResult } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 

@@ -4,7 +4,7 @@
  * every turn would cost the garbage collector much time.
  */
 import { clearArray } from '../../../base/collections.ts';
-import { copyBytes, enlarged } from '../../../base/byte-writing.ts';
+import { copyBytes, enlarged } from '../../../base/bytes/byte-writing.ts';
 import {
   emptyMessageView,
   FAST_REPLY_SUFFIX,

@@ -2,7 +2,7 @@
  * Owns the replies to publishes. It writes the PubAcks of a whole submission at once, without allocating memory per
  * message.
  */
-import { writeDecimal } from '../../../base/byte-writing.ts';
+import { writeDecimal } from '../../../base/bytes/byte-writing.ts';
 import type { SubmissionOutcome } from '../../../stream/index.ts';
 import type { RefusalCounts } from '../../client/refusal-counts.ts';
 import type { Router } from '../../router/types.ts';

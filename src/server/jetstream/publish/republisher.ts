@@ -3,10 +3,10 @@
  * stored.
  */
 import { AddedHeaders } from '../../../base/header-block.ts';
-import { formatRfc3339 } from '../../../base/rfc3339.ts';
+import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { isLiteralSubject } from '../../../base/subjects.ts';
-import type { SubjectTransform } from '../../../base/subject-transform.ts';
+import type { SubjectTransform } from '../../../base/matching/subject-transform.ts';
 import { transformOf, type MessageView, type StoredWatcher, type StreamConfig } from '../../../stream/index.ts';
 import type { Router } from '../../router/types.ts';
 

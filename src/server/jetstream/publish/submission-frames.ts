@@ -9,7 +9,7 @@
  * for `refused` by `u8 reason`. All numbers are big-endian.
  */
 import type { Seq } from '../../../base/brand.ts';
-import { FrameReader, FrameWriter } from '../../../base/frame-fields.ts';
+import { FrameReader, FrameWriter } from '../../../base/bytes/frame-fields.ts';
 import type { GroupId, LogIndex } from '../../../raft/index.ts';
 import type { BatchReply, SubmissionException, SubmissionOutcome } from '../../../stream/index.ts';
 

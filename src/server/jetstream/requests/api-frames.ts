@@ -6,7 +6,7 @@
  * response: `u8 kind | …`, followed for `json` by `u32 group | f64 appliedIndex | u32 headers | headers | body` (group
  * 0 means none), and for `messages` by a run of replies.
  */
-import { FrameReader, FrameWriter } from '../../../base/frame-fields.ts';
+import { FrameReader, FrameWriter } from '../../../base/bytes/frame-fields.ts';
 import { holdsReplies } from '../../../base/reply-run.ts';
 import type { GroupId, LogIndex } from '../../../raft/index.ts';
 import type { ApiRequest, ApiResponse } from '../../api/index.ts';

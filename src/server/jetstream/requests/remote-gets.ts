@@ -7,8 +7,8 @@
  *                | u32 bytes of the body | subject | body
  *     answer     for each of the first gets: u32 bytes, 0 if it has no answer | a run of one reply
  */
-import { readUint32, writeUint32 } from '../../../base/big-endian.ts';
-import { copyBytes, enlarged } from '../../../base/byte-writing.ts';
+import { readUint32, writeUint32 } from '../../../base/bytes/big-endian.ts';
+import { copyBytes, enlarged } from '../../../base/bytes/byte-writing.ts';
 import { holdsReplies } from '../../../base/reply-run.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../../cluster/index.ts';

@@ -3,7 +3,7 @@ import { signedUserJson } from '../../../base/signed-user.ts';
 import { byteString } from '../../../base/byte-string.ts';
 import type { NodeId, TimestampUs } from '../../../base/brand.ts';
 import { randomToken } from '../../../base/random-token.ts';
-import { formatRfc3339 } from '../../../base/rfc3339.ts';
+import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
 import type { AbandonReason, StreamState } from '../../../stream/index.ts';

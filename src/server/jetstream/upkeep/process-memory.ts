@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
 import { measureMemory } from 'node:vm';
-import { memoryLimitBytes } from '../../../base/memory-limit.ts';
+import { memoryLimitBytes } from '../../../base/platform/memory-limit.ts';
 
 const MIB = 2 ** 20;
 /** Allowance for memory that V8 doesn't count: LevelDB, stacks, and gaps between allocations. */

@@ -1,5 +1,5 @@
 /** Owns what a service learns about a client from another account: its publisher, and the header `Nats-Request-Info`. */
-import { formatRfc3339 } from '../../../base/rfc3339.ts';
+import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import { signedUserJson } from '../../../base/signed-user.ts';
 import { HeaderLine } from '../header-line.ts';
 import type { Publisher } from '../types.ts';

@@ -6,7 +6,7 @@
  */
 import { byteString } from '../../../base/byte-string.ts';
 import { invariant } from '../../../base/errors.ts';
-import { compileSubjectTransform, type SubjectTransform } from '../../../base/subject-transform.ts';
+import { compileSubjectTransform, type SubjectTransform } from '../../../base/matching/subject-transform.ts';
 import type { Interest } from '../interest.ts';
 import { type Receiver, type StreamImport, Subscription } from '../subscription.ts';
 

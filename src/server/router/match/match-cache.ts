@@ -5,7 +5,7 @@
  * Keys are whole subjects, or prefixes including the last dot. Replies go to inboxes whose last token is never used
  * again. If no subscription distinguishes such tokens, one entry serves all subjects with the prefix.
  */
-import { lastingCopy } from '../../../base/byte-writing.ts';
+import { lastingCopy } from '../../../base/bytes/byte-writing.ts';
 import { equalBytes } from '../../protocol/index.ts';
 import type { MatchResult } from './match-result.ts';
 

@@ -18,7 +18,7 @@
  * separate version, which such nodes ignore. RECEIPT asks the node to tell the message's consumer which connection got it
  * (workers.ts).
  */
-import { copyBytes, enlarged, writeVarint } from '../../../base/byte-writing.ts';
+import { copyBytes, enlarged, writeVarint } from '../../../base/bytes/byte-writing.ts';
 import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
 
 const VERSION = 1;

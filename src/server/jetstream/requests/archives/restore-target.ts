@@ -4,7 +4,7 @@
  */
 import { CONSUMER_EXISTS } from '../../../../base/api-errors.ts';
 import { NoRoomError, UnavailableError } from '../../../../base/errors.ts';
-import { FrameReader, FrameWriter } from '../../../../base/frame-fields.ts';
+import { FrameReader, FrameWriter } from '../../../../base/bytes/frame-fields.ts';
 import type { ClusterNode, StreamAssignment } from '../../../../cluster/index.ts';
 import type { GroupId } from '../../../../raft/index.ts';
 import { readArchivedConsumer, type ApiBackend } from '../../../api/index.ts';

@@ -1,5 +1,5 @@
 /** Owns the actions that show what a stream holds: messages, whole payloads, keys and subjects. */
-import { parseRfc3339 } from '../../../../base/rfc3339.ts';
+import { parseRfc3339 } from '../../../../base/time/rfc3339.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Answers } from '../shapes.ts';
 import type { UserSession } from '../user-session.ts';

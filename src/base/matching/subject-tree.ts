@@ -2,7 +2,7 @@
  * Owns the matching of a subject against thousands of patterns. Their tokens form a tree, so that they need not be
  * tested one by one.
  */
-import { byteString } from './byte-string.ts';
+import { byteString } from '../byte-string.ts';
 
 interface Node {
   readonly children: Map<string, Node>;

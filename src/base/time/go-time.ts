@@ -2,7 +2,7 @@
  * Owns the parsing of times in requests: RFC 3339 with the small deviations that the reference server accepts, and its
  * error texts.
  */
-import type { TimestampUs } from './brand.ts';
+import type { TimestampUs } from '../brand.ts';
 import { formatRfc3339 } from './rfc3339.ts';
 
 export type GoTime =

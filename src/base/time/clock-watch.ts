@@ -2,7 +2,7 @@
  * Owns the detection of changes of the system clock, including a machine that slept: the system clock moved differently
  * from the monotonic one.
  */
-import type { Runtime } from './runtime.ts';
+import type { Runtime } from '../runtime.ts';
 
 /** Smaller differences may come from reading two clocks one after the other. */
 const MIN_STEP_MS = 1000;

@@ -1,6 +1,6 @@
 /** Owns the text form of times: RFC 3339 in UTC. */
-import type { TimestampUs } from './brand.ts';
-import { writePaddedDecimal } from './byte-writing.ts';
+import type { TimestampUs } from '../brand.ts';
+import { writePaddedDecimal } from '../bytes/byte-writing.ts';
 
 const ZERO_TIME = '0001-01-01T00:00:00Z';
 /** The zero time of Go, in microseconds relative to 1970. */

@@ -2,8 +2,8 @@
  * Owns subject transforms. A destination with mapping functions is checked and compiled once, and applied to subjects
  * byte by byte, without creating strings.
  */
-import { enlarged } from './byte-writing.ts';
-import { isValidSubject } from './subjects.ts';
+import { enlarged } from '../bytes/byte-writing.ts';
+import { isValidSubject } from '../subjects.ts';
 import { compileDestination, MappingError, type CutKind, type Piece } from './transform-destination.ts';
 
 const DOT = 0x2e;
