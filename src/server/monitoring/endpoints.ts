@@ -1,20 +1,20 @@
 /** Owns the list of monitoring documents, for requests over HTTP and for services in the system account. */
 import type { ServerMetrics } from './metrics.ts';
-import { accountz, accstatz } from './accounts.ts';
-import { connz } from './connz.ts';
+import { accountz, accstatz } from './documents/accounts.ts';
+import { connz } from './documents/connz.ts';
 import { documentText, TOO_LONG } from './document-text.ts';
 import { formatTime } from './format.ts';
-import { healthz } from './healthz.ts';
+import { healthz } from './documents/healthz.ts';
 import { indexPage } from './index-page.ts';
-import { jsz } from './jsz.ts';
-import { leafz } from './leafz.ts';
+import { jsz } from './documents/jsz.ts';
+import { leafz } from './documents/leafz.ts';
 import type { PrometheusExporter } from './prometheus/index.ts';
 import { BadParameter, Query } from './query.ts';
-import { raftz } from './raftz.ts';
-import { routez } from './routez.ts';
+import { raftz } from './documents/raftz.ts';
+import { routez } from './documents/routez.ts';
 import type { MonitoringSources } from './sources.ts';
-import { subsz } from './subsz.ts';
-import { CpuMeter, varz } from './varz.ts';
+import { subsz } from './documents/subsz.ts';
+import { CpuMeter, varz } from './documents/varz.ts';
 
 export interface EndpointAnswer {
   readonly status: number;

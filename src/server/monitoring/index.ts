@@ -5,8 +5,8 @@ export { ConsoleEntry } from './console-entry.ts';
 export { createLedStreams } from './node-led-streams.ts';
 export { MonitoringEndpoints, type EndpointAnswer } from './endpoints.ts';
 export type { ConnectionFacts, SubscriptionFacts } from './connection-facts.ts';
-export { accountTitle } from './account-titles.ts';
-export { accountStatistics } from './accounts.ts';
+export { accountTitle } from './documents/account-titles.ts';
+export { accountStatistics } from './documents/accounts.ts';
 export { formatTime, formatUptime, unlessEmpty } from './format.ts';
 export { BadParameter } from './query.ts';
 export type { RunningJetStream } from './node-parts.ts';
@@ -35,6 +35,6 @@ export type {
   TrafficTotals,
   WireObject,
 } from './sources.ts';
-export { CpuMeter, jetStreamFields } from './varz.ts';
+export { CpuMeter, jetStreamFields } from './documents/varz.ts';
 export { documentText, TOO_LONG } from './document-text.ts';
 export { RouteWatch } from './route-watch.ts';

@@ -1,6 +1,6 @@
 /** Owns the rows that describe a server, a stream, a consumer and a connection. */
 import type { ConnectionFacts } from '../connection-facts.ts';
-import { healthOfNode } from '../healthz.ts';
+import { healthOfNode } from '../documents/healthz.ts';
 import type { ConsumerLoad, ReplicaLoad, StreamLoad } from '../loads.ts';
 import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';

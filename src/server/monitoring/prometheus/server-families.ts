@@ -1,6 +1,6 @@
 /** Owns the metrics of the server itself: its version, its clients, and refused requests. */
 import { MEMORY_PRESSURES } from '../../../base/memory-pressure.ts';
-import { healthOfNode } from '../healthz.ts';
+import { healthOfNode } from '../documents/healthz.ts';
 import { byWord, single, type Family } from './family.ts';
 
 const buildInfo: Family = {

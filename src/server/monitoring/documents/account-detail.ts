@@ -1,8 +1,8 @@
 /** Owns the part of `/accountz` that shows an account's settings: exports, imports, mappings and signed claims. */
-import { numberIn, objectIn, textsIn } from '../../base/json-fields.ts';
-import { decodeClaims, untimely } from '../../base/nats-jwt.ts';
-import type { AccountOptions, ExportOptions, ImportOptions, SubjectMappingOptions } from '../config/index.ts';
-import { formatTime, unlessEmpty } from './format.ts';
+import { numberIn, objectIn, textsIn } from '../../../base/json-fields.ts';
+import { decodeClaims, untimely } from '../../../base/nats-jwt.ts';
+import type { AccountOptions, ExportOptions, ImportOptions, SubjectMappingOptions } from '../../config/index.ts';
+import { formatTime, unlessEmpty } from '../format.ts';
 
 const RESPONSE_TYPES = { singleton: 'Singleton', stream: 'Streamed', chunked: 'Chunked' };
 

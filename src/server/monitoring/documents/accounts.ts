@@ -1,9 +1,9 @@
 /** Owns the documents `/accountz` and `/accstatz`: accounts, and their traffic. */
 import { accountSettings } from './account-detail.ts';
 import { accountTitle } from './account-titles.ts';
-import { formatTime, unlessEmpty } from './format.ts';
-import { BadParameter, type Query } from './query.ts';
-import type { AccountFacts, MonitoringSources } from './sources.ts';
+import { formatTime, unlessEmpty } from '../format.ts';
+import { BadParameter, type Query } from '../query.ts';
+import type { AccountFacts, MonitoringSources } from '../sources.ts';
 
 const NONE = { msgs: 0, bytes: 0 };
 

@@ -2,8 +2,8 @@
  * Owns the readable names of accounts. With an operator, the names of accounts are keys, and their claims have a
  * readable name.
  */
-import type { AccountOptions } from '../config/index.ts';
-import type { MonitoringSources } from './sources.ts';
+import type { AccountOptions } from '../../config/index.ts';
+import type { MonitoringSources } from '../sources.ts';
 
 /** Titles by list of accounts. The registry returns the same list until an account changes. */
 const known = new WeakMap<readonly AccountOptions[], ReadonlyMap<string, string>>();

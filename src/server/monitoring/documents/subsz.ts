@@ -1,11 +1,11 @@
 /** Owns `/subsz`: statistics of the subject router, and on request a list of subscriptions. */
-import { subjectMatches } from '../protocol/index.ts';
-import { LazyList } from './document-text.ts';
-import { formatTime } from './format.ts';
-import { BadParameter, type Query } from './query.ts';
-import type { SubscriptionFacts } from './connection-facts.ts';
-import { Slice } from './slice.ts';
-import type { MonitoringSources } from './sources.ts';
+import { subjectMatches } from '../../protocol/index.ts';
+import { LazyList } from '../document-text.ts';
+import { formatTime } from '../format.ts';
+import { BadParameter, type Query } from '../query.ts';
+import type { SubscriptionFacts } from '../connection-facts.ts';
+import { Slice } from '../slice.ts';
+import type { MonitoringSources } from '../sources.ts';
 import { subscriptionDetail } from './subscription-list.ts';
 
 /** @throws {BadParameter} */

@@ -1,10 +1,10 @@
 /** Owns the document `/varz`: the server's identity, configuration and traffic. */
 import { availableParallelism } from 'node:os';
-import type { LeafRemoteOptions, SecurityOptions, ServerOptions, TlsOptions } from '../config/index.ts';
-import { expiryOf } from '../tls/index.ts';
-import { formatTime, formatUptime, unlessEmpty } from './format.ts';
+import type { LeafRemoteOptions, SecurityOptions, ServerOptions, TlsOptions } from '../../config/index.ts';
+import { expiryOf } from '../../tls/index.ts';
+import { formatTime, formatUptime, unlessEmpty } from '../format.ts';
 import { jetStreamAccounts, jetStreamConfig, jetStreamLimits, jetStreamUsage, metaCluster } from './jetstream-facts.ts';
-import type { Listeners, MonitoringSources } from './sources.ts';
+import type { Listeners, MonitoringSources } from '../sources.ts';
 
 /** The time that clients have for their login, in seconds. */
 const AUTH_TIMEOUT_S = 2;

@@ -1,7 +1,7 @@
 /** Owns `/healthz` for health probes, from "are the listeners open" to "is every stream current". */
-import { unlessEmpty } from './format.ts';
-import type { Query } from './query.ts';
-import type { AssetReadiness, MonitoringSources, Readiness } from './sources.ts';
+import { unlessEmpty } from '../format.ts';
+import type { Query } from '../query.ts';
+import type { AssetReadiness, MonitoringSources, Readiness } from '../sources.ts';
 
 type ErrorType = 'CONNECTION' | 'BAD_REQUEST' | 'JETSTREAM' | 'ACCOUNT' | 'STREAM' | 'CONSUMER';
 

@@ -1,11 +1,11 @@
 /** Owns the document `/jsz`: JetStream's usage, and on request accounts, streams and consumers. */
-import { sumByStorage } from '../jetstream/stream-summary.ts';
+import { sumByStorage } from '../../jetstream/stream-summary.ts';
 import { accountTitle } from './account-titles.ts';
-import { LazyList } from './document-text.ts';
-import { formatTime } from './format.ts';
+import { LazyList } from '../document-text.ts';
+import { formatTime } from '../format.ts';
 import { jetStreamAccounts, jetStreamConfig, jetStreamLimits, jetStreamUsage, metaCluster } from './jetstream-facts.ts';
-import { BadParameter, cut, type Query } from './query.ts';
-import type { JetStreamFacts, MonitoringSources, StreamFacts, WireObject } from './sources.ts';
+import { BadParameter, cut, type Query } from '../query.ts';
+import type { JetStreamFacts, MonitoringSources, StreamFacts, WireObject } from '../sources.ts';
 
 /** How much an account may store of each kind; -1 means unlimited. */
 interface AccountBounds {

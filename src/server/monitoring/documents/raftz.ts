@@ -1,7 +1,7 @@
 /** Owns the document `/raftz`: this server's Raft groups, by the account of what they replicate. */
-import { formatRtt, unlessEmpty, ZERO_TIME } from './format.ts';
-import type { Query } from './query.ts';
-import type { MonitoringSources, RaftGroupFacts } from './sources.ts';
+import { formatRtt, unlessEmpty, ZERO_TIME } from '../format.ts';
+import type { Query } from '../query.ts';
+import type { MonitoringSources, RaftGroupFacts } from '../sources.ts';
 
 /** Returns undefined if this server has no groups. */
 export function raftz(sources: MonitoringSources, query: Query): object | undefined {

@@ -1,7 +1,7 @@
 /** Owns the document `/routez`: the connections to the cluster's other servers, one for each. */
-import { formatRtt, formatTime, formatUptime } from './format.ts';
-import type { Query } from './query.ts';
-import type { MonitoringSources, RouteFacts } from './sources.ts';
+import { formatRtt, formatTime, formatUptime } from '../format.ts';
+import type { Query } from '../query.ts';
+import type { MonitoringSources, RouteFacts } from '../sources.ts';
 
 /** @throws {BadParameter} */
 export function routez(sources: MonitoringSources, query: Query) {

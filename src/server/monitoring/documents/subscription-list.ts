@@ -1,6 +1,6 @@
 /** Owns formatting subscriptions for `/connz` and `/subsz`. */
-import { unlessEmpty } from './format.ts';
-import type { SubscriptionFacts } from './connection-facts.ts';
+import { unlessEmpty } from '../format.ts';
+import type { SubscriptionFacts } from '../connection-facts.ts';
 
 /** A single subscription, for `subs=detail`. */
 export function subscriptionDetail(subscription: SubscriptionFacts) {

@@ -1,7 +1,7 @@
 /** Owns the document `/leafz`: open leaf connections, whichever side opened them. */
-import { formatRtt, formatTime, unlessEmpty } from './format.ts';
-import type { Query } from './query.ts';
-import type { LeafFacts, MonitoringSources } from './sources.ts';
+import { formatRtt, formatTime, unlessEmpty } from '../format.ts';
+import type { Query } from '../query.ts';
+import type { LeafFacts, MonitoringSources } from '../sources.ts';
 
 /** @throws {BadParameter} */
 export function leafz(sources: MonitoringSources, query: Query) {

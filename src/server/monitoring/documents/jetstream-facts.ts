@@ -1,7 +1,7 @@
 /** Owns JetStream objects that several documents contain: configuration, usage, limits, and the meta group. */
-import type { ServerOptions } from '../config/index.ts';
-import { unlessEmpty, ZERO_TIME } from './format.ts';
-import type { JetStreamFacts, MetaFacts, MonitoringSources } from './sources.ts';
+import type { ServerOptions } from '../../config/index.ts';
+import { unlessEmpty, ZERO_TIME } from '../format.ts';
+import type { JetStreamFacts, MetaFacts, MonitoringSources } from '../sources.ts';
 
 /** The value shown if every write is synced. Same as the reference server's default. */
 const REFERENCE_SYNC_INTERVAL_NS = 120e9;

@@ -1,13 +1,13 @@
 /** Owns the document `/connz`: client connections, sorted and in pages. */
-import { signedUserJson } from '../../base/signed-user.ts';
-import { subjectsCollide } from '../../base/subjects.ts';
+import { signedUserJson } from '../../../base/signed-user.ts';
+import { subjectsCollide } from '../../../base/subjects.ts';
 import { accountTitle } from './account-titles.ts';
-import { LazyList } from './document-text.ts';
-import { formatRtt, formatTime, formatUptime, unlessEmpty } from './format.ts';
-import { BadParameter, cut, type Query } from './query.ts';
-import type { ClientCertificate } from '../tls/index.ts';
-import type { ConnectionFacts } from './connection-facts.ts';
-import type { MonitoringSources } from './sources.ts';
+import { LazyList } from '../document-text.ts';
+import { formatRtt, formatTime, formatUptime, unlessEmpty } from '../format.ts';
+import { BadParameter, cut, type Query } from '../query.ts';
+import type { ClientCertificate } from '../../tls/index.ts';
+import type { ConnectionFacts } from '../connection-facts.ts';
+import type { MonitoringSources } from '../sources.ts';
 import { subscriptionDetail } from './subscription-list.ts';
 
 const DEFAULT_ACCOUNT = '$G';
