@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { parseFlags } from '../../src/server/cli/flags.ts';
 import { usage } from '../../src/server/cli/usage.ts';
 import { ConfigError, planReload, type ServerOptions } from '../../src/server/config/index.ts';
+import { LIMIT_ROWS } from '../../src/server/config/limits.ts';
 import { load } from './fixture.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -85,8 +86,9 @@ function readSources(): readonly OptionTable[] {
     }
   }
   const topLevel = tables.find(({ names }) => names.has('server_name'))!;
+  const limits = LIMIT_ROWS.flatMap(([, { names }]) => names);
   return tables.map((table) =>
-    table === topLevel ? { ...table, names: new Set([...table.names, ...operator]) } : table,
+    table === topLevel ? { ...table, names: new Set([...table.names, ...operator, ...limits]) } : table,
   );
 }
 
