@@ -183,7 +183,8 @@ export class Workload {
 
   /** Whether all publishes are answered, and all consumers are finished. */
   get isServed(): boolean {
-    const leader = this.open().find(({ handle }) => handle.status.ready);
+    // A leader that is still paused may have been replaced, and knows nothing of later messages.
+    const leader = this.open().find((stream) => stream.handle.status.ready && this.#isCurrent(stream));
     if (this.#open > 0 || leader === undefined || !this.reference.isCaughtUp) return false;
     if (!this.consumers.every((consumer) => consumer.isDone(leader))) return false;
     this.#served = new Set(this.reference.model.messages.keys());
