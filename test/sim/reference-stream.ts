@@ -213,9 +213,14 @@ export class ReferenceStream implements Origin {
     this.stored.set(seq, { ...shown, timestampUs: this.model.times.get(seq)! });
   }
 
-  /** Payloads of erased messages that the log has only once: a client may also have sent a copy that was refused. */
+  /**
+   * Payloads of erased messages that the log has only once: a client may also have sent a copy that was refused, or a
+   * longer payload with the same beginning.
+   */
   get erased(): string[] {
-    return this.#erased.filter((payload) => payload !== '' && this.#copies.get(payload) === 1);
+    const all = [...this.#copies.keys()];
+    const isInOther = (payload: string): boolean => all.some((other) => other !== payload && other.includes(payload));
+    return this.#erased.filter((payload) => payload !== '' && this.#copies.get(payload) === 1 && !isInOther(payload));
   }
 
   /** A mirror has skipped the next messages of its origin, up to `seq`. */
