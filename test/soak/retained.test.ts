@@ -13,9 +13,9 @@ import { slope } from './slope.ts';
 const MINUTE_MS = 60_000;
 const WARM_UP_ROUNDS = 44;
 const ROUNDS = 30;
+const MAX_PERIODS = 4;
 const MESSAGES_PER_ROUND = 24;
 /** A round has five batches of 24 messages, two consumers, and a stream. */
-const MAX_PERIODS = 4;
 const ALLOWED_BYTES_PER_ROUND = 3000;
 const NO_BYTES = Buffer.alloc(0);
 
