@@ -110,7 +110,7 @@ async function readAsReader(page: Page): Promise<void> {
   await follow(page, 'ORDERS');
   await page.getByRole('row', { name: /billing/ }).waitFor();
 
-  await follow(page, 'Messages');
+  await follow(page, 'Look into messages');
   await logIn(page, 'reader');
   await page.locator('details:first-child', { hasText: /^3 .*hex 43 61 66 e9/ }).waitFor();
   const second = page.locator('details', { hasText: /^2 / });

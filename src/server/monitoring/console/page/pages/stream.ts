@@ -102,7 +102,8 @@ function factsOf(row: StreamRow, info: StreamInfo | undefined): Fact[] {
 }
 
 function buttonsOf(name: StreamName, { replicas }: StreamRow, edit: (() => unknown) | undefined): Child[] {
-  const browse = may().messages && element('a', { class: 'button primary', href: messagesAddress(name) }, 'Messages');
+  const browse =
+    may().messages && element('a', { class: 'button primary', href: messagesAddress(name) }, 'Look into messages');
   if (!may().actions) return [browse];
   return [
     browse,
@@ -180,7 +181,7 @@ function moveLeader(name: StreamName): Promise<void> {
 
 function purge(name: StreamName): Promise<void> {
   const subject = input({ placeholder: 'all subjects' });
-  const confirmed = input({ required: true });
+  const confirmed = input({ name: 'confirmed', required: true });
   return askAndAct({
     title: `Delete messages of ${name.stream} in ${name.account}`,
     text: 'They are gone for all consumers. Write the name of the stream to confirm.',

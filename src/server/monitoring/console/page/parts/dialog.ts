@@ -16,7 +16,7 @@ export interface Question {
 /** Opens a dialog. Resolves with true when `submit` has succeeded, and with false if the user cancels. */
 export function ask({ title, text, fields = [], confirm, isDangerous, isWide, submit }: Question): Promise<boolean> {
   const problem = element('p', { class: 'bad', role: 'alert' });
-  const confirming = element('button', { class: isDangerous === true ? 'danger' : 'primary' }, confirm);
+  const confirming = element('button', { value: 'ok', class: isDangerous === true ? 'danger' : 'primary' }, confirm);
   const submitted = async (event: Event): Promise<void> => {
     event.preventDefault();
     confirming.disabled = true;

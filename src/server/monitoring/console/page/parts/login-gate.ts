@@ -28,7 +28,7 @@ export class LoginGate {
       const problem = await load().then(() => undefined, messageOf);
       update(this.#hint, problem !== undefined && element('span', { class: 'bad' }, problem));
     } else if (may().messages) {
-      update(this.#hint, button(`Log in to ${this.#account} to see ${this.#subject}`, logIn));
+      update(this.#hint, button(`Show ${this.#subject}: log in to ${this.#account}`, logIn));
     } else {
       update(this.#hint, `To see ${this.#subject}, set "console: messages" in the server's configuration.`);
     }

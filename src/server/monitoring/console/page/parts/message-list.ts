@@ -19,7 +19,7 @@ export class MessageList {
   readonly #terms: MessageListTerms;
   readonly #list = element('div', { class: 'messages' });
   readonly #status = element('span', { class: 'faint' });
-  readonly #older = button('Show older', () => act(() => this.#showOlder()));
+  readonly #older = button('Load older', () => act(() => this.#showOlder()));
   readonly #resume = button('Follow again', () => act(() => this.#followAgain()));
   #items = new Map<number, HTMLDetailsElement>();
   #next: number | undefined;

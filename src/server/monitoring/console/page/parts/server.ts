@@ -87,8 +87,8 @@ export async function askAndAct(
 
 /** Resolves with false if the user cancels. */
 export function logIn(): Promise<boolean> {
-  const user = input({ autocomplete: 'username' });
-  const password = input({ type: 'password', autocomplete: 'current-password' });
+  const user = input({ name: 'user', autocomplete: 'username' });
+  const password = input({ name: 'password', type: 'password', autocomplete: 'current-password' });
   const token = input({ type: 'password' });
   const encode = (text: string): string => toBase64(new TextEncoder().encode(text));
   return ask({
