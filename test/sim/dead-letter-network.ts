@@ -19,7 +19,7 @@ export class DeadLetterNetwork {
   readonly #network: SimulatedNetwork;
   readonly #nodes: readonly SimulatedNode[];
   readonly #listed: StreamAssignment[] = [];
-  /** Of each node's latest process. */
+  /** The latest process of each node registers its request handler and its catalogue listener here. */
   readonly #handlers = new Map<NodeId, RequestHandler>();
   readonly #listeners = new Map<NodeId, CatalogueListener>();
   readonly #ports = new WeakMap<Runtime, DeadLetterPort>();
