@@ -5,9 +5,8 @@
  *
  * MINUTES (default 10): the time under load. PERIODS (default 15). CLIENTS (default 4): rounds that run at the same time.
  */
-import { readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { startServers, type ServerProcess } from '../harness/server-process.ts';
+import { storeSize } from '../harness/store-size.ts';
 import { StallProbe } from '../harness/stall-probe.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { RetentionMeter, type Retained } from './retained.ts';
@@ -60,12 +59,8 @@ function row(cells: readonly (string | number)[]): string {
 }
 
 async function excessDiskBytes(node: ServerProcess): Promise<number> {
-  const store = join(node.directory, node.name);
-  const blocks = readdirSync(store, { recursive: true, encoding: 'utf8' })
-    .map((name) => statSync(join(store, name), { throwIfNoEntry: false })?.blocks ?? 0)
-    .reduce((sum, each) => sum + each, 0);
-  const { storage } = (await (await fetch(`http://127.0.0.1:${node.monitorPort}/jsz`)).json()) as { storage: number };
-  return blocks * 512 - storage * DISK_PER_LIVE_BYTE;
+  const { diskBytes, liveBytes } = await storeSize(node);
+  return diskBytes - liveBytes * DISK_PER_LIVE_BYTE;
 }
 
 /** Returns the processor time of the start in milliseconds. */
