@@ -48,15 +48,20 @@ export class SmallBatches {
     return new Promise((resolve, reject) => {
       let missing = 0;
       const sendRound = (): void => {
-        if (this.published >= total) return resolve();
+        if (this.published >= total) {
+          resolve();
+          return;
+        }
         const round = this.#rounds[this.#next++ % ROUNDS]!;
         this.published += round.messages;
         missing = this.#acksPerRound;
         socket.write(round.bytes);
       };
-      socket.on('close', () => reject(new Error(`the server closed the connection after ${this.published} messages`)));
+      socket.on('close', () => {
+        reject(new Error(`the server closed the connection after ${this.published} messages`));
+      });
       socket.on('data', (data: Buffer) => {
-        if (data.includes('"error"')) return reject(new Error(`refused: ${data.toString().slice(0, 300)}`));
+        if (data.includes('"error"')) reject(new Error(`refused: ${data.toString().slice(0, 300)}`));
         if (data.includes('PING')) socket.write('PONG\r\n');
         for (const byte of data) if (byte === END_OF_ACK && --missing === 0) sendRound();
       });
