@@ -15,6 +15,7 @@ const { values } = parseArgs({
   options: {
     programs: { type: 'string', default: '500' },
     seed: { type: 'string', default: '1' },
+    seeds: { type: 'string' },
     steps: { type: 'string' },
     together: { type: 'string', default: '100' },
     minutes: { type: 'string' },
@@ -29,6 +30,7 @@ function wholeNumber(text: string, least: number): number {
 }
 
 function chosenPrograms(): Program[] {
+  if (values.seeds !== undefined) return values.seeds.split(',').map((text) => generateProgram(wholeNumber(text, 0)));
   const seed = wholeNumber(values.seed, 0);
   const positions = values.steps?.split(',').map((text) => wholeNumber(text, 0));
   if (positions !== undefined) return [selectSteps(generateProgram(seed), positions)];
@@ -61,7 +63,7 @@ try {
     console.error(totals.summary);
     if (performance.now() > endMs) break;
   }
-  const groups = groupsOf(totals.findings);
+  const groups = values.seeds === undefined ? groupsOf(totals.findings) : totals.findings.map((each) => [each]);
   const run = inWaves((wave) => tester.run(wave, true));
   const shortest = await Promise.all(groups.map(async ([first], at) => (at < toShrink ? shrink(first!, run) : first!)));
   for (const [at, outcome] of shortest.entries()) {
