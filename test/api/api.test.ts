@@ -1,7 +1,9 @@
 /** The dispatch of API calls and their use of the catalogue, on several nodes that share a catalogue. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { UnavailableError } from '../../src/base/errors.ts';
 import { silentLogger } from '../../src/base/logger.ts';
+import type { ConsumerInfo } from '../../src/consumer/index.ts';
 import { Api, findEndpoint, peerId } from '../../src/server/api/index.ts';
 import { FakeCluster, SEEN_INDEX, UNLIMITED } from './fake-node.ts';
 
@@ -297,4 +299,24 @@ test('a call whose handler throws is answered with an error, and the exception i
   assert.ok(get.kind === 'messages');
   assert.match(Buffer.concat(get.runs).toString(), /NATS\/1\.0 500 Internal Error/);
   assert.deepEqual(logged, ['$JS.API.STREAM.PURGE.S', '$JS.API.DIRECT.GET.S.a']);
+});
+
+test('a call whose leader is deposed before the outcome is known goes to the next one only if it is idempotent', async () => {
+  const cluster = new FakeCluster(['n1', 'n2', 'n3']);
+  const node = cluster.node('n1');
+  await node.call('STREAM.CREATE.S', { name: 'S', num_replicas: 3 });
+  const deposed = (): Promise<never> => Promise.reject(new UnavailableError('leadershipLost', 'n2 leads now'));
+  cluster.consumers = {
+    ...cluster.consumers,
+    info: (name) => (name === 'old' ? ({} as ConsumerInfo) : undefined),
+    othersThan: () => [],
+    create: deposed,
+    pause: deposed,
+    delete: deposed,
+  };
+  const request = { stream_name: 'S', config: { ack_policy: 'explicit' } };
+  assert.deepEqual(await node.call('CONSUMER.PAUSE.S.old'), { kind: 'leaderless' });
+  assert.deepEqual(await node.call('CONSUMER.CREATE.S.new', request), { kind: 'leaderless' });
+  assert.equal(await node.call('CONSUMER.CREATE.S', request), undefined);
+  assert.equal(await node.call('CONSUMER.DELETE.S.old'), undefined);
 });

@@ -71,6 +71,8 @@ export class FakeCluster {
   /** Leader of each stream. Streams that are missing here have none. */
   readonly leaders = new Map<string, NodeId>();
   limits: AccountLimits | undefined = UNLIMITED;
+  /** The consumers of every stream. */
+  consumers = NO_CONSUMERS;
   #nextGroup = 2;
 
   constructor(names: readonly string[]) {
@@ -253,7 +255,8 @@ export class FakeNode implements ApiBackend, ApiReplicas {
     if (this.isCatchingUp) return undefined;
     const assignment = this.#cluster.assignments.get(`${account} ${name}`);
     if (assignment?.members.includes(this.node) !== true) return undefined;
-    return { stream: this.#streamOf(assignment), consumers: NO_CONSUMERS, origins: () => [], leaderSinceUs: undefined };
+    const { consumers } = this.#cluster;
+    return { stream: this.#streamOf(assignment), consumers, origins: () => [], leaderSinceUs: undefined };
   }
 
   directGetReplica(account: string, name: string): StreamInstance | undefined {

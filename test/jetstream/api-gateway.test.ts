@@ -58,7 +58,8 @@ class Bench {
       route: new LeaderRoute(cluster as unknown as ClusterNode, this.runtime),
       logger: silentLogger,
       api: {
-        effectOf: (subject: string) => (subject === CREATE ? 'changes' : 'reads'),
+        isCall: () => true,
+        mayRepeat: (subject: string) => subject !== CREATE,
         streamOf: () => undefined,
         groupFor: () => GROUP,
         nodeFor: () => this.target,

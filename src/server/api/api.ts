@@ -48,10 +48,15 @@ export class Api {
     this.#turns = new AccountTurns(backend.runtime);
   }
 
-  /** Returns undefined if there is no such call. It gets no answer. */
-  effectOf(subject: string): 'reads' | 'changes' | undefined {
+  /** Returns false if there is no such call. It gets no answer. */
+  isCall(subject: string): boolean {
+    return findEndpoint(subject) !== undefined;
+  }
+
+  /** True if the call may go to the next leader although the previous one may have carried it out. */
+  mayRepeat(subject: string): boolean {
     const endpoint = findEndpoint(subject)?.endpoint;
-    return endpoint && (endpoint.onlyReads === true ? 'reads' : 'changes');
+    return endpoint?.onlyReads === true || endpoint?.idempotent === true;
   }
 
   /**
@@ -144,9 +149,9 @@ export class Api {
       return await this.#dispatch(request);
     } catch (error) {
       if (!(error instanceof UnavailableError)) return this.failed(request.subject, error);
-      // The change may have been made, so the client must not be told that it failed. It gets no answer, and can check
-      // after its timeout.
-      return error.safeToRetry ? LEADERLESS : NONE;
+      // A change that can't be repeated may have been made, so the client must not be told that it failed. It gets no
+      // answer, and can check after its timeout.
+      return error.safeToRetry || this.mayRepeat(request.subject) ? LEADERLESS : NONE;
     }
   }
 

@@ -31,6 +31,8 @@ interface EndpointBase {
   readonly failure?: object;
   /** True if a call changes nothing, so that it can be repeated. */
   readonly onlyReads?: boolean;
+  /** True if a second call has the same effect and answer as the first, so that it can be repeated as well. */
+  readonly idempotent?: boolean;
   /** True if calls from accounts other than the system account are ignored. */
   readonly systemOnly?: boolean;
   /** Checks the body before the requested API level is checked. Returns the error, if any. */

@@ -13,8 +13,8 @@
  * | publishes of one turn | one for the stream | not repeated, because they may be stored; publishers get no answer |
  * | ack | one for the stream's consumers | repeated |
  * | pull request | the same | not repeated, because it may be served; the client is told to ask again |
- * | API call that only reads | its own | repeated |
- * | API call that changes something | its own | not repeated; the client is told that JetStream is unavailable |
+ * | API call that only reads, or is idempotent | its own | repeated |
+ * | any other API call | its own | not repeated; the client gets no answer, or that JetStream is unavailable |
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';

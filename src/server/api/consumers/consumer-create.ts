@@ -58,6 +58,8 @@ function endpoint(subject: string, form: Form): Endpoint {
     subject,
     responseType: 'consumer_create_response',
     place: 'streamLeader',
+    // Without a name, each call creates another consumer.
+    idempotent: form !== 'ephemeral',
     sees: 'removals',
     bodyFlaw: (call) => flawOf(decodeBody(call, CONSUMER_CREATE_REQUEST)),
     precheck: (call) => checkRequest(call, form),

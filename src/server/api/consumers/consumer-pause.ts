@@ -15,6 +15,7 @@ export const CONSUMER_PAUSE: Endpoint = {
   subject: 'CONSUMER.PAUSE.*.*',
   responseType: 'consumer_pause_response',
   place: 'streamLeader',
+  idempotent: true,
   sees: 'deliveries',
   failure: { paused: false, pause_until: formatRfc3339(0) },
   bodyFlaw: (call) => flawOf(decodeOptionalBody(call, REQUEST)),

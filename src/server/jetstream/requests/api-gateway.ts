@@ -86,7 +86,7 @@ export class ApiGateway implements ServiceHandler {
     // A subject with an empty token is invalid, so the client gets "no responders".
     if (subject.includes('..') || subject.endsWith('.')) return false;
     // A subject that matches no call gets no answer, not even "no responders", as the API is subscribed to all of them.
-    if (this.#api.effectOf(subject) === undefined || this.#underWay >= MAX_REQUESTS_UNDER_WAY) return true;
+    if (!this.#api.isCall(subject) || this.#underWay >= MAX_REQUESTS_UNDER_WAY) return true;
     const notBefore = this.#api.notBefore(publisher.account, subject);
     const request: ApiRequest = {
       account: publisher.account,
@@ -121,7 +121,7 @@ export class ApiGateway implements ServiceHandler {
     const lane = this.#route.openLane(this.#api.groupFor(account, subject), () => this.#api.nodeFor(account, subject));
     const response = await callLeader(lane, {
       bytes: body.length + headers.length,
-      mayRepeat: this.#api.effectOf(subject) === 'reads',
+      mayRepeat: this.#api.mayRepeat(subject),
       ask: (node) => this.#ask(node, request),
       patienceMs: Math.max(PATIENCE_MS - (this.#route.nowMs() - arrivedMs), PUBLISH_PATIENCE_MS),
     });

@@ -219,7 +219,7 @@ export class NodeBackend implements ApiBackend {
     timeoutMs: number,
   ): Promise<JsonResponse | undefined> {
     const deadlineMs = this.runtime.monotonicMs() + timeoutMs;
-    const mayRepeat = this.#api?.effectOf(request.subject) === 'reads';
+    const mayRepeat = this.#api?.mayRepeat(request.subject) === true;
     const response = await callLeader(this.#route.openLane(group), {
       bytes: request.body.length + request.headers.length,
       mayRepeat,
