@@ -228,8 +228,7 @@ export class ConsumerRegistry {
     this.#pages.willChange(replicated);
     this.index.remove(member);
     if (replicated.config.filterSubjects.join(' ') !== config.filterSubjects.join(' ')) {
-      replicated.passedOverBelow = replicated.deliveredStreamSeq + 1;
-      replicated.formerFilters ??= replicated.config.filterSubjects;
+      replicated.leaveFilter();
     }
     replicated.config = config;
     member.filter = subjectFilter(config.filterSubjects);

@@ -192,6 +192,39 @@ test('jobs skipped before a filter was widened are delivered even if the leader 
   );
 });
 
+test('a job that was skipped under a narrower filter is delivered when the first filter returns', async () => {
+  for (const first of [[], ['a', 'b'], ['a']]) {
+    const group = new FakeGroup({ replicas: 3, stream: { retention: 'workqueue' } });
+    await group.create(consumerConfig({ filterSubjects: first }));
+    await group.create(consumerConfig({ filterSubjects: ['b'] }));
+    group.store('a', 'b');
+    group.pull();
+    for (const { reply } of (await group.run(20)).filter((one) => one.kind === 'message')) group.ack(reply);
+    await group.run(20);
+    await group.create(consumerConfig({ filterSubjects: first }));
+    group.pull();
+    assert.deepEqual(attempts(await group.run(50)), ['1#1'], `filter [${first.join()}]`);
+  }
+});
+
+test('a new filter applies to every message after the last delivery, under the same leader as under a new one', async () => {
+  for (const retention of ['workqueue', 'limits'] as const) {
+    for (const failsOver of [false, true]) {
+      const group = new FakeGroup({ replicas: 3, stream: { retention } });
+      await group.create(consumerConfig({ filterSubjects: ['a'] }));
+      group.store('a', 'b');
+      group.pull({ batch: 2, no_wait: true });
+      for (const { reply } of (await group.run(20)).filter((one) => one.kind === 'message')) group.ack(reply);
+      await group.run(1000);
+      if (failsOver) group.failOver({ lose: false });
+      await group.create(consumerConfig({ filterSubjects: ['b'] }));
+      assert.equal(group.info().numPending, 1);
+      group.pull();
+      assert.deepEqual(attempts(await group.run(50)), ['2#1']);
+    }
+  }
+});
+
 test('acked jobs that still have to be copied to another stream do not run again when the filter is widened', async () => {
   const group = new FakeGroup({ replicas: 3, stream: { retention: 'workqueue' } });
   await group.create(consumerConfig({ filterSubjects: ['a'] }));

@@ -179,8 +179,13 @@ export class MessageSource {
     this.#listed?.removedBelow(seq);
   }
 
+  /**
+   * The filter applies to every message after the last delivery. The cursor may have skipped some of them, but only this
+   * leader knows that, and the next one would deliver them.
+   */
   setFilter(filter: SubjectFilter | undefined): void {
     this.#filter = filter;
+    this.#cursor?.seek(this.#position as Seq);
     this.#cursor?.setFilter(filter);
     this.recount();
   }

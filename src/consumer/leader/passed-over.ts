@@ -15,6 +15,7 @@ import type { Consumer } from './consumer.ts';
 const PAUSE_MS = 20;
 const MAX_PATIENCE_MS = 10_000;
 const NONE = 0 as Seq;
+const NOTHING = new SubjectMatcher([]);
 const EVERYTHING = new SubjectMatcher(['>']);
 
 export interface PassedOverOptions {
@@ -137,8 +138,9 @@ export class PassedOver {
     }
   }
 
-  /** The filter before the change; undefined if it matched everything, or was not changed. */
+  /** What all earlier filters matched, which may be nothing. Undefined if that is everything, or there were none. */
   #formerFilter(name: string): SubjectFilter | undefined {
-    return subjectFilter(this.#options.member(name)?.replicated.formerFilters ?? []);
+    const subjects = this.#options.member(name)?.replicated.formerFilters;
+    return subjects?.length === 0 ? NOTHING : subjectFilter(subjects ?? []);
   }
 }

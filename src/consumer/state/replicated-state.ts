@@ -5,6 +5,7 @@
  */
 import type { ConsumerConfig, DeadReason } from '../types.ts';
 import type { TimestampUs } from '../../base/brand.ts';
+import { hasWildcards, isSubjectSubset } from '../../base/subjects.ts';
 import { parseGoTime } from '../../base/time/go-time.ts';
 import { AckPending } from '../acks/ack-pending.ts';
 import type { SeqList } from '../../stream/index.ts';
@@ -44,8 +45,8 @@ export class ReplicatedConsumer implements ConsumerIdentity {
    */
   passedOverBelow: number;
   /**
-   * The filter before its first change since this node started; undefined if it was not changed. Not part of
-   * checkpoints.
+   * Subjects that every earlier filter of this consumer matched, so that none of their messages was skipped. Undefined
+   * if the filter was not changed since this node started. Not part of checkpoints.
    */
   formerFilters: readonly string[] | undefined;
   /** Times of the latest entries that recorded a delivery, and an ack; 0 if there was none. */
@@ -275,6 +276,15 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     return Math.min(this.exhausted.lowest, this.jobs?.lowest ?? Infinity);
   }
 
+  /** Call this before the filter of `config` is replaced. */
+  leaveFilter(): void {
+    const { filterSubjects } = this.config;
+    const leaving = filterSubjects.length === 0 ? ['>'] : filterSubjects;
+    const former = this.formerFilters ?? leaving;
+    this.formerFilters = [...new Set([...within(former, leaving), ...within(leaving, former)])];
+    this.passedOverBelow = this.deliveredStreamSeq + 1;
+  }
+
   /** Stores times as clients wrote them, and drops those that the configuration no longer contains. */
   noteSentTimes(texts: readonly string[]): void {
     const { optStartTimeUs, pauseUntilUs } = this.config;
@@ -330,4 +340,11 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     this.floorConsumerSeq = Math.max(this.floorConsumerSeq, consumerSeq);
     this.floorStreamSeq = Math.max(this.floorStreamSeq, streamSeq);
   }
+}
+
+/** Returns the subjects, possibly with wildcards, that one of the filters covers. Both lists may be long. */
+function within(subjects: readonly string[], filters: readonly string[]): string[] {
+  const equal = new Set(filters);
+  const wide = filters.filter(hasWildcards);
+  return subjects.filter((subject) => equal.has(subject) || wide.some((filter) => isSubjectSubset(subject, filter)));
 }
