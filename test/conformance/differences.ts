@@ -594,6 +594,11 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Publishing',
+    what: '`Nats-Expected-Last-Msg-Id` is compared with the last id also after a restore, or a restart without that message.',
+    why: 'The reference server forgets the id, and refuses a publisher that is right.',
+  },
+  {
+    topic: 'Publishing',
     what: 'A rollup removes its messages before the limits of the stream are applied.',
     why: 'The reference server first removes the oldest messages of a full stream, although the rollup makes room.',
   },
@@ -608,9 +613,24 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'The reference server sometimes takes that `>` for a wildcard, and a purge then moves consumers past messages that it did not remove.',
   },
   {
+    topic: 'Reading',
+    what: 'A get of the last message on `>` returns the last one that still exists.',
+    why: 'The reference server may find nothing if the message with the last sequence is gone.',
+  },
+  {
     topic: 'Streams',
     what: 'A backup is restored whole, also with messages that its limits no longer allow.',
     why: 'The reference server refuses a backup with a message above the present `max_msg_size`.',
+  },
+  {
+    topic: 'Streams',
+    what: 'After a purge that leaves no message, `first_seq` is the next sequence.',
+    why: 'After a purge up to a sequence that holds no message, the reference server may report a removed message as the first one.',
+  },
+  {
+    topic: 'Streams',
+    what: 'An update that lowers several limits applies `max_msgs_per_subject` first.',
+    why: 'The reference server applies `max_msgs` and `max_bytes` first, and so removes messages for which there is room.',
   },
   {
     topic: 'Streams',
@@ -659,8 +679,23 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
-    what: 'A purge of messages that are out of attempts leaves `ack_floor.consumer_seq` where it is.',
-    why: 'The reference server raises it, although these messages were never acknowledged.',
+    what: 'A purge does not count messages that are out of attempts as acknowledged.',
+    why: 'The reference server raises the ack floor past them, even if the purge removes nothing.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'A consumer that starts beyond the end of its stream keeps that start after a restart or a restore.',
+    why: 'The reference server moves it back to the end, and then delivers messages below its start.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'A new filter applies to every message after the last delivery.',
+    why: 'The reference server leaves out the messages that it passed under the old filter, at a pull request or a purge.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'When a message that waits for its ack is removed, the ack floor rises as it does at an ack.',
+    why: "The reference server stops at that message's first delivery, below repeated deliveries and acknowledged messages, until the next ack.",
   },
   {
     topic: 'Consumers',

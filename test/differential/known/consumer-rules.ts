@@ -6,15 +6,18 @@ import {
   consumerAt,
   countAfter,
   done,
+  filterChanges,
   hasNoMessageBetween,
   isAboutContents,
   isRollup,
+  matches,
   puller,
   storedMessages,
 } from './facts.ts';
-import type { KnownDifference } from './rule.ts';
+import type { Evidence, KnownDifference } from './rule.ts';
 
 const POSITION = /^(delivered|ack_floor)\.stream_seq$/;
+const ACK_FLOOR = /^ack_floor\./;
 const ACK_STATE = /^(ack_floor\.|num_ack_pending|num_redelivered)/;
 
 export const CONSUMER_RULES: readonly KnownDifference[] = [
@@ -48,7 +51,9 @@ export const CONSUMER_RULES: readonly KnownDifference[] = [
       const consumer = mismatch.path.endsWith('.pending')
         ? puller(evidence)
         : consumerAt(mismatch, evidence, /^num_pending$/);
-      return consumer?.config.deliver_policy === 'last_per_subject' && Number(mismatch.ours) > Number(mismatch.theirs);
+      if (consumer?.config.deliver_policy !== 'last_per_subject' || gainsPassedMessages(consumer, evidence))
+        return false;
+      return Number(mismatch.ours) > Number(mismatch.theirs);
     },
   },
   {
@@ -62,7 +67,7 @@ export const CONSUMER_RULES: readonly KnownDifference[] = [
     diverges: false,
     explains: (mismatch, evidence) => {
       const counted = consumerAt(mismatch, evidence, /^num_pending$/);
-      if (counted !== undefined) return mismatch.ours === countAfter(counted, counted.delivered.stream_seq, evidence);
+      if (counted !== undefined) return isExact(counted, evidence) && !gainsPassedMessages(counted, evidence);
       const consumer = puller(evidence);
       if (consumer === undefined || !mismatch.path.endsWith('.pending')) return false;
       const seq = Number(memberOf(evidence.answer, mismatch.path.replace(/pending$/, 'seq')));
@@ -96,11 +101,45 @@ export const CONSUMER_RULES: readonly KnownDifference[] = [
     },
   },
   {
-    row: 'A purge of messages that are out of attempts leaves',
+    row: 'A purge does not count messages that are out of attempts as acknowledged.',
     diverges: true,
     explains: (mismatch, evidence) => {
-      const consumer = consumerAt(mismatch, evidence, /^ack_floor\.consumer_seq$/);
-      return evidence.step.kind === 'purge' && Number(consumer?.config['max_deliver']) > 0;
+      const isLimited = Number(consumerAt(mismatch, evidence, ACK_FLOOR)?.config['max_deliver']) > 0;
+      return evidence.step.kind === 'purge' && isLimited && Number(mismatch.ours) < Number(mismatch.theirs);
+    },
+  },
+  {
+    row: 'When a message that waits for its ack is removed, the ack floor rises',
+    diverges: true,
+    explains: (mismatch, evidence) => {
+      const consumer = consumerAt(mismatch, evidence, ACK_FLOOR);
+      if (consumer === undefined || evidence.step.kind === 'ack') return false;
+      const { name, delivered, ack_floor: floor, num_ack_pending: pending } = consumer;
+      const lostPending = pending < (evidence.before.consumers[name]?.num_ack_pending ?? 0);
+      const isBelowPending = floor.consumer_seq + pending <= delivered.consumer_seq;
+      return lostPending && isBelowPending && Number(mismatch.ours) > Number(mismatch.theirs);
+    },
+  },
+  {
+    row: 'A new filter applies to every message after the last delivery.',
+    diverges: true,
+    explains: (mismatch, evidence) => {
+      const [ours, theirs] = [Number(mismatch.ours), Number(mismatch.theirs)];
+      const consumer = consumerAt(mismatch, evidence, ours < theirs ? POSITION : /^num_pending$/);
+      return consumer !== undefined && gainsPassedMessages(consumer, evidence);
+    },
+  },
+  {
+    row: 'A consumer that starts beyond the end of its stream keeps that start',
+    diverges: true,
+    explains: (mismatch, evidence) => {
+      const name = consumerAt(mismatch, evidence, POSITION)?.name ?? '';
+      return done(evidence, 'restart', 'restore').some(
+        ({ before }) =>
+          before.consumers[name]?.delivered.stream_seq === mismatch.ours &&
+          before.stream?.state.last_seq === mismatch.theirs &&
+          Number(mismatch.ours) > Number(mismatch.theirs),
+      );
     },
   },
   {
@@ -131,6 +170,29 @@ export const CONSUMER_RULES: readonly KnownDifference[] = [
     },
   },
 ];
+
+function isExact(consumer: ConsumerView, evidence: Evidence): boolean {
+  return consumer.num_pending === countAfter(consumer, consumer.delivered.stream_seq, evidence);
+}
+
+/**
+ * True if this step gave the consumer a new filter, which matches a message that the old filter did not, and that a
+ * pull request or a purge may have passed.
+ */
+function gainsPassedMessages(consumer: ConsumerView, evidence: Evidence): boolean {
+  const { name, delivered } = consumer;
+  if (filterChanges(name, evidence).at(-1)?.step !== evidence.step) return false;
+  const former = evidence.before.consumers[name]!;
+  const passing = done(evidence, 'pull', 'ack', 'purge', 'publish').findLast(({ step }) =>
+    'name' in step ? step.name === name : step.kind === 'purge' || isRollup(step),
+  );
+  if (passing === undefined) return false;
+  const through = passing.step.kind === 'publish' ? Infinity : (passing.before.stream?.state.last_seq ?? 0);
+  return storedMessages(evidence).some(
+    ({ seq, subject }) =>
+      seq > delivered.stream_seq && seq <= through && matches(consumer, subject) && !matches(former, subject),
+  );
+}
 
 function memberOf(value: unknown, path: string): unknown {
   return path.split('.').reduce((part, name) => (part as Json | undefined)?.[name], value);
