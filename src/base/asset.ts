@@ -38,3 +38,17 @@ export function ownMetadata(metadata: Readonly<Record<string, string>>): [key: s
 export function storedMetadata(metadata: Readonly<Record<string, string>>, level: number): Record<string, string> {
   return Object.fromEntries([...ownMetadata(metadata), [REQUIRED_LEVEL_KEY, String(level)]]);
 }
+
+interface AssetConfig {
+  readonly metadata: Readonly<Record<string, string>>;
+}
+
+/** Compares what users configure. The order of members, and metadata added by servers, don't count. */
+export function sameConfig<C extends AssetConfig>(a: C, b: C): boolean {
+  return canonicalForm(a) === canonicalForm(b);
+}
+
+function canonicalForm(config: AssetConfig): string {
+  const members = Object.entries<unknown>({ ...config, metadata: ownMetadata(config.metadata) });
+  return JSON.stringify(members.filter(([, value]) => value !== undefined).sort(([a], [b]) => (a < b ? -1 : 1)));
+}

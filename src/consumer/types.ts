@@ -1,56 +1,16 @@
 /** Owns the types that a consumer shares with its users: configuration, state, and the outlet for its messages. */
 import type { ConsumerSeq, Seq, TimestampUs } from '../base/brand.ts';
 import type { ApiError } from '../base/api-errors.ts';
+import type { CONSUMER_MEMBERS } from '../base/config/consumer-members.ts';
+import type { ConfigOf } from '../base/config/member.ts';
 import type { StoredMessage, ConsumerMachine } from '../stream/index.ts';
 
 /** A consumer's configuration with defaults filled in. A duration of 0 means off. */
-export interface ConsumerConfig {
-  readonly name: string;
+export interface ConsumerConfig extends Omit<ConfigOf<typeof CONSUMER_MEMBERS>, 'filterSubject'> {
   /** True if the server chose the name. It is then not shown as part of the configuration. */
   readonly generatedName?: boolean | undefined;
-  readonly durableName: string;
-  readonly description: string;
-  readonly deliverPolicy: 'all' | 'last' | 'new' | 'by_start_sequence' | 'by_start_time' | 'last_per_subject';
-  readonly optStartSeq: number;
-  readonly optStartTimeUs: TimestampUs | undefined;
-  /**
-   * `flow_control`: answers to flow-control requests acknowledge messages, and messages are never redelivered by time.
-   */
-  readonly ackPolicy: 'none' | 'all' | 'explicit' | 'flow_control';
-  readonly ackWaitMs: number;
-  readonly maxDeliver: number;
-  readonly backoffMs: readonly number[];
-  readonly filterSubjects: readonly string[];
   /** True if the client used `filter_subject`, so that answers use it as well. */
   readonly singleFilter: boolean;
-  readonly replayPolicy: 'instant' | 'original';
-  readonly rateLimitBps: number;
-  readonly sampleFreq: string;
-  readonly maxWaiting: number;
-  readonly maxAckPending: number;
-  readonly flowControl: boolean;
-  readonly headersOnly: boolean;
-  readonly maxRequestBatch: number;
-  readonly maxRequestExpiresMs: number;
-  readonly maxRequestMaxBytes: number;
-  /** Empty for a pull consumer. */
-  readonly deliverSubject: string;
-  readonly deliverGroup: string;
-  readonly idleHeartbeatMs: number;
-  readonly inactiveThresholdMs: number;
-  readonly numReplicas: number;
-  readonly memStorage: boolean;
-  /** A direct consumer exists only on the stream's leader, is not listed, and ends with that leadership. */
-  readonly direct: boolean;
-  /** True if another stream created the consumer to copy this stream's messages. */
-  readonly sourcing: boolean;
-  readonly priorityPolicy: 'none' | 'overflow' | 'pinned_client' | 'prioritized';
-  readonly priorityGroups: readonly string[];
-  /** How long a client stays pinned without sending a request. */
-  readonly priorityTimeoutMs: number;
-  readonly metadata: Readonly<Record<string, string>>;
-  /** Nothing is delivered before this time. */
-  readonly pauseUntilUs?: TimestampUs | undefined;
   /** The `millrace.` keys of the metadata that are in force; undefined if there are none. Acks are then explicit. */
   readonly jobs?: JobSettings | undefined;
 }

@@ -4,6 +4,8 @@
  */
 import type { NodeId, Seq, TimestampUs } from '../base/brand.ts';
 import type { ApiError } from '../base/api-errors.ts';
+import type { ConfigOf } from '../base/config/member.ts';
+import type { STREAM_MEMBERS } from '../base/config/stream-members.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupStatus, LastingPages, LogIndex, PageSink } from '../raft/index.ts';
 import type { MessageView } from './messages/message-format.ts';
@@ -11,47 +13,7 @@ import type { SourcePosition } from './source-positions.ts';
 import type { SeqList } from './store/seq-list.ts';
 
 /** A stream's configuration with defaults filled in. -1 means unlimited; a duration of 0 means off. */
-export interface StreamConfig {
-  readonly name: string;
-  readonly description: string;
-  readonly subjects: readonly string[];
-  readonly retention: 'limits' | 'interest' | 'workqueue';
-  readonly maxConsumers: number;
-  readonly maxMsgs: number;
-  readonly maxBytes: number;
-  readonly maxAgeMs: number;
-  readonly maxMsgsPerSubject: number;
-  readonly maxMsgSize: number;
-  readonly discard: 'old' | 'new';
-  readonly discardNewPerSubject: boolean;
-  readonly storage: 'file' | 'memory';
-  readonly numReplicas: number;
-  readonly noAck: boolean;
-  readonly duplicateWindowMs: number;
-  readonly placement: { readonly cluster: string; readonly tags: readonly string[] } | undefined;
-  readonly compression: 'none' | 's2';
-  readonly firstSeq: number;
-  readonly allowDirect: boolean;
-  readonly sealed: boolean;
-  readonly denyDelete: boolean;
-  readonly denyPurge: boolean;
-  readonly allowRollupHdrs: boolean;
-  readonly consumerLimits: { readonly inactiveThresholdMs: number; readonly maxAckPending: number };
-  readonly metadata: Readonly<Record<string, string>>;
-  /** The stream is an exact copy of this one, with the same sequences and times. */
-  readonly mirror: StreamSource | undefined;
-  readonly sources: readonly StreamSource[];
-  readonly mirrorDirect: boolean;
-  /** Changes the subject of every new message before any other check. */
-  readonly subjectTransform: SubjectMapping | undefined;
-  readonly republish: (SubjectMapping & { readonly headersOnly: boolean }) | undefined;
-  readonly allowMsgTtl: boolean;
-  readonly subjectDeleteMarkerTtlMs: number;
-  readonly allowMsgCounter: boolean;
-  readonly allowAtomic: boolean;
-  readonly allowBatched: boolean;
-  readonly allowMsgSchedules: boolean;
-  readonly persistMode: 'default' | 'async';
+export interface StreamConfig extends ConfigOf<typeof STREAM_MEMBERS> {
   /** True if a direct get must see every write that was acknowledged before it began (`millrace.reads`). */
   readonly linearizableReads?: boolean;
   /** True if consumers of the account may store their dead letters here (`millrace.accept_dead_letters`). */
@@ -60,26 +22,7 @@ export interface StreamConfig {
   readonly restoring?: true;
 }
 
-/** A subject mapping: a subject that matches `src` becomes `dest`. */
-export interface SubjectMapping {
-  readonly src: string;
-  readonly dest: string;
-}
-
-/** Origin of a mirror's or source's messages. A member that the client left out has its zero value. */
-export interface StreamSource {
-  readonly name: string;
-  readonly optStartSeq: number;
-  readonly optStartTimeUs: TimestampUs | undefined;
-  /** The start time as the client wrote it, if that is more precise or names a time zone. */
-  readonly sentTimes?: readonly string[];
-  readonly filterSubject: string;
-  readonly subjectTransforms: readonly SubjectMapping[];
-  /** API and delivery prefixes of another account or domain. */
-  readonly external: { readonly api: string; readonly deliver: string } | undefined;
-  /** A durable consumer that the user created for this source. */
-  readonly consumer: { readonly name: string; readonly deliverSubject: string } | undefined;
-}
+export type { StreamSource, SubjectMapping } from '../base/config/stream-members.ts';
 
 /** Numbers that clients see in `STREAM.INFO`. `bytes` is computed as in the reference server. */
 export interface StreamState {

@@ -15,7 +15,7 @@ import {
   textMap,
   time,
   uint64,
-} from '../../src/server/api/decoder.ts';
+} from '../../src/base/api-decoder.ts';
 import { parseJson } from '../../src/base/json.ts';
 import { CONSUMER_CREATE_REQUEST } from '../../src/server/api/consumers/consumer-wire.ts';
 import { STREAM_CONFIG_REQUEST } from '../../src/server/api/streams/stream-wire.ts';

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
+import { decodeRequest } from '../../src/base/api-decoder.ts';
 import {
   checkStreamCreate,
   checkStreamUpdate,
@@ -16,7 +17,6 @@ import {
   STREAM_CONFIG_REQUEST,
 } from '../../src/server/api/streams/stream-wire.ts';
 import type { StreamConfigJson } from '../../src/server/api/streams/stream-wire.ts';
-import { decodeRequest } from '../../src/server/api/decoder.ts';
 
 const LIMITS: StreamConfigLimits = {
   clustered: true,

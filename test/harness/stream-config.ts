@@ -1,46 +1,19 @@
 /** Owns a minimal stream configuration, for tests that do not depend on its settings. */
+import { readMembers } from '../../src/base/config/member.ts';
+import { STREAM_MEMBERS } from '../../src/base/config/stream-members.ts';
 import type { StreamConfig } from '../../src/stream/index.ts';
 
 export function plainStreamConfig(changes: Partial<StreamConfig> = {}): StreamConfig {
   return {
+    ...readMembers(STREAM_MEMBERS, {}),
     name: 'S',
-    description: '',
     subjects: ['>'],
-    retention: 'limits',
     maxConsumers: -1,
     maxMsgs: -1,
     maxBytes: -1,
-    maxAgeMs: 0,
     maxMsgsPerSubject: -1,
     maxMsgSize: -1,
-    discard: 'old',
-    discardNewPerSubject: false,
-    storage: 'file',
     numReplicas: 1,
-    noAck: false,
-    duplicateWindowMs: 0,
-    placement: undefined,
-    compression: 'none',
-    firstSeq: 0,
-    allowDirect: false,
-    sealed: false,
-    denyDelete: false,
-    denyPurge: false,
-    allowRollupHdrs: false,
-    consumerLimits: { inactiveThresholdMs: 0, maxAckPending: 0 },
-    metadata: {},
-    mirror: undefined,
-    sources: [],
-    mirrorDirect: false,
-    subjectTransform: undefined,
-    republish: undefined,
-    allowMsgTtl: false,
-    subjectDeleteMarkerTtlMs: 0,
-    allowMsgCounter: false,
-    allowAtomic: false,
-    allowBatched: false,
-    allowMsgSchedules: false,
-    persistMode: 'default',
     ...changes,
   };
 }

@@ -55,3 +55,12 @@ export function goDurationText(milliseconds: number): string {
   const minutesText = hours > 0 || minutes > 0 ? `${minutes}m` : '';
   return `${hours > 0 ? `${hours}h` : ''}${minutesText}${seconds}s`;
 }
+
+/** Converts nanoseconds of the API to milliseconds. Fractions are kept, so that the conversion back is exact. */
+export function nanosToMs(nanos: number): number {
+  return nanos / NS_PER_MS;
+}
+
+export function msToNanos(milliseconds: number): number {
+  return Math.round(milliseconds * NS_PER_MS);
+}

@@ -94,44 +94,8 @@ function checkRest(wanted: ConsumerConfigRequest): ApiError | undefined {
 }
 
 function toConfig(wanted: ConsumerConfigRequest): ConsumerConfig {
-  return {
-    name: wanted.name,
-    generatedName: wanted.generatedName,
-    durableName: wanted.durableName,
-    description: wanted.description,
-    deliverPolicy: wanted.deliverPolicy,
-    optStartSeq: wanted.optStartSeq,
-    optStartTimeUs: wanted.optStartTimeUs,
-    ackPolicy: wanted.ackPolicy,
-    ackWaitMs: wanted.ackWaitMs,
-    maxDeliver: wanted.maxDeliver,
-    backoffMs: wanted.backoffMs,
-    filterSubjects: filtersOf(wanted),
-    singleFilter: wanted.filterSubject !== '',
-    replayPolicy: wanted.replayPolicy,
-    rateLimitBps: wanted.rateLimitBps,
-    sampleFreq: wanted.sampleFreq,
-    maxWaiting: wanted.maxWaiting,
-    maxAckPending: wanted.maxAckPending,
-    flowControl: wanted.flowControl,
-    headersOnly: wanted.headersOnly,
-    maxRequestBatch: wanted.maxRequestBatch,
-    maxRequestExpiresMs: wanted.maxRequestExpiresMs,
-    maxRequestMaxBytes: wanted.maxRequestMaxBytes,
-    deliverSubject: wanted.deliverSubject,
-    deliverGroup: wanted.deliverGroup,
-    idleHeartbeatMs: wanted.idleHeartbeatMs,
-    inactiveThresholdMs: wanted.inactiveThresholdMs,
-    numReplicas: wanted.numReplicas,
-    memStorage: wanted.memStorage,
-    direct: wanted.direct,
-    sourcing: wanted.sourcing,
-    priorityPolicy: wanted.priorityPolicy,
-    priorityGroups: wanted.priorityGroups,
-    priorityTimeoutMs: wanted.priorityTimeoutMs,
-    metadata: wanted.metadata,
-    pauseUntilUs: wanted.pauseUntilUs,
-  };
+  const { filterSubject, ...shared } = wanted;
+  return { singleFilter: filterSubject !== '', ...shared, filterSubjects: filtersOf(wanted) };
 }
 
 /**

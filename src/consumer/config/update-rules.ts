@@ -1,6 +1,6 @@
 /** Owns when two consumer configurations are equal, and which settings can't be changed later. */
 import { consumerCreateFailed, type ApiError } from '../../base/api-errors.ts';
-import { ownMetadata } from '../../base/asset.ts';
+import { sameConfig } from '../../base/asset.ts';
 import type { ConsumerConfig } from '../types.ts';
 
 /**
@@ -8,12 +8,7 @@ import type { ConsumerConfig } from '../types.ts';
  * count.
  */
 export function consumerConfigsEqual(a: ConsumerConfig, b: ConsumerConfig): boolean {
-  return canonicalForm(a) === canonicalForm(b);
-}
-
-function canonicalForm(config: ConsumerConfig): string {
-  const members = Object.entries({ ...config, generatedName: undefined, metadata: ownMetadata(config.metadata) });
-  return JSON.stringify(members.filter(([, value]) => value !== undefined).sort(([a], [b]) => (a < b ? -1 : 1)));
+  return sameConfig({ ...a, generatedName: undefined }, { ...b, generatedName: undefined });
 }
 
 /**

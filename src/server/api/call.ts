@@ -1,12 +1,11 @@
 /** Owns the definition of API calls: what an endpoint declares, what its handler receives, and what it may return. */
+import { decodeRequest, type Decoded, type Fields } from '../../base/api-decoder.ts';
 import type { ApiError } from '../../base/api-errors.ts';
 import { invalidJson } from '../../base/api-errors.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ConsumerWork } from '../../consumer/index.ts';
 import type { AccountTurns } from './account-turns.ts';
 import type { ApiBackend, ApiRequest, ApiResponse, ApiStream, StreamProgress } from './backend.ts';
-import { decodeRequest } from './decoder.ts';
-import type { Decoded, Fields } from './decoder.ts';
 import type { LongJson } from './long-json.ts';
 
 export type Answer =

@@ -1,4 +1,5 @@
 /** Owns the three LEADER.STEPDOWN calls: leadership moves to another member, to the preferred one if possible. */
+import { list, struct, text, strings } from '../../base/api-decoder.ts';
 import { CLUSTER_REQUIRED, CONSUMER_NOT_FOUND, noSuitablePeers } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
 import type { NodeId } from '../../base/brand.ts';
@@ -6,8 +7,6 @@ import { hasTag } from '../../cluster/index.ts';
 import type { ApiBackend } from './backend.ts';
 import { decodeOptionalBody, failure, success } from './call.ts';
 import type { Answer, Call, Endpoint, StreamCall } from './call.ts';
-import { list, struct, text } from './decoder.ts';
-import { strings } from './streams/stream-wire.ts';
 
 const REQUEST = {
   rootType: 'JSApiLeaderStepdownRequest',

@@ -1,18 +1,5 @@
-/**
- * Owns converting durations, names and binary data to the form that the API's JSON uses. Units are converted only here.
- */
+/** Owns converting names and binary data to the form that the API's JSON uses. */
 import { shortHash } from '../../base/short-hash.ts';
-
-const NS_PER_MS = 1_000_000;
-
-/** Converts nanoseconds of the API to milliseconds. Fractions are kept, so that the conversion back is exact. */
-export function nanosToMs(nanos: number): number {
-  return nanos / NS_PER_MS;
-}
-
-export function msToNanos(milliseconds: number): number {
-  return Math.round(milliseconds * NS_PER_MS);
-}
 
 /** Returns undefined for empty data, so that the JSON leaves the member out. */
 export function base64(data: Buffer): string | undefined {

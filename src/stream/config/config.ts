@@ -21,9 +21,11 @@ import {
   MAX_METADATA_BYTES,
   MAX_NAME_BYTES,
   metadataBytes,
-  ownMetadata,
   storedMetadata,
+  sameConfig,
 } from '../../base/asset.ts';
+import type { ConfigOf } from '../../base/config/member.ts';
+import type { STREAM_REQUEST_MEMBERS } from '../../base/config/stream-members.ts';
 import { goDurationText } from '../../base/time/go-duration.ts';
 import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
 import { isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
@@ -46,9 +48,7 @@ export const MAX_CHOSEN_SEQ = 2 ** 52;
  * Configuration as the client asked for it, in this server's units. A member that the client left out has its zero
  * value.
  */
-export interface StreamConfigRequest extends StreamConfig {
-  readonly placement: (NonNullable<StreamConfig['placement']> & { readonly preferred: string }) | undefined;
-}
+export type StreamConfigRequest = ConfigOf<typeof STREAM_REQUEST_MEMBERS>;
 
 /** Limits of the server and the account; -1 means unlimited. */
 export interface StreamConfigLimits {
@@ -302,44 +302,22 @@ function withDefaults(request: StreamConfigRequest, limits: StreamConfigLimits):
   const needsRollups = request.subjectDeleteMarkerTtlMs > 0 || request.allowMsgSchedules;
   const placed = placement !== undefined && (placement.cluster !== '' || placement.tags.length > 0);
   return {
-    name: request.name,
-    description: request.description,
+    ...request,
     subjects: request.subjects.length > 0 || isFedByStreams(request) ? request.subjects : [request.name],
-    retention: request.retention,
     maxConsumers: unlimitedUnlessPositive(request.maxConsumers),
     maxMsgs: unlimitedUnlessPositive(request.maxMsgs),
     maxBytes: unlimitedUnlessPositive(request.maxBytes),
-    maxAgeMs: request.maxAgeMs,
     maxMsgsPerSubject: unlimitedUnlessPositive(request.maxMsgsPerSubject),
     maxMsgSize: unlimitedUnlessPositive(request.maxMsgSize),
-    discard: request.discard,
-    discardNewPerSubject: request.discardNewPerSubject,
-    storage: request.storage,
     numReplicas: Math.max(request.numReplicas, 1),
-    noAck: request.noAck,
     duplicateWindowMs: duplicateWindowOf(request, limits),
     placement: placed ? { cluster: placement.cluster, tags: placement.tags } : undefined,
-    compression: request.compression,
-    firstSeq: request.firstSeq,
-    allowDirect: request.allowDirect,
-    sealed: request.sealed,
-    denyDelete: request.denyDelete,
     denyPurge: request.denyPurge && !needsRollups,
     allowRollupHdrs: request.allowRollupHdrs || needsRollups,
-    consumerLimits: request.consumerLimits,
     metadata: storedMetadata(request.metadata, requiredApiLevel(request)),
-    mirror: request.mirror,
-    sources: request.sources,
     mirrorDirect: mirrorDirectOf(request, limits.visible),
-    subjectTransform: request.subjectTransform,
     republish: request.republish && { ...request.republish, src: request.republish.src || '>' },
     allowMsgTtl: request.allowMsgTtl || request.subjectDeleteMarkerTtlMs > 0,
-    subjectDeleteMarkerTtlMs: request.subjectDeleteMarkerTtlMs,
-    allowMsgCounter: request.allowMsgCounter,
-    allowAtomic: request.allowAtomic,
-    allowBatched: request.allowBatched,
-    allowMsgSchedules: request.allowMsgSchedules,
-    persistMode: request.persistMode,
   };
 }
 
@@ -397,12 +375,7 @@ export function samePlacement(a: StreamConfig, b: StreamConfig): boolean {
 
 /** Compares what users configure. Metadata added by servers doesn't count. */
 export function streamConfigsEqual(a: StreamConfig, b: StreamConfig): boolean {
-  return canonicalForm(a) === canonicalForm(b);
-}
-
-function canonicalForm(config: StreamConfig): string {
-  const members = Object.entries({ ...config, metadata: ownMetadata(config.metadata) });
-  return JSON.stringify(members.filter(([, value]) => value !== undefined).sort(([a], [b]) => (a < b ? -1 : 1)));
+  return sameConfig(a, b);
 }
 
 type Capturing = Pick<StreamConfig, 'subjects'>;

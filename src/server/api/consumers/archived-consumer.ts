@@ -1,4 +1,5 @@
 /** Owns the form of a consumer in a backup: its configuration as in the API, and its progress. */
+import { decodeRequest, int64, list, mapOf, struct, text, uint64, type Decoded } from '../../../base/api-decoder.ts';
 import { heldInBackup } from '../../../base/setting-keys.ts';
 import {
   allowedReplicas,
@@ -15,8 +16,6 @@ import {
 import type { ApiBackend, ApiStream } from '../backend.ts';
 import { surroundingsOf } from './consumer-create.ts';
 import { CONSUMER_CREATE_REQUEST, consumerConfigJson, toConsumerConfigRequest } from './consumer-wire.ts';
-import { decodeRequest, int64, list, mapOf, struct, text, uint64 } from '../decoder.ts';
-import type { Decoded } from '../decoder.ts';
 import { shownMetadata } from '../streams/stream-wire.ts';
 
 const SEQUENCES = struct('SequencePair', { consumer_seq: uint64, stream_seq: uint64 });

@@ -3,6 +3,7 @@
  * same as in the body. With the action `create` an existing consumer must have the same configuration, with `update`
  * the consumer must exist, and without an action both are allowed.
  */
+import type { Decoded } from '../../../base/api-decoder.ts';
 import {
   CONSUMER_DOES_NOT_EXIST,
   CONSUMER_EXISTS,
@@ -42,7 +43,6 @@ import type { Answer, Call, Endpoint, StreamCall } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';
 import { CONSUMER_CREATE_REQUEST, sentTimesOf, toConsumerConfigRequest } from './consumer-wire.ts';
 import type { ConsumerConfigJson } from './consumer-wire.ts';
-import type { Decoded } from '../decoder.ts';
 import { headerValue } from '../headers.ts';
 
 const GENERATED_NAME_LENGTH = 8;

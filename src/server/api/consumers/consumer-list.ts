@@ -1,11 +1,11 @@
 /** Owns CONSUMER.LIST: the infos of a stream's consumers, sorted by name, in pages. */
+import { nanosToMs } from '../../../base/time/go-duration.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
 import type { ApiBackend } from '../backend.ts';
 import { clampOffset, decodeOptionalBody, failure, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';
 import { CONSUMERS_REQUEST, EMPTY_PAGE } from './consumer-names.ts';
-import { nanosToMs } from '../wire.ts';
 
 const CONSUMERS_PER_PAGE = 256;
 

@@ -1,7 +1,7 @@
 /** Owns CONSUMER.NAMES: the names of a stream's consumers, sorted, in pages. */
+import { int } from '../../../base/api-decoder.ts';
 import { clampOffset, decodeOptionalBody, failure, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
-import { int } from '../decoder.ts';
 
 const NAMES_PER_PAGE = 1024;
 

@@ -2,12 +2,12 @@
  * Owns CONSUMER.RESET: the consumer delivers again from `seq` on, or, without one, from the message after its ack
  * floor.
  */
+import { decodeRequest, uint64 } from '../../../base/api-decoder.ts';
 import { invalidJson } from '../../../base/api-errors.ts';
 import { plainJsonError } from '../../../base/json.ts';
 import { failure, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';
-import { decodeRequest, uint64 } from '../decoder.ts';
 
 const REQUEST = { rootType: 'JSApiConsumerResetRequest', fields: { seq: uint64 } } as const;
 

@@ -1,10 +1,10 @@
 /** Owns CONSUMER.UNPIN: a priority group loses its pinned client, and another client of the group is pinned. */
+import { decodeRequest, text } from '../../../base/api-decoder.ts';
 import { CONSUMER_NOT_FOUND, INVALID_PRIORITY_GROUP, invalidJson } from '../../../base/api-errors.ts';
 import { plainJsonError } from '../../../base/json.ts';
 import { isPriorityGroup } from '../../../consumer/index.ts';
 import { failure, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
-import { decodeRequest, text } from '../decoder.ts';
 
 const REQUEST = { rootType: 'JSApiConsumerUnpinRequest', fields: { group: text } } as const;
 

@@ -1,13 +1,12 @@
 /** Owns both forms of DIRECT.GET: translates requests for the reads in kv/, and their results to raw messages. */
+import { decodeRequest, strings } from '../../../base/api-decoder.ts';
 import { isSupportedLevel } from '../../../base/api-level.ts';
 import { directGet, statusReply } from '../../../kv/index.ts';
 import type { DirectGetRequest } from '../../../kv/index.ts';
 import { isEmptyBody } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
-import { decodeRequest } from '../decoder.ts';
 import { GET_FIELDS, selectorOf } from './get-request.ts';
 import { headerValue } from '../headers.ts';
-import { strings } from '../streams/stream-wire.ts';
 
 const REQUEST = { rootType: 'JSApiMsgGetRequest', fields: GET_FIELDS } as const;
 

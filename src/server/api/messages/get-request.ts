@@ -1,7 +1,6 @@
 /** Owns the members that requests for messages have in common: STREAM.MSG.GET and DIRECT.GET. */
+import { flag, int, list, text, time, uint64, type Decoded } from '../../../base/api-decoder.ts';
 import type { MessageSelector } from '../../../kv/index.ts';
-import { flag, int, list, text, time, uint64 } from '../decoder.ts';
-import type { Decoded } from '../decoder.ts';
 
 export const GET_FIELDS = {
   seq: uint64,

@@ -2,13 +2,13 @@
  * Owns STREAM.MSG.DELETE: removes one message by its sequence. Unless `no_erase` is set, its block is rewritten without
  * it.
  */
+import { flag, uint64 } from '../../../base/api-decoder.ts';
 import { BAD_REQUEST, messageDeleteFailed, sequenceNotFound, STREAM_SEALED } from '../../../base/api-errors.ts';
 import type { ApiError } from '../../../base/api-errors.ts';
 import type { Seq } from '../../../base/brand.ts';
 import type { StreamInstance } from '../../../stream/index.ts';
 import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
-import { flag, uint64 } from '../decoder.ts';
 
 const REQUEST = { rootType: 'JSApiMsgDeleteRequest', fields: { seq: uint64, no_erase: flag } } as const;
 

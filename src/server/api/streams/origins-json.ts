@@ -2,10 +2,11 @@
  * Owns `mirror` and `sources` in STREAM.INFO: for each origin its lag, the time since its last message, and its last
  * error.
  */
+import { writeMembers } from '../../../base/config/member.ts';
+import { SOURCE } from '../../../base/config/stream-members.ts';
+import { msToNanos } from '../../../base/time/go-duration.ts';
 import type { OriginInfo } from '../../../sourcing/index.ts';
 import type { ApiStream } from '../backend.ts';
-import { sourceJson } from './stream-wire.ts';
-import { msToNanos } from '../wire.ts';
 
 const NEVER_ACTIVE = -1;
 
@@ -17,7 +18,7 @@ export function originsJson({ stream, origins }: ApiStream): object {
 }
 
 function originJson({ source, lag, activeMs, seq, error }: OriginInfo): object {
-  const { name, external, filter_subject, subject_transforms } = sourceJson(source);
+  const { name, external, filter_subject, subject_transforms } = writeMembers(SOURCE, source);
   return {
     name,
     external,

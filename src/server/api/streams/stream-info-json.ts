@@ -1,15 +1,18 @@
 /** Owns the JSON that describes a stream, as its leader sees it, or as another member sees it if there is no leader. */
 import type { NodeId, TimestampUs } from '../../../base/brand.ts';
+import { writeMembers } from '../../../base/config/member.ts';
+import { PLACEMENT } from '../../../base/config/stream-members.ts';
 import { invariant } from '../../../base/errors.ts';
+import { msToNanos } from '../../../base/time/go-duration.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
 import type { GroupStatus, PeerStatus } from '../../../raft/index.ts';
 import { streamSettingsOf, type StreamConfig } from '../../../stream/index.ts';
 import type { ApiBackend, ApiStream } from '../backend.ts';
 import { originsJson } from './origins-json.ts';
-import { dynamicMetadata, placementJson, streamConfigJson, streamStateJson } from './stream-wire.ts';
+import { dynamicMetadata, streamConfigJson, streamStateJson } from './stream-wire.ts';
 import type { StateDetails } from './stream-wire.ts';
 import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
-import { msToNanos, peerId } from '../wire.ts';
+import { peerId } from '../wire.ts';
 
 /** A replica that keeps up counts as current if it was in contact within this time. */
 const CURRENT_WITHIN_MS = 10_000;
@@ -121,7 +124,7 @@ function desiredJson(backend: ApiBackend, assignment: StreamAssignment, status: 
     created: formatRfc3339(reconfiguration.startedUs),
     name: backend.clusterName,
     replicas: [...members].sort().map((name) => ({ name, peer: peerId(name) })),
-    origin: { replicas: numReplicas, placement: placement && placementJson(placement) },
+    origin: { replicas: numReplicas, placement: placement && writeMembers(PLACEMENT, placement) },
     status: status.role === 'leader' ? progressJson(backend, members, status) : undefined,
   };
 }

@@ -1,11 +1,11 @@
 /** Owns STREAM.INFO. On request it also counts messages by subject, in pages, and lists deleted sequences. */
+import { flag, int, text } from '../../../base/api-decoder.ts';
 import type { Seq } from '../../../base/brand.ts';
 import { requestedFilter, type StreamReader, type SubjectFilter } from '../../../stream/index.ts';
 import { INSUFFICIENT_RESOURCES, JETSTREAM_UNAVAILABLE } from '../../../base/api-errors.ts';
 import { runInSlices } from '../../../base/slices.ts';
 import { decodeOptionalBody, failure, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
-import { flag, int, text } from '../decoder.ts';
 import { writeLongJson, type LongJson } from '../long-json.ts';
 import { alternatesJson, streamInfoJson } from './stream-info-json.ts';
 import type { StateDetails } from './stream-wire.ts';

@@ -2,10 +2,10 @@
  * Owns STREAM.LIST: asks the leaders of one page of streams at the same time. Streams whose leader does not answer in
  * time are listed in `missing`.
  */
+import { int, text } from '../../../base/api-decoder.ts';
 import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../../base/asset.ts';
 import { clampOffset, decodeOptionalBody, failure, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
-import { int, text } from '../decoder.ts';
 import { askForStreamInfo } from './stream-info-json.ts';
 import { streamsWithSubject } from './stream-names.ts';
 

@@ -2,6 +2,7 @@
  * Owns ACCOUNT.STREAM.MOVE, which moves a stream to other nodes, and the calls that cancel a change of members:
  * STREAM.CANCEL_MOVE and ACCOUNT.STREAM.CANCEL_MOVE.
  */
+import { list, text, strings } from '../../../base/api-decoder.ts';
 import {
   ACCOUNT_NOT_FOUND,
   CLUSTER_REQUIRED,
@@ -15,12 +16,10 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
 import { decodeOptionalBody, failure } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
-import { list, text } from '../decoder.ts';
 import { assignedConfig } from './stream-info-json.ts';
 import { moveObstacle, newMembers, reassign, type Reassigned } from './stream-members.ts';
 import { memberNamed } from './stream-peers.ts';
 import { answerWithInfo } from './stream-request.ts';
-import { strings } from './stream-wire.ts';
 import { findServer } from '../server-members.ts';
 
 const MOVE_REQUEST = {

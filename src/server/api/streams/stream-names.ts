@@ -2,11 +2,11 @@
  * Owns STREAM.NAMES, and selecting streams by subject, which STREAM.LIST uses as well. Lists are sorted and come in
  * pages.
  */
+import { int, text } from '../../../base/api-decoder.ts';
 import { subjectsCollide } from '../../../base/subjects.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
 import { clampOffset, decodeOptionalBody, failure, success } from '../call.ts';
 import type { Call, Endpoint } from '../call.ts';
-import { int, text } from '../decoder.ts';
 import { assignedConfig } from './stream-info-json.ts';
 
 const NAMES_PER_PAGE = 1024;

@@ -6,6 +6,7 @@
  * and replaces the old member as soon as it has caught up, even if the old one does not answer. A stream whose only
  * replica can't be reached stays where it is; the reference server would continue it elsewhere without its messages.
  */
+import { text } from '../../../base/api-decoder.ts';
 import {
   BAD_REQUEST,
   CLUSTER_REQUIRED,
@@ -19,7 +20,6 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
 import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
-import { text } from '../decoder.ts';
 import { replaceMember } from './stream-members.ts';
 import { peerId } from '../wire.ts';
 

@@ -5,6 +5,7 @@
  * With `into_mirror`, which the reference server does not have, a mirror that exists takes the messages after its last
  * one, and the consumers with their positions. Streams move from another server in such steps.
  */
+import { flag, int64, list, mapOf, struct, text, uint64 } from '../../../base/api-decoder.ts';
 import {
   BAD_REQUEST,
   JETSTREAM_UNAVAILABLE,
@@ -25,7 +26,6 @@ import type { StreamConfig } from '../../../stream/index.ts';
 import { encodeError, encodeSuccess } from '../answer-envelope.ts';
 import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
-import { flag, int64, list, mapOf, struct, text, uint64 } from '../decoder.ts';
 import { assignedConfig } from './stream-info-json.ts';
 import { checkRoom, configLimits } from './stream-limits.ts';
 import { answerWithInfo, plainConfig } from './stream-request.ts';

@@ -1,10 +1,10 @@
 /** Owns STREAM.SNAPSHOT: answers the request. The backup itself is sent separately. */
+import { flag, int, text } from '../../../base/api-decoder.ts';
 import { BAD_REQUEST, SNAPSHOT_SUBJECT_INVALID } from '../../../base/api-errors.ts';
 import { hasWildcards, isValidSubject } from '../../../base/subjects.ts';
 import { streamSettingsOf } from '../../../stream/index.ts';
 import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
-import { flag, int, text } from '../decoder.ts';
 import { shownMetadata, streamConfigJson, streamStateJson } from './stream-wire.ts';
 
 const REQUEST = {

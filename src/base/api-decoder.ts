@@ -3,10 +3,10 @@
  * refused with the same text as in the reference server. Names match without regard to case, the last of several equal
  * ones counts, `null` leaves a member unset, and the first error in the text is reported.
  */
-import { parseGoTime } from '../../base/time/go-time.ts';
-import { parseJson } from '../../base/json.ts';
-import type { JsonValue } from '../../base/json.ts';
-import type { TimestampUs } from '../../base/brand.ts';
+import { parseGoTime } from './time/go-time.ts';
+import { parseJson } from './json.ts';
+import type { JsonValue } from './json.ts';
+import type { TimestampUs } from './brand.ts';
 
 /** Larger requests are refused without being parsed: configurations are small, whatever `max_payload` allows. */
 const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
@@ -208,7 +208,11 @@ export function list<T>(item: Shape<T>): Shape<readonly (T | undefined)[]> {
   };
 }
 
-/** An object whose values are strings. The result has no prototype. */
+/** A `null` in a list of strings counts as an empty string. */
+export function strings(values: readonly (string | undefined)[] | undefined): string[] {
+  return (values ?? []).map((value) => value ?? '');
+}
+
 /** An object with members of any name. */
 export function mapOf<T>(shape: Shape<T>): Shape<ReadonlyMap<string, T>> {
   return {
@@ -228,6 +232,7 @@ export function mapOf<T>(shape: Shape<T>): Shape<ReadonlyMap<string, T>> {
   };
 }
 
+/** An object whose values are strings. The result has no prototype. */
 export const textMap: Shape<Readonly<Record<string, string>>> = {
   typeName: 'map[string]string',
   decode(value, context) {
