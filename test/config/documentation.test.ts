@@ -6,7 +6,6 @@ import { test } from 'node:test';
 import { parseFlags } from '../../src/server/cli/flags.ts';
 import { usage } from '../../src/server/cli/usage.ts';
 import { ConfigError, planReload, type ServerOptions } from '../../src/server/config/index.ts';
-import { LIMIT_ROWS } from '../../src/server/config/limits.ts';
 import { load } from './fixture.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -69,26 +68,30 @@ function readPage(): { readonly tables: readonly OptionTable[]; readonly rows: r
   return { tables, rows };
 }
 
-/** The tables of options in the source, as they are written there: each name of a row stands in its first string. */
+/**
+ * The sections in the source, as they are written there: each name of a row stands in its first string. A section also
+ * has the options of the tables that it passes to `rowsOf`.
+ */
 function readSources(): readonly OptionTable[] {
-  const tables: OptionTable[] = [];
-  const operator = new Set<string>();
-  for (const file of readdirSync(SOURCES)) {
-    const text = readFileSync(join(SOURCES, file), 'utf8');
-    for (const match of text.matchAll(/(?:section<.*>\(\[|operatorRows.* = \[)([\s\S]*?)\n\s*\]\)?;/g)) {
-      const rows = match[1]!.split(/\[\s*(?='[a-z0-9_ ]+',\s)/).flatMap((row) => {
-        const kind = row.includes('unsupported(') ? REFUSED : row.includes('inert()') ? INERT : '';
-        const names = /^'([^']+)'/.exec(row)?.[1]!.split(' ') ?? [];
-        return names.map((name) => `${kind}${name}`);
-      });
-      if (match[0].startsWith('operatorRows')) for (const name of rows) operator.add(name);
-      else tables.push({ title: `src/server/config/${file}`, names: new Set(rows) });
-    }
-  }
-  const topLevel = tables.find(({ names }) => names.has('server_name'))!;
-  const limits = LIMIT_ROWS.flatMap(([, { names }]) => names);
-  return tables.map((table) =>
-    table === topLevel ? { ...table, names: new Set([...table.names, ...operator, ...limits]) } : table,
+  const files = readdirSync(SOURCES).map((file) => ({ file, text: readFileSync(join(SOURCES, file), 'utf8') }));
+  const all = files.map(({ text }) => text).join('');
+  const namesInTable = (table: string): string[] => {
+    const rows = new RegExp(`const ${table} = \\{\n([^]*?)\n\\};`).exec(all)![1]!;
+    return [...rows.matchAll(/\boption(?:al)?\(\s*'([^']+)'/g)].flatMap((row) => row[1]!.split(' '));
+  };
+  const namesIn = (source: string): string[] => [
+    ...source.split(/\[\s*(?='[a-z0-9_ ]+',\s)/).flatMap((row) => {
+      const kind = row.includes('unsupported(') ? REFUSED : row.includes('inert()') ? INERT : '';
+      return (/^'([^']+)'/.exec(row)?.[1]!.split(' ') ?? []).map((name) => `${kind}${name}`);
+    }),
+    ...[...source.matchAll(/rowsOf\(([^)]+)\)/g)].flatMap((call) => call[1]!.match(/[A-Z_]+/g)!.flatMap(namesInTable)),
+    ...(source.includes('...operatorRows') ? namesIn(/operatorRows.* = \[([^]*?)\n\];/.exec(all)![1]!) : []),
+  ];
+  return files.flatMap(({ file, text }) =>
+    [...text.matchAll(/= section(?:<.*?>)?\((.*\);\n|[^]*?\n\s*\]\);)/g)].map((match) => ({
+      title: `src/server/config/${file}`,
+      names: new Set(namesIn(match[1]!)),
+    })),
   );
 }
 
@@ -168,7 +171,7 @@ test('defaults in docs/configuration.md are those of the server', () => {
     checked++;
     const given = optionsWith(path, `${name}: ${value}`);
     if (given === undefined || !isSame(given, optionsWith(path, '')!)) {
-      wrong.push(`${path} ${name}: ${value} is not the default; see src/server/config/assemble.ts`);
+      wrong.push(`${path} ${name}: ${value} is not the default; see its table in src/server/config`);
     }
   }
   assert.deepEqual(wrong, []);

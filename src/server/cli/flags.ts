@@ -10,6 +10,7 @@ import {
   parseRoute,
   type FlagOverrides,
   type RouteAddress,
+  CLUSTER_AUTH_TIMEOUT_MS,
 } from '../config/index.ts';
 
 /** The result of reading the flags. */
@@ -36,17 +37,9 @@ export class FlagError extends Error {
 }
 
 /** The result while the flags are being read. */
-interface Target {
-  overrides: FlagOverrides;
-  configFile: string | undefined;
-  testConfig: boolean;
-  showVersion: boolean;
-  showHelp: boolean;
-  showTlsHelp: boolean;
-  signal: string | undefined;
-  health: boolean;
+type Target = { -readonly [K in Exclude<keyof ParsedFlags, 'words' | 'problems'>]: ParsedFlags[K] } & {
   problems: string[];
-}
+};
 
 type Flag =
   | { readonly kind: 'boolean'; readonly apply: (target: Target, value: boolean) => void }
@@ -90,18 +83,21 @@ const ROWS: readonly (readonly [names: string, flag: Flag])[] = [
   ['no_advertise', on((target, value) => (target.overrides.cluster.noAdvertise = value))],
   ['connect_retries', ignored('integer')],
 
-  ['l log', text((target, value) => (target.overrides.logFile = value))],
-  ['log_size_limit', integer((target, value) => (target.overrides.logSizeLimitBytes = value))],
-  ['T logtime', on((target, value) => (target.overrides.logTime = value))],
-  ['logtime_utc', on((target, value) => (target.overrides.logTimeUtc = value))],
-  ['D debug', on((target, value) => (target.overrides.debug = value))],
-  ['V trace', on((target, value) => (target.overrides.trace = value))],
-  ['VV', on((target, value) => Object.assign(target.overrides, { trace: value, traceVerbose: value }))],
-  ['DV', on((target, value) => Object.assign(target.overrides, { debug: value, trace: value }))],
-  ['DVV', on((target, value) => Object.assign(target.overrides, { debug: value, trace: value, traceVerbose: value }))],
+  ['l log', text((target, value) => (target.overrides.log.file = value))],
+  ['log_size_limit', integer((target, value) => (target.overrides.log.sizeLimitBytes = value))],
+  ['T logtime', on((target, value) => (target.overrides.log.time = value))],
+  ['logtime_utc', on((target, value) => (target.overrides.log.timeUtc = value))],
+  ['D debug', on((target, value) => (target.overrides.log.debug = value))],
+  ['V trace', on((target, value) => (target.overrides.log.trace = value))],
+  ['VV', on((target, value) => Object.assign(target.overrides.log, { trace: value, traceVerbose: value }))],
+  ['DV', on((target, value) => Object.assign(target.overrides.log, { debug: value, trace: value }))],
+  [
+    'DVV',
+    on((target, value) => Object.assign(target.overrides.log, { debug: value, trace: value, traceVerbose: value })),
+  ],
   ['s syslog', refused('syslog', 'boolean')],
   ['r remote_syslog', refused('remote_syslog', 'text')],
-  ['max_traced_msg_len', integer((target, value) => (target.overrides.maxTracedBytes = value))],
+  ['max_traced_msg_len', integer((target, value) => (target.overrides.log.maxTracedBytes = value))],
   ['profile', ignored('integer')],
 
   ['user', text((target, value) => (target.overrides.security.user = value))],
@@ -147,8 +143,6 @@ function setClusterUrl(target: Target, value: string): void {
     cluster.authorization = { user: match[1], password: match[2], timeoutMs: CLUSTER_AUTH_TIMEOUT_MS };
   }
 }
-
-const CLUSTER_AUTH_TIMEOUT_MS = 2000;
 
 function setRoutes(target: Target, value: string): void {
   const routes: RouteAddress[] = [];

@@ -6,27 +6,33 @@ import type { OptionsDraft } from './draft.ts';
 import { withDefaultDomains } from './default-domains.ts';
 import { checkGateway } from './gateway.ts';
 import { assembleLeafNodes } from './leafnodes.ts';
-import { assembleLimits, type LimitOptions } from './limits.ts';
-import type {
-  ClusterOptions,
-  ConsoleOptions,
-  JetStreamOptions,
-  LogOptions,
-  MonitoringOptions,
-  SecurityOptions,
-  ServerOptions,
-} from './options.ts';
+import type { SecurityOptions } from './options.ts';
 import type { Problems } from './problems.ts';
+import { DEFAULT_HOST } from './readers.ts';
 import { assembleSecurity } from './security.ts';
+import {
+  type ClusterOptions,
+  type ConsoleOptions,
+  type JetStreamOptions,
+  type LogOptions,
+  type MonitoringOptions,
+  type ServerOptions,
+  type LimitOptions,
+  BATCH_LIMITS,
+  CLUSTER,
+  JETSTREAM,
+  JETSTREAM_LIMITS,
+  LIMITS,
+  LOG,
+  SERVER,
+} from './server-options.ts';
+import { valuesOf } from './table.ts';
 import type { TlsOptions } from './tls-options.ts';
 import { assembleTls } from './tls.ts';
 import { assembleWebSocket } from './websocket.ts';
 
-const DEFAULT_PORT = 4222;
-const DEFAULT_HOST = '0.0.0.0';
 /** Above this size, a message may delay all later ones on its connection. */
 const LARGE_PAYLOAD_BYTES = 8 * 1024 * 1024;
-const DEFAULT_ROUTE_PING_INTERVAL_MS = 30_000;
 
 /** Where the configuration came from. */
 export interface ConfigSource {
@@ -43,31 +49,19 @@ export function assemble(draft: OptionsDraft, source: ConfigSource, problems: Pr
     position: draft.positions.get('default_js_domain'),
     problems,
   });
-  const limits = assembleLimits(draft);
+  const limits = valuesOf(LIMITS, draft);
   const singleUser = draft.security.user !== undefined;
   const options: ServerOptions = {
-    // An empty name counts as none. The server's id then takes its place.
-    serverName: draft.serverName === '' ? undefined : draft.serverName,
-    host: draft.host ?? DEFAULT_HOST,
-    // As in the reference server, 0 means the default.
-    port: draft.port === undefined || draft.port === 0 ? DEFAULT_PORT : draft.port,
-    clientAdvertise: draft.clientAdvertise,
+    ...valuesOf(SERVER, draft),
     tls,
-    allowNonTls: draft.allowNonTls ?? false,
     monitoring: monitoring(draft, { tls, security }, problems),
     jetStream: jetStream(draft, problems),
     cluster: cluster(draft, limits, problems),
     webSocket: assembleWebSocket(draft.webSocket, { security, singleUser }, problems),
     leafNodes: assembleLeafNodes(draft.leafNodes, security, problems),
     security,
-    defaultDomains,
     ...limits,
     log: log(draft),
-    pidFile: draft.pidFile,
-    portsFileDir: draft.portsFileDir,
-    serverTags: draft.serverTags ?? [],
-    serverMetadata: draft.serverMetadata ?? {},
-    featureFlags: draft.featureFlags ?? { js_ack_fc_v2: false },
     configFile: source.file,
     configDigest: source.digest,
   };
@@ -75,19 +69,8 @@ export function assemble(draft: OptionsDraft, source: ConfigSource, problems: Pr
   return deepFreeze(options);
 }
 
-function log(draft: OptionsDraft): LogOptions {
-  return {
-    file: draft.logFile === '' ? undefined : draft.logFile,
-    sizeLimitBytes: draft.logSizeLimitBytes ?? 0,
-    maxFiles: draft.logMaxFiles ?? 0,
-    time: draft.logTime ?? true,
-    timeUtc: draft.logTimeUtc ?? false,
-    debug: draft.debug ?? false,
-    trace: draft.trace ?? draft.traceVerbose ?? false,
-    traceVerbose: draft.traceVerbose ?? false,
-    traceHeaders: draft.traceHeaders ?? false,
-    maxTracedBytes: Math.max(0, draft.maxTracedBytes ?? 0),
-  };
+function log({ log: given }: OptionsDraft): LogOptions {
+  return valuesOf(LOG, { ...given, trace: given.trace ?? given.traceVerbose ?? given.traceHeaders ?? false });
 }
 
 function clientTls({ tls, tlsFlags }: OptionsDraft, problems: Problems): TlsOptions | undefined {
@@ -138,28 +121,9 @@ function jetStream(draft: OptionsDraft, problems: Problems): JetStreamOptions | 
   return {
     storeDir: join(directory ?? join(tmpdir(), 'millrace'), 'jetstream'),
     storeDirIsTemporary: directory === undefined,
-    maxMemoryBytes: unlessNegative(given.maxMemoryBytes),
-    maxFileBytes: unlessNegative(given.maxFileBytes),
-    domain: given.domain,
-    // Differs from the reference server, which syncs every two minutes: here an acknowledged message is on disk.
-    sync: given.sync ?? 'always',
-    strict: given.strict ?? true,
-    uniqueTag: given.uniqueTag,
-    balanceLeaders: given.balanceLeaders ?? true,
+    ...valuesOf(JETSTREAM, given),
     encryption: encryption(draft, problems),
-    limits: {
-      maxAckPending: given.maxAckPending ?? 0,
-      maxHaAssets: given.maxHaAssets ?? 0,
-      maxRequestBatch: given.maxRequestBatch ?? 0,
-      defaultMaxConsumers: given.defaultMaxConsumers ?? 0,
-      duplicateWindowMs: given.duplicateWindowMs ?? 0,
-      batch: {
-        maxOpenPerStream: given.batchMaxOpenPerStream ?? 0,
-        maxOpen: given.batchMaxOpen ?? 0,
-        maxMsgs: given.batchMaxMsgs ?? 0,
-        timeoutMs: given.batchTimeoutMs ?? 0,
-      },
-    },
+    limits: { ...valuesOf(JETSTREAM_LIMITS, given), batch: valuesOf(BATCH_LIMITS, given) },
   };
 }
 
@@ -179,10 +143,6 @@ function encryption({ jetStream, positions }: OptionsDraft, problems: Problems):
   return { passphrase, previousPassphrase, cipher: cipher ?? 'chacha' };
 }
 
-function unlessNegative(limit: number | undefined): number | undefined {
-  return limit === undefined || limit < 0 ? undefined : limit;
-}
-
 /** Returns the options of the cluster. It needs a listener; routes alone are not enough. */
 function cluster(draft: OptionsDraft, limits: LimitOptions, problems: Problems): ClusterOptions | undefined {
   const given = draft.cluster;
@@ -197,12 +157,7 @@ function cluster(draft: OptionsDraft, limits: LimitOptions, problems: Problems):
     name: given.name ?? draft.gateway.name ?? '',
     host: given.host ?? draft.host ?? DEFAULT_HOST,
     port: given.port,
-    routes: given.routes ?? [],
-    tls: given.tls,
-    authorization: given.authorization,
-    advertise: given.advertise,
-    noAdvertise: given.noAdvertise ?? false,
-    pingIntervalMs: given.pingIntervalMs ?? DEFAULT_ROUTE_PING_INTERVAL_MS,
+    ...valuesOf(CLUSTER, given),
     pingMax: given.pingMax ?? limits.pingMax,
   };
 }

@@ -4,7 +4,7 @@
  */
 import type { Position, Problems } from './problems.ts';
 import { address, nameText, port, text, texts, type Reading } from './readers.ts';
-import { inert, nested, section, set } from './section.ts';
+import { inert, section, set, readMap } from './section.ts';
 import { kindName } from './values.ts';
 
 const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])$/;
@@ -44,7 +44,7 @@ function remotes(draft: GatewayDraft, reading: Reading): void {
   }
   for (const item of value.items) {
     const read: RemoteDraft = {};
-    nested(remote, () => read)(undefined, { ...reading, value: item });
+    readMap(remote, read, { ...reading, value: item });
     draft.remotes.push(read);
   }
 }

@@ -4,18 +4,24 @@ export { loadOptions, type LoadedOptions, type LoadInputs } from './load.ts';
 export { mappingProblem, mappingsIn } from './mappings.ts';
 export { CONNECTION_TYPES, GLOBAL_ACCOUNT } from './options.ts';
 export type {
-  ConsoleOptions,
   AccountJetStreamOptions,
   AccountOptions,
   CalloutOptions,
-  ClusterCredentials,
-  ClusterOptions,
   ConnectionType,
   DirectoryResolverOptions,
   ExportOptions,
   ImportOptions,
-  JetStreamLimits,
-  JetStreamOptions,
+  OperatorOptions,
+  PermissionOptions,
+  ResponseOptions,
+  SecurityOptions,
+  ServiceResponse,
+  SubjectMappingOptions,
+  SubjectRules,
+  UserOptions,
+} from './options.ts';
+export type { WebSocketOptions } from './websocket.ts';
+export type {
   LeafCompression,
   LeafListenerOptions,
   LeafLoginOptions,
@@ -23,19 +29,16 @@ export type {
   LeafProxy,
   LeafRemoteOptions,
   LeafUrl,
+} from './leafnodes.ts';
+export type {
+  ConsoleOptions,
+  ClusterCredentials,
+  ClusterOptions,
+  JetStreamOptions,
   LogOptions,
   MonitoringOptions,
-  OperatorOptions,
-  PermissionOptions,
-  ResponseOptions,
-  SecurityOptions,
   ServerOptions,
-  ServiceResponse,
-  SubjectMappingOptions,
-  SubjectRules,
-  UserOptions,
-  WebSocketOptions,
-} from './options.ts';
+} from './server-options.ts';
 export { responseOptions, withResponses } from './permissions.ts';
 export { ConfigError, Problems } from './problems.ts';
 export { parseAddress, invalidRoute, parseRoute } from './readers.ts';
@@ -46,3 +49,4 @@ export { storageBudget, type StorageBudget } from './storage-budget.ts';
 export { CIPHER_SUITES, CURVE_NAMES } from './tls-names.ts';
 export type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls-options.ts';
 export type { RouteAddress } from './readers.ts';
+export { CLUSTER_AUTH_TIMEOUT_MS } from './server-options.ts';

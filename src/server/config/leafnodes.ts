@@ -4,35 +4,142 @@
  */
 import { isNkey, readUserSeed } from '../../base/nkey.ts';
 import { isValidSubject } from '../../base/subjects.ts';
-import {
-  GLOBAL_ACCOUNT,
-  type LeafCompression,
-  type LeafLoginOptions,
-  type LeafNodeOptions,
-  type LeafProxy,
-  type LeafRemoteOptions,
-  type LeafUrl,
-  type SecurityOptions,
-  type UserOptions,
-} from './options.ts';
+import { GLOBAL_ACCOUNT, type SecurityOptions, type UserOptions } from './options.ts';
 import type { Position, Problems } from './problems.ts';
-import { address, duration, flag, port, text, texts, timeout, type Reader, type Reading } from './readers.ts';
-import { inert, nested, readSection, section, set, unsupported, type Draft } from './section.ts';
-import type { DialingTlsOptions, TlsOptions } from './tls-options.ts';
+import {
+  duration,
+  flag,
+  port,
+  text,
+  texts,
+  timeout,
+  type Reader,
+  type Reading,
+  decodeCredential,
+  DEFAULT_HOST,
+  withoutSecret,
+} from './readers.ts';
+import { inert, nested, section, set, unsupported, listen, readMap } from './section.ts';
+import { option, optional, rowsOf, valuesOf, type DraftOf, type ValuesOf } from './table.ts';
 import { dialingTls, tls } from './tls.ts';
 import { kindName } from './values.ts';
 
-const DEFAULT_HOST = '0.0.0.0';
 const DEFAULT_PORT = 7422;
 const DEFAULT_LOGIN_TIMEOUT_MS = 2000;
-const DEFAULT_RECONNECT_MS = 1000;
-const DEFAULT_DIAL_TIMEOUT_MS = 1000;
 const DEFAULT_COMPRESSION = 's2_auto';
 const DEFAULT_PROXY_PORT = 80;
 const DEFAULT_PROXY_TIMEOUT_MS = 5000;
-const DEFAULT_FIRST_INFO_TIMEOUT_MS = 1000;
 /** The first version of the reference server that can refuse older ones. */
 const LEAST_MIN_VERSION = [2, 8, 0];
+
+const interval = duration({ min: 1, seconds: 'allowed' });
+
+const LEAF_NODES = {
+  /** Shortest time between the end of a link and the next attempt. */
+  reconnectMs: option('reconnect reconnect_delay reconnect_interval', interval, 1000),
+  dialTimeoutMs: option('dial_timeout', interval, 1000),
+  /** Servers with older versions are refused. */
+  minVersion: optional('min_version minimum_version', minVersion),
+  /** Whether linked servers are not told about the interest of one another. */
+  isolate: option('isolate_leafnode_interest isolate', flag, false),
+  /** Undefined: the server's setting applies. */
+  writeDeadlineMs: optional('write_deadline', interval),
+};
+
+const LISTENER = {
+  host: option('host net', text, DEFAULT_HOST),
+  /** -1: any free port. */
+  port: option('port', port, 0),
+  /** `host:port` or `host` that other servers are told instead of the listener's. */
+  advertise: optional('advertise leafnode_advertise', text),
+  /** Whether other servers are told no further addresses than the one that they used. */
+  noAdvertise: option('no_advertise', flag, false),
+  tls: optional('tls', tls),
+  compression: option('compression', compression, DEFAULT_COMPRESSION),
+};
+
+const REMOTE = {
+  urls: option('url urls', urls, []),
+  /** Account on this side of the link. */
+  account: option('account local', text, GLOBAL_ACCOUNT),
+  /** File with the credentials. It is read again for each attempt. */
+  credentialsFile: optional('credentials creds', text),
+  /** Secret part of the user's key. */
+  seed: optional('nkey seed', seed),
+  /** Undefined: the default settings, if the other side or its URL asks for TLS. */
+  tls: optional('tls', dialingTls),
+  compression: option('compression', compression, DEFAULT_COMPRESSION),
+  /** Whether this server is the hub of the link. */
+  hub: option('hub', flag, false),
+  /** Subjects that are not received over the link, and subjects that are not sent. */
+  denyImports: option('deny_imports deny_import', subjects, []),
+  denyExports: option('deny_exports deny_export', subjects, []),
+  /** Whether the other side is not told about the interest of servers that link to this one. */
+  isolate: option('isolate isolate_leafnode_interest', flag, false),
+  /** Whether the other side is asked not to tell about the interest of its other links. */
+  requestIsolation: option('request_isolation', flag, false),
+  /** Whether the URLs are tried in their order, instead of beginning with a random one. */
+  keepOrder: option('no_randomize dont_randomize', flag, false),
+  /** Whether to ignore further addresses that the other side sends. */
+  ignoreDiscovered: option('ignore_discovered_servers ignore_discovered', flag, false),
+  /** HTTP proxy for URLs of WebSockets. Undefined: connections are direct. */
+  proxy: optional('proxy', proxy),
+  /** After this time without a link, other nodes lead the account's streams. Undefined: leaders stay. */
+  migrateAfterMs: optional('jetstream_cluster_migrate js_cluster_migrate', migrationDelay),
+  firstInfoTimeoutMs: option('first_info_timeout', interval, 1000),
+  dialTimeoutMs: optional('dial_timeout', interval),
+};
+
+/** Links to servers outside this server's cluster. */
+export interface LeafNodeOptions extends ValuesOf<typeof LEAF_NODES> {
+  /** Undefined: this server opens links, but accepts none. */
+  readonly listener: LeafListenerOptions | undefined;
+  readonly remotes: readonly LeafRemoteOptions[];
+}
+
+export interface LeafListenerOptions extends ValuesOf<typeof LISTENER> {
+  readonly login: LeafLoginOptions;
+}
+
+/** A server, or several in one cluster, to which this server opens a leaf link. */
+export interface LeafRemoteOptions extends ValuesOf<typeof REMOTE> {
+  /** The block's `dial_timeout`, unless the remote has its own. */
+  readonly dialTimeoutMs: number;
+}
+
+/**
+ * How a side of a link compresses its output. `accept`: as the other side asks. `s2_auto`: only if the link is slow.
+ * `s2_uncompressed`: in the compressed format, but without compression. The others compress with different effort.
+ */
+export type LeafCompression = 'off' | 'accept' | 's2_auto' | 's2_uncompressed' | 's2_fast' | 's2_better' | 's2_best';
+
+export interface LeafLoginOptions {
+  /** Users that may open leaf links. Undefined: all users that may connect as clients. */
+  readonly security: SecurityOptions | undefined;
+  /** Account of servers that need no credentials. Undefined: the global one. */
+  readonly account: string | undefined;
+  readonly timeoutMs: number;
+}
+
+export interface LeafProxy {
+  readonly host: string;
+  readonly port: number;
+  /** `user:password`. Undefined: the proxy needs none. */
+  readonly credentials: string | undefined;
+  readonly timeoutMs: number;
+}
+
+export interface LeafUrl {
+  /** IPv6 addresses have no brackets. */
+  readonly host: string;
+  readonly port: number;
+  readonly user: string | undefined;
+  readonly password: string | undefined;
+  readonly secure: boolean;
+  readonly webSocket: boolean;
+  /** Path before that of leaf links, only for WebSockets. */
+  readonly path: string;
+}
 
 interface LeafUser {
   user?: string;
@@ -46,20 +153,12 @@ interface LoginDraft extends LeafUser {
   timeoutMs?: number;
 }
 
-interface RemoteDraft extends Draft<Omit<LeafRemoteOptions, 'urls' | 'tls'>> {
-  urls?: readonly LeafUrl[];
-  tls?: DialingTlsOptions;
+interface RemoteDraft extends DraftOf<typeof REMOTE> {
   disabled?: boolean;
   readonly position: Position;
 }
 
-export interface LeafNodesDraft extends Draft<Omit<LeafNodeOptions, 'listener' | 'remotes'>> {
-  host?: string;
-  port?: number;
-  advertise?: string;
-  noAdvertise?: boolean;
-  compression?: LeafCompression;
-  tls?: TlsOptions;
+export interface LeafNodesDraft extends DraftOf<typeof LEAF_NODES & typeof LISTENER> {
   login?: LoginDraft;
   readonly remotes: RemoteDraft[];
   position?: Position;
@@ -84,8 +183,7 @@ function maps<T>(read: (reading: Reading) => T): Reader<readonly T[]> {
 }
 
 const users = maps((reading) => {
-  const draft: LeafUser = {};
-  nested(user, () => draft)(undefined, reading);
+  const draft = readMap(user, {}, reading);
   if (draft.user === undefined) reading.problems.error(reading.position, `${reading.name}: a user needs a name`);
   return draft;
 });
@@ -125,10 +223,6 @@ function urls(reading: Reading): readonly LeafUrl[] | undefined {
   return read;
 }
 
-function withoutSecret(written: string): string {
-  return `"${written.trim().replace(/^([^/]*\/\/)?.*@/s, '$1[REDACTED]@')}"`;
-}
-
 /** Parses `nats-leaf://[user[:password]@]host[:port]`, with any scheme or none. Only `tls`, `ws` and `wss` have an effect. */
 export function parseLeafUrl(written: string, defaultPort = DEFAULT_PORT): LeafUrl | undefined {
   const given = written.trim().replace(/^\/\//, 'nats://');
@@ -140,21 +234,12 @@ export function parseLeafUrl(written: string, defaultPort = DEFAULT_PORT): LeafU
   return {
     host: hostname.replace(/^\[(.*)\]$/, '$1'),
     port: Number(portText || ownPort || defaultPort),
-    user: username === '' ? undefined : decoded(username),
-    password: password === '' ? undefined : decoded(password),
+    user: decodeCredential(username),
+    password: decodeCredential(password),
     secure: protocol === 'tls:' || protocol === 'wss:',
     webSocket: protocol === 'ws:' || protocol === 'wss:',
     path: pathname.replace(/\/+$/, ''),
   };
-}
-
-/** Text that is not percent-encoded is used unchanged. */
-function decoded(part: string): string {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    return part; // a single "%" may be part of a password
-  }
 }
 
 function subjects(reading: Reading): readonly string[] | undefined {
@@ -203,11 +288,7 @@ const compressionSection = section<{ compression?: LeafCompression }>([
 /** A mode, a boolean, or a map that contains the mode. */
 function compression(reading: Reading): LeafCompression | undefined {
   const { name, value, position, problems } = reading;
-  if (value.kind === 'map') {
-    const draft: { compression?: LeafCompression } = {};
-    readSection(value, compressionSection, draft, problems, `${name}.`);
-    return draft.compression;
-  }
+  if (value.kind === 'map') return readMap(compressionSection, {}, reading).compression;
   if (value.kind === 'boolean') return value.value ? 's2_auto' : 'off';
   const written = text(reading)?.toLowerCase();
   if (written === undefined) return undefined;
@@ -222,11 +303,8 @@ const migration = section<{ delayMs: number }>([
 
 /** A boolean, or a map with the delay. */
 function migrationDelay(reading: Reading): number | undefined {
-  const { name, value, problems } = reading;
-  if (value.kind !== 'map') return flag(reading) === true ? 0 : undefined;
-  const draft = { delayMs: 0 };
-  readSection(value, migration, draft, problems, `${name}.`);
-  return draft.delayMs;
+  if (reading.value.kind === 'map') return readMap(migration, { delayMs: 0 }, reading).delayMs;
+  return flag(reading) === true ? 0 : undefined;
 }
 
 interface ProxyDraft {
@@ -240,12 +318,11 @@ const proxySection = section<ProxyDraft>([
   ['url', set('url', text)],
   ['username', set('user', text)],
   ['password', set('password', text)],
-  ['timeout', set('timeoutMs', duration({ min: 1, seconds: 'allowed' }))],
+  ['timeout', set('timeoutMs', interval)],
 ]);
 
 function proxy(reading: Reading): LeafProxy | undefined {
-  const draft: ProxyDraft = {};
-  nested(proxySection, () => draft)(undefined, reading);
+  const draft = readMap(proxySection, {}, reading);
   const { url = '', user: name, password = '', timeoutMs = DEFAULT_PROXY_TIMEOUT_MS } = draft;
   if (url === '') return undefined;
   const parsed = /^http:/i.test(url) ? parseLeafUrl(url, DEFAULT_PROXY_PORT) : undefined;
@@ -257,50 +334,20 @@ function proxy(reading: Reading): LeafProxy | undefined {
 }
 
 const remote = section<RemoteDraft>([
-  ['url urls', set('urls', urls)],
-  ['account local', set('account', text)],
-  ['credentials creds', set('credentialsFile', text)],
-  ['nkey seed', set('seed', seed)],
-  ['tls', set('tls', dialingTls)],
-  ['hub', set('hub', flag)],
-  ['deny_imports deny_import', set('denyImports', subjects)],
-  ['deny_exports deny_export', set('denyExports', subjects)],
-  ['isolate isolate_leafnode_interest', set('isolate', flag)],
-  ['request_isolation', set('requestIsolation', flag)],
-  ['no_randomize dont_randomize', set('keepOrder', flag)],
-  ['ignore_discovered_servers ignore_discovered', set('ignoreDiscovered', flag)],
+  ...rowsOf(REMOTE),
   ['disabled', set('disabled', flag)],
-  ['first_info_timeout', set('firstInfoTimeoutMs', duration({ min: 1, seconds: 'allowed' }))],
-  ['dial_timeout', set('dialTimeoutMs', duration({ min: 1, seconds: 'allowed' }))],
-  ['compression', set('compression', compression)],
   // Accepted and ignored: both sides work without what is only offered.
   ['ws_compression ws_compress websocket_compress websocket_compression', inert()],
   // Accepted and ignored: leaving out the mask only saves work.
   ['ws_no_masking websocket_no_masking', inert()],
-  ['jetstream_cluster_migrate js_cluster_migrate', set('migrateAfterMs', migrationDelay)],
-  ['proxy', set('proxy', proxy)],
 ]);
 
-const remotes = maps((reading) => {
-  const draft: RemoteDraft = { position: reading.position };
-  nested(remote, () => draft)(undefined, reading);
-  return draft;
-});
+const remotes = maps((reading) => readMap(remote, { position: reading.position }, reading));
 
 export const leafNodes = section<LeafNodesDraft>([
+  ...rowsOf({ ...LEAF_NODES, ...LISTENER }),
   ['listen', listen],
-  ['host net', set('host', text)],
-  ['port', set('port', port)],
-  ['advertise leafnode_advertise', set('advertise', text)],
-  ['no_advertise', set('noAdvertise', flag)],
   ['authorization', nested(login, (draft: LeafNodesDraft) => (draft.login ??= {}))],
-  ['tls', set('tls', tls)],
-  ['compression', set('compression', compression)],
-  ['reconnect reconnect_delay reconnect_interval', set('reconnectMs', duration({ min: 1, seconds: 'allowed' }))],
-  ['dial_timeout', set('dialTimeoutMs', duration({ min: 1, seconds: 'allowed' }))],
-  ['min_version minimum_version', set('minVersion', minVersion)],
-  ['isolate_leafnode_interest isolate', set('isolate', flag)],
-  ['write_deadline', set('writeDeadlineMs', duration({ min: 1, seconds: 'allowed' }))],
   // Accepted and ignored: after the write deadline, connections are always closed and opened again.
   ['write_timeout', inert()],
   [
@@ -310,23 +357,6 @@ export const leafNodes = section<LeafNodesDraft>([
     },
   ],
 ]);
-
-/** Reads `leafnodes { … }`. */
-export function leafNodesOption(draft: { readonly leafNodes: LeafNodesDraft }, reading: Reading): void {
-  draft.leafNodes.position = reading.position;
-  if (reading.value.kind === 'map') {
-    readSection(reading.value, leafNodes, draft.leafNodes, reading.problems, `${reading.name}.`);
-  } else {
-    reading.problems.error(reading.position, `${reading.name}: expected a map, got ${kindName(reading.value.kind)}`);
-  }
-}
-
-function listen(draft: LeafNodesDraft, reading: Reading): void {
-  const value = address(reading);
-  if (value === undefined) return;
-  if (value.host !== undefined) draft.host = value.host;
-  draft.port = value.port;
-}
 
 function minVersion(reading: Reading): string | undefined {
   const written = text(reading);
@@ -358,41 +388,29 @@ export function assembleLeafNodes(
   const remotesWanted = draft.remotes.filter(({ disabled }) => disabled !== true);
   const listens = draft.port !== undefined && draft.port !== 0;
   if (!listens && remotesWanted.length === 0) return undefined;
-  const assembled = remotesWanted.map((each) => assembleRemote(each, draft, security, problems));
+  const shared = valuesOf(LEAF_NODES, draft);
+  const assembled = remotesWanted.map((each) => assembleRemote(each, shared.dialTimeoutMs, security, problems));
   const seen = new Set<string>();
   for (const { urls: hubs, account, credentialsFile, seed: key } of assembled) {
     const same = JSON.stringify([hubs, account, credentialsFile, key]);
     if (seen.has(same)) problems.error(position, 'leafnodes: two remotes have the same URLs, account and credentials');
     seen.add(same);
   }
-  return {
-    listener: listens
-      ? {
-          host: draft.host ?? DEFAULT_HOST,
-          port: draft.port!,
-          advertise: draft.advertise,
-          noAdvertise: draft.noAdvertise ?? false,
-          tls: draft.tls,
-          compression: draft.compression ?? DEFAULT_COMPRESSION,
-          login: assembleLogin(draft, security, problems),
-        }
-      : undefined,
-    remotes: assembled,
-    reconnectMs: draft.reconnectMs ?? DEFAULT_RECONNECT_MS,
-    minVersion: draft.minVersion,
-    isolate: draft.isolate ?? false,
-    writeDeadlineMs: draft.writeDeadlineMs,
-    dialTimeoutMs: draft.dialTimeoutMs ?? DEFAULT_DIAL_TIMEOUT_MS,
-  };
+  const listener = listens
+    ? { ...valuesOf(LISTENER, draft), login: assembleLogin(draft, security, problems) }
+    : undefined;
+  return { ...shared, listener, remotes: assembled };
 }
 
 function assembleRemote(
   draft: RemoteDraft,
-  { dialTimeoutMs }: LeafNodesDraft,
+  dialTimeoutMs: number,
   { accounts, operator }: SecurityOptions,
   problems: Problems,
 ): LeafRemoteOptions {
-  const { position, urls: hubs = [], account = GLOBAL_ACCOUNT, credentialsFile, seed: key } = draft;
+  const { position } = draft;
+  const values = valuesOf(REMOTE, draft);
+  const { urls: hubs, account, credentialsFile, seed: key } = values;
   const fail = (message: string): void => {
     problems.error(position, `leafnodes.remotes: ${message}`);
   };
@@ -406,25 +424,7 @@ function assembleRemote(
   } else if (!isNkey('account', account)) {
     fail('with an operator, "account" must name one by its public key');
   }
-  return {
-    urls: hubs,
-    account,
-    credentialsFile,
-    seed: key,
-    tls: draft.tls,
-    compression: draft.compression ?? DEFAULT_COMPRESSION,
-    hub: draft.hub ?? false,
-    denyImports: draft.denyImports ?? [],
-    denyExports: draft.denyExports ?? [],
-    isolate: draft.isolate ?? false,
-    requestIsolation: draft.requestIsolation ?? false,
-    keepOrder: draft.keepOrder ?? false,
-    ignoreDiscovered: draft.ignoreDiscovered ?? false,
-    proxy: draft.proxy,
-    migrateAfterMs: draft.migrateAfterMs,
-    firstInfoTimeoutMs: draft.firstInfoTimeoutMs ?? DEFAULT_FIRST_INFO_TIMEOUT_MS,
-    dialTimeoutMs: draft.dialTimeoutMs ?? dialTimeoutMs ?? DEFAULT_DIAL_TIMEOUT_MS,
-  };
+  return { ...values, dialTimeoutMs: values.dialTimeoutMs ?? dialTimeoutMs };
 }
 
 function assembleLogin(

@@ -7,11 +7,11 @@ import { readFileSync } from 'node:fs';
 import { decodeText, EncodingError } from '../../base/text-encoding.ts';
 import { assemble } from './assemble.ts';
 import { emptyDraft, type FlagOverrides, type OptionsDraft } from './draft.ts';
-import type { ServerOptions } from './options.ts';
 import { parseConfig } from './parser.ts';
 import { ConfigError, Problems } from './problems.ts';
 import { topLevel } from './schema.ts';
 import { readSection } from './section.ts';
+import type { ServerOptions } from './server-options.ts';
 
 /** Environment variable with the storage directory, used if neither the file nor a flag sets one. */
 const STORE_DIR_VARIABLE = 'MILLRACE_STORE_DIR';
@@ -69,8 +69,9 @@ function readMain(file: string, readFile: (path: string) => string): string {
 
 /** Flags replace the file's options one by one. */
 function overlay(draft: OptionsDraft, flags: FlagOverrides): void {
-  const { jetStream, cluster, security, ...top } = flags;
+  const { log, jetStream, cluster, security, ...top } = flags;
   Object.assign(draft, top);
+  Object.assign(draft.log, log);
   // A storage directory from the command line replaces the file's, at whichever of its two places that was set.
   if (top.storeDir !== undefined) delete draft.jetStream.storeDir;
   Object.assign(draft.jetStream, jetStream);

@@ -1,45 +1,10 @@
-/** Owns the options of a server, after file, flags and defaults were combined. They are frozen, and read once. */
-import type { EncryptionOptions } from '../../raft/index.ts';
-import type { LimitOptions } from './limits.ts';
-import type { RouteAddress } from './readers.ts';
-import type { DialingTlsOptions, TlsOptions } from './tls-options.ts';
+/** Owns the options for logins and accounts, whether they come from the file or from signed claims. */
+import { flag, integer, storageSize } from './readers.ts';
+import { option, type ValuesOf } from './table.ts';
+import type { DialingTlsOptions } from './tls-options.ts';
 
 /** Account of clients that belong to no other one. */
 export const GLOBAL_ACCOUNT = '$G';
-
-export interface ServerOptions extends LimitOptions {
-  /** Undefined: the server's id is also its name. */
-  readonly serverName: string | undefined;
-  readonly host: string;
-  /** -1: any free port. */
-  readonly port: number;
-  /** `host:port` or `host` that clients and peers are told instead of the listener's. */
-  readonly clientAdvertise: string | undefined;
-  /** Undefined: clients connect without TLS. */
-  readonly tls: TlsOptions | undefined;
-  /** Whether clients may connect without TLS although `tls` is set. */
-  readonly allowNonTls: boolean;
-  readonly monitoring: MonitoringOptions | undefined;
-  readonly jetStream: JetStreamOptions | undefined;
-  readonly cluster: ClusterOptions | undefined;
-  readonly webSocket: WebSocketOptions | undefined;
-  readonly leafNodes: LeafNodeOptions | undefined;
-  readonly security: SecurityOptions;
-  /** See `default-domains.ts`. */
-  readonly defaultDomains: Readonly<Record<string, string>>;
-
-  readonly log: LogOptions;
-  readonly pidFile: string | undefined;
-  readonly portsFileDir: string | undefined;
-  /** Tags such as `key:value`, for placement and filters. */
-  readonly serverTags: readonly string[];
-  readonly serverMetadata: Readonly<Record<string, string>>;
-  readonly featureFlags: FeatureFlags;
-
-  readonly configFile: string | undefined;
-  /** `sha256:<hex>` of the file without its includes. Empty without a file. */
-  readonly configDigest: string;
-}
 
 /** Which users may connect, and to which accounts. */
 export interface SecurityOptions {
@@ -122,7 +87,20 @@ export interface DirectoryResolverOptions {
   readonly keepMs: number | undefined;
 }
 
-export interface AccountOptions {
+const count = integer({ min: -1 });
+const size = storageSize({ min: -1 });
+
+export const ACCOUNT_LIMITS = {
+  /** -1: the server's limit applies. */
+  maxPayloadBytes: option('max_payload max_pay', count, -1),
+  maxSubscriptions: option('max_subscriptions max_subs', count, -1),
+  /** Most clients of the account: on this server, or with an operator in the whole cluster. -1: any number. */
+  maxConnections: option('max_connections max_conn', count, -1),
+  /** Most leaf links of other servers to the account on this server. -1: any number. */
+  maxLeafNodes: option('max_leafnodes max_leafs', count, -1),
+};
+
+export interface AccountOptions extends ValuesOf<typeof ACCOUNT_LIMITS> {
   readonly name: string;
   /** Readable name of an account whose `name` is a key. */
   readonly title?: string;
@@ -131,13 +109,6 @@ export interface AccountOptions {
   readonly users: readonly UserOptions[];
   /** Undefined: the account has no JetStream. */
   readonly jetStream: AccountJetStreamOptions | undefined;
-  /** -1: the server's limit applies. */
-  readonly maxPayloadBytes: number;
-  readonly maxSubscriptions: number;
-  /** Most clients of the account: on this server, or with an operator in the whole cluster. -1: any number. */
-  readonly maxConnections: number;
-  /** Most leaf links of other servers to the account on this server. -1: any number. */
-  readonly maxLeafNodes: number;
   readonly exports: readonly ExportOptions[];
   readonly imports: readonly ImportOptions[];
   readonly mappings: readonly SubjectMappingOptions[];
@@ -208,12 +179,6 @@ export type ImportOptions = {
     }
 );
 
-/** Names are the same as in the file. */
-export interface FeatureFlags {
-  /** Whether the reply subjects for acks and flow control include domain and account. */
-  readonly js_ack_fc_v2: boolean;
-}
-
 export interface UserOptions {
   /** User name, or the public key of a user that logs in with a signature. Unique across all accounts. */
   readonly user: string;
@@ -260,244 +225,22 @@ export interface ResponseOptions {
 }
 
 /** JetStream limits of an account. -1: no limit. */
-export interface AccountJetStreamOptions {
-  readonly maxMemoryBytes: number;
-  readonly maxStorageBytes: number;
-  readonly maxStreams: number;
+export const ACCOUNT_JETSTREAM = {
+  maxMemoryBytes: option('max_memory max_mem mem memory', size, -1),
+  maxStorageBytes: option('max_file max_store max_disk store disk', size, -1),
+  maxStreams: option('max_streams streams', count, -1),
   /** Most consumers per stream. */
-  readonly maxConsumers: number;
-  readonly maxAckPending: number;
-  readonly memoryMaxStreamBytes: number;
-  readonly storageMaxStreamBytes: number;
-  readonly maxBytesRequired: boolean;
+  maxConsumers: option('max_consumers consumers', count, -1),
+  maxAckPending: option('max_ack_pending', count, -1),
+  memoryMaxStreamBytes: option('mem_max_stream_bytes memory_max_stream_bytes', size, -1),
+  storageMaxStreamBytes: option('disk_max_stream_bytes store_max_stream_bytes', size, -1),
+  maxBytesRequired: option('max_bytes_required max_stream_bytes max_bytes', flag, false),
+};
+
+export interface AccountJetStreamOptions extends ValuesOf<typeof ACCOUNT_JETSTREAM> {
   /**
    * Limits for streams by their number of replicas, as `R1` or `R3`. They count one replica of each stream, and replace
    * all limits above. Undefined: those apply to all streams together, and count every replica.
    */
   readonly tiers?: Readonly<Record<string, AccountJetStreamOptions>>;
-}
-
-export interface MonitoringOptions {
-  readonly host: string;
-  /** -1: any free port. */
-  readonly port: number;
-  /** Empty, or `/prefix` without a slash at its end. */
-  readonly basePath: string;
-  /** Whether to use HTTPS, with the same certificates as for clients. */
-  readonly secure: boolean;
-  readonly console: ConsoleOptions;
-}
-
-/** The web page for operators, served together with the monitoring documents. */
-export interface ConsoleOptions {
-  readonly enabled: boolean;
-  /** Whether logged-in users may read messages, within their permissions. */
-  readonly messages: boolean;
-  /** Whether logged-in users may change streams and consumers, within their permissions. */
-  readonly actions: boolean;
-}
-
-/** The listener for WebSocket clients, for example browsers. */
-export interface WebSocketOptions {
-  readonly host: string;
-  /** -1: any free port. */
-  readonly port: number;
-  /** `host:port` or `host` that clients and peers are told instead of the listener's. */
-  readonly advertise: string | undefined;
-  /** Undefined: clients connect without TLS. */
-  readonly tls: TlsOptions | undefined;
-  /** Whether messages are compressed if the client supports it. */
-  readonly compression: boolean;
-  /** Whether only pages with the same origin as this listener may connect. */
-  readonly sameOrigin: boolean;
-  /** Allowed origins, such as `https://example.com`. Empty: all origins. */
-  readonly allowedOrigins: readonly string[];
-  readonly handshakeTimeoutMs: number;
-  /** Undefined: the server's setting applies. */
-  readonly pingIntervalMs: number | undefined;
-  /** Names of cookies whose values are used for credentials that CONNECT does not have. */
-  readonly cookies: Readonly<Record<'user' | 'pass' | 'authToken' | 'jwt', string | undefined>>;
-  /** Additional headers in the answer to the handshake. */
-  readonly headers: Readonly<Record<string, string>>;
-  /** Undefined: the server's setting applies. */
-  readonly security: SecurityOptions | undefined;
-}
-
-/**
- * How a side of a link compresses its output. `accept`: as the other side asks. `s2_auto`: only if the link is slow.
- * `s2_uncompressed`: in the compressed format, but without compression. The others compress with different effort.
- */
-export type LeafCompression = 'off' | 'accept' | 's2_auto' | 's2_uncompressed' | 's2_fast' | 's2_better' | 's2_best';
-
-/** Links to servers outside this server's cluster. */
-export interface LeafNodeOptions {
-  /** Undefined: this server opens links, but accepts none. */
-  readonly listener: LeafListenerOptions | undefined;
-  readonly remotes: readonly LeafRemoteOptions[];
-  /** Shortest time between the end of a link and the next attempt. */
-  readonly reconnectMs: number;
-  readonly dialTimeoutMs: number;
-  /** Servers with older versions are refused. */
-  readonly minVersion: string | undefined;
-  /** Whether linked servers are not told about the interest of one another. */
-  readonly isolate: boolean;
-  /** Undefined: the server's setting applies. */
-  readonly writeDeadlineMs: number | undefined;
-}
-
-export interface LeafListenerOptions {
-  readonly host: string;
-  /** -1: any free port. */
-  readonly port: number;
-  /** `host:port` or `host` that other servers are told instead of the listener's. */
-  readonly advertise: string | undefined;
-  /** Whether other servers are told no further addresses than the one that they used. */
-  readonly noAdvertise: boolean;
-  readonly tls: TlsOptions | undefined;
-  readonly compression: LeafCompression;
-  readonly login: LeafLoginOptions;
-}
-
-export interface LeafLoginOptions {
-  /** Users that may open leaf links. Undefined: all users that may connect as clients. */
-  readonly security: SecurityOptions | undefined;
-  /** Account of servers that need no credentials. Undefined: the global one. */
-  readonly account: string | undefined;
-  readonly timeoutMs: number;
-}
-
-/** A server, or several in one cluster, to which this server opens a leaf link. */
-export interface LeafRemoteOptions {
-  readonly urls: readonly LeafUrl[];
-  /** Account on this side of the link. */
-  readonly account: string;
-  /** File with the credentials. It is read again for each attempt. */
-  readonly credentialsFile: string | undefined;
-  /** Secret part of the user's key. */
-  readonly seed: string | undefined;
-  /** Undefined: the default settings, if the other side or its URL asks for TLS. */
-  readonly tls: DialingTlsOptions | undefined;
-  readonly compression: LeafCompression;
-  /** Whether this server is the hub of the link. */
-  readonly hub: boolean;
-  /** Subjects that are not received over the link, and subjects that are not sent. */
-  readonly denyImports: readonly string[];
-  readonly denyExports: readonly string[];
-  /** Whether the other side is not told about the interest of servers that link to this one. */
-  readonly isolate: boolean;
-  /** Whether the other side is asked not to tell about the interest of its other links. */
-  readonly requestIsolation: boolean;
-  /** Whether the URLs are tried in their order, instead of beginning with a random one. */
-  readonly keepOrder: boolean;
-  /** Whether to ignore further addresses that the other side sends. */
-  readonly ignoreDiscovered: boolean;
-  /** HTTP proxy for URLs of WebSockets. Undefined: connections are direct. */
-  readonly proxy: LeafProxy | undefined;
-  /** After this time without a link, other nodes lead the account's streams. Undefined: leaders stay. */
-  readonly migrateAfterMs: number | undefined;
-  readonly firstInfoTimeoutMs: number;
-  readonly dialTimeoutMs: number;
-}
-
-export interface LeafProxy {
-  readonly host: string;
-  readonly port: number;
-  /** `user:password`. Undefined: the proxy needs none. */
-  readonly credentials: string | undefined;
-  readonly timeoutMs: number;
-}
-
-export interface LeafUrl {
-  /** IPv6 addresses have no brackets. */
-  readonly host: string;
-  readonly port: number;
-  readonly user: string | undefined;
-  readonly password: string | undefined;
-  readonly secure: boolean;
-  readonly webSocket: boolean;
-  /** Path before that of leaf links, only for WebSockets. */
-  readonly path: string;
-}
-
-export interface JetStreamOptions {
-  /** Directory for everything durable: the configured one with `jetstream` appended. */
-  readonly storeDir: string;
-  /** Whether no directory was configured. Then the data may not survive a reboot. */
-  readonly storeDirIsTemporary: boolean;
-  /** Undefined: a share of the machine's memory, or of the disk's free space at the start (see `storage-budget.ts`). */
-  readonly maxMemoryBytes: number | undefined;
-  readonly maxFileBytes: number | undefined;
-  readonly domain: string | undefined;
-  /** `always`: an acknowledged message is on disk. A number allows one fsync per so many milliseconds instead. */
-  readonly sync: 'always' | number;
-  /** Whether API requests with unknown fields are refused. */
-  readonly strict: boolean;
-  /** Prefix of a server tag. The replicas of a stream must be on servers with different values of this tag. */
-  readonly uniqueTag: string | undefined;
-  /** Whether this server gives and takes leaderships of streams, to even out the load. */
-  readonly balanceLeaders: boolean;
-  /** Undefined: stored data is not encrypted. */
-  readonly encryption: EncryptionOptions | undefined;
-  readonly limits: JetStreamLimits;
-}
-
-/** Limits for JetStream. 0: no limit. */
-export interface JetStreamLimits {
-  readonly maxAckPending: number;
-  readonly maxHaAssets: number;
-  /** Most consumers of a stream for which neither it nor its account has a limit. */
-  readonly defaultMaxConsumers: number;
-  readonly maxRequestBatch: number;
-  readonly duplicateWindowMs: number;
-  /** Limits for atomic batches. 0: the default. */
-  readonly batch: {
-    readonly maxOpenPerStream: number;
-    readonly maxOpen: number;
-    readonly maxMsgs: number;
-    readonly timeoutMs: number;
-  };
-}
-
-export interface ClusterOptions {
-  readonly name: string;
-  readonly host: string;
-  /** -1: any free port. */
-  readonly port: number;
-  readonly routes: readonly RouteAddress[];
-  /** TLS between nodes, where both sides need a certificate. Undefined: connections are not encrypted. */
-  readonly tls: TlsOptions | undefined;
-  /** Credentials that other nodes must send. Undefined: none. */
-  readonly authorization: ClusterCredentials | undefined;
-  /** `host:port` that other servers are told instead of the listener's. */
-  readonly advertise: string | undefined;
-  /** Whether clients are not told about the other servers of the cluster. */
-  readonly noAdvertise: boolean;
-  readonly pingIntervalMs: number;
-  readonly pingMax: number;
-}
-
-export interface ClusterCredentials {
-  readonly user: string;
-  readonly password: string;
-  readonly timeoutMs: number;
-}
-
-export interface LogOptions {
-  /** Undefined: the log goes to stderr. */
-  readonly file: string | undefined;
-  /** When the log file exceeds this size, it is renamed and a new one begins. 0: never. */
-  readonly sizeLimitBytes: number;
-  /** How many log files are kept, including the current one. 0: all. */
-  readonly maxFiles: number;
-  readonly time: boolean;
-  readonly timeUtc: boolean;
-  readonly debug: boolean;
-  /** Whether to log the protocol. */
-  readonly trace: boolean;
-  /** Whether to log messages of the server itself as well. */
-  readonly traceVerbose: boolean;
-  /** Whether to log only the headers of messages. */
-  readonly traceHeaders: boolean;
-  /** How many bytes of each message are logged. 0: all. */
-  readonly maxTracedBytes: number;
 }

@@ -34,6 +34,8 @@ export interface Bounds {
   readonly max?: number;
 }
 
+/** Listeners without a host accept connections on all addresses. */
+export const DEFAULT_HOST = '0.0.0.0';
 const MAX_PORT = 65_535;
 /** The longest delay that a timer supports. */
 const MAX_DURATION_MS = 2 ** 31 - 1;
@@ -212,7 +214,12 @@ export const routes: Reader<readonly RouteAddress[]> = (reading) => {
 
 /** The error text for a URL that `parseRoute` does not accept, without its password. */
 export function invalidRoute(written: string): string {
-  return `error parsing route url "${written.trim().replace(/^([^/]*\/\/)?.*@/s, '$1[REDACTED]@')}"`;
+  return `error parsing route url ${withoutSecret(written)}`;
+}
+
+/** Quotes a URL for an error text. */
+export function withoutSecret(written: string): string {
+  return `"${written.trim().replace(/^([^/]*\/\/)?.*@/s, '$1[REDACTED]@')}"`;
 }
 
 export function parseRoute(written: string): RouteAddress | undefined {
@@ -220,11 +227,16 @@ export function parseRoute(written: string): RouteAddress | undefined {
   if (match === null) return undefined;
   const parsed = parseAddress(match[3]!);
   if (parsed?.host === undefined || parsed.port < 1) return undefined;
-  return { host: parsed.host, port: parsed.port, user: decode(match[1]), password: decode(match[2]) };
+  return {
+    host: parsed.host,
+    port: parsed.port,
+    user: decodeCredential(match[1]),
+    password: decodeCredential(match[2]),
+  };
 }
 
 /** Credentials in URLs are percent-encoded. Text that is not is used unchanged. */
-function decode(part: string | undefined): string | undefined {
+export function decodeCredential(part: string | undefined): string | undefined {
   if (part === undefined || part === '') return undefined;
   try {
     return decodeURIComponent(part);

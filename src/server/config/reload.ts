@@ -1,7 +1,8 @@
 /** Owns which options a reload may change. It applies all changes or none. */
 import { goDurationText } from '../../base/time/go-duration.ts';
-import { LIMIT_ROWS } from './limits.ts';
-import { GLOBAL_ACCOUNT, type ServerOptions } from './options.ts';
+import { GLOBAL_ACCOUNT } from './options.ts';
+import { type ServerOptions, CLUSTER, JETSTREAM, LIMITS, LOG, SERVER } from './server-options.ts';
+import { firstName, type Table, type ValuesOf } from './table.ts';
 import { describeDialingTls, describeTls } from './tls.ts';
 
 /** One accepted change for the log: `Reloaded: max_payload = 5242880`. `value` undefined: the value is secret. */
@@ -46,56 +47,77 @@ function fixed(name: string, show: (options: ServerOptions) => unknown): ReloadR
 }
 
 /** A JetStream limit in bytes. A reload may raise it, but not add it to a configuration without one. */
-function growing(name: string, limit: (options: ServerOptions) => number | undefined): ReloadRule {
+function growing(name: string, limit: (options: ServerOptions) => unknown): ReloadRule {
   return {
     ...live(name, limit),
     refusal: (running, loaded) => {
       const [before, after] = [limit(running), limit(loaded)];
-      if (before === undefined || after === undefined) return 'jetstream max memory and max store';
+      if (typeof before !== 'number' || typeof after !== 'number') return 'jetstream max memory and max store';
       const isLess = after >= 0 && (before < 0 || after < before);
       return isLess ? 'decreasing jetstream max memory and store' : undefined;
     },
   };
 }
 
-const LIMIT_RULES = LIMIT_ROWS.map(([key, row]) => {
-  const show = (options: ServerOptions): unknown => row.show?.(options[key]) ?? options[key];
-  return row.fixedAs === undefined ? live(row.names[0], show) : fixed(row.fixedAs, show);
+/** Returns the rules of a table's options. `valuesIn` returns undefined if the configuration lacks the block. */
+function rulesOf<T extends Table>(
+  table: T,
+  valuesIn: (options: ServerOptions) => ValuesOf<T> | undefined,
+  prefix = '',
+): Readonly<Record<keyof T, ReloadRule>> {
+  const rules = Object.entries(table).map(([key, row]) => {
+    const show = (options: ServerOptions): unknown => {
+      const value = valuesIn(options)?.[key];
+      return value === undefined || row.show === undefined ? value : row.show(value);
+    };
+    if (row.fixedAs !== undefined) return [key, fixed(row.fixedAs, show)];
+    const rule = row.reload === undefined ? live : { secret, growing }[row.reload];
+    return [key, rule(prefix + (row.loggedAs ?? firstName(row.names)), show)];
+  });
+  return Object.fromEntries(rules) as Record<keyof T, ReloadRule>;
+}
+
+const OF_SERVER = rulesOf(SERVER, (options) => options);
+const OF_JETSTREAM = rulesOf(JETSTREAM, (options) => options.jetStream, 'JetStream ');
+const OF_CLUSTER = rulesOf(CLUSTER, (options) => options.cluster, 'cluster ');
+const OF_LIMITS_AND_LOG = Object.values({
+  ...rulesOf(LIMITS, (options) => options),
+  ...rulesOf(LOG, ({ log }) => log),
 });
 
-const RULES: readonly ReloadRule[] = [
-  fixed('ServerName', (options) => options.serverName),
-  fixed('Host', (options) => options.host),
-  fixed('Port', (options) => options.port),
+/** The order in which a reload checks and logs options. Rules for whole blocks and for combined options stand here. */
+const ORDERED: readonly ReloadRule[] = [
+  OF_SERVER.serverName,
+  OF_SERVER.host,
+  OF_SERVER.port,
   fixed('HTTPHost', (options) => options.monitoring?.host),
   fixed('HTTPPort', (options) => options.monitoring?.port ?? 0),
   fixed('HTTPS', (options) => options.monitoring?.secure),
   fixed('HTTPBasePath', (options) => options.monitoring?.basePath),
   fixed('JetStream', (options) => options.jetStream !== undefined),
   fixed('StoreDir', (options) => options.jetStream?.storeDir),
-  fixed('JetStreamDomain', (options) => options.jetStream?.domain),
-  fixed('SyncInterval', (options) => options.jetStream?.sync),
-  fixed('JetStreamStrict', (options) => options.jetStream?.strict),
-  fixed('JetStreamUniqueTag', (options) => options.jetStream?.uniqueTag),
-  live('JetStream balance_leaders', (options) => options.jetStream?.balanceLeaders),
+  OF_JETSTREAM.domain,
+  OF_JETSTREAM.sync,
+  OF_JETSTREAM.strict,
+  OF_JETSTREAM.uniqueTag,
+  OF_JETSTREAM.balanceLeaders,
   fixed('JetStreamKey', ({ jetStream }) => jetStream?.encryption && { passphrase: jetStream.encryption.passphrase }),
   fixed('JetStreamCipher', (options) => options.jetStream?.encryption?.cipher),
   // Only a start needs this key. It may be removed from the configuration after that.
   secret('jetstream prev_key', (options) => options.jetStream?.encryption?.previousPassphrase),
   fixed('JetStreamLimits', ({ jetStream }) => jetStream && [jetStream.limits.maxHaAssets, jetStream.limits.batch]),
-  live('JetStream limits', ({ jetStream }) => {
-    if (jetStream === undefined) return undefined;
-    const { maxAckPending, maxRequestBatch, defaultMaxConsumers, duplicateWindowMs } = jetStream.limits;
-    return { maxAckPending, maxRequestBatch, defaultMaxConsumers, duplicateWindowMs };
-  }),
-  growing('JetStream max_mem_store', (options) => options.jetStream?.maxMemoryBytes),
-  growing('JetStream max_file_store', (options) => options.jetStream?.maxFileBytes),
+  live(
+    'JetStream limits',
+    ({ jetStream }) => jetStream && { ...jetStream.limits, maxHaAssets: undefined, batch: undefined },
+  ),
+  OF_JETSTREAM.maxMemoryBytes,
+  OF_JETSTREAM.maxFileBytes,
   fixed('Cluster', (options) => ({
     name: options.cluster?.name,
     host: options.cluster?.host,
     port: options.cluster?.port,
   })),
-  secret('cluster authorization', (options) => options.cluster?.authorization),
+  OF_CLUSTER.authorization,
   fixed('Websocket', ({ webSocket }) => {
     const { tls, security, ...others } = webSocket ?? {};
     return webSocket && { ...others, tls: tls !== undefined, authTimeoutMs: security?.timeoutMs };
@@ -124,7 +146,7 @@ const RULES: readonly ReloadRule[] = [
     const { security, timeoutMs } = leafNodes?.listener?.login ?? {};
     return [security?.accounts.map(({ name, users }) => [name, users]), timeoutMs];
   }),
-  fixed('JsAccDefaultDomain', (options) => options.defaultDomains),
+  OF_SERVER.defaultDomains,
   fixed('SystemAccount', (options) => options.security.systemAccount),
   fixed(
     'TrustedOperators',
@@ -141,35 +163,27 @@ const RULES: readonly ReloadRule[] = [
   secret('accounts', ({ security }) => security.accounts.map((account) => ({ ...account, users: undefined }))),
   live('authorization timeout', (options) => goDurationText(options.security.timeoutMs)),
   live('no_auth_user', ({ security: { anonymous } }) => (anonymous.kind === 'user' ? anonymous.user : undefined)),
-  fixed('ClusterAdvertise', (options) => options.cluster?.advertise),
-  live('cluster ping_interval', (options) => options.cluster && goDurationText(options.cluster.pingIntervalMs)),
-  live('cluster ping_max', (options) => options.cluster?.pingMax),
-  ...LIMIT_RULES.filter(({ reloadable }) => !reloadable),
-  fixed('LogSizeLimit', (options) => options.log.sizeLimitBytes),
-  fixed('LogMaxFiles', (options) => options.log.maxFiles),
-  secret('cluster routes', (options) => options.cluster?.routes),
-  live('pid_file', (options) => options.pidFile),
-  live('ports_file_dir', (options) => options.portsFileDir),
-  fixed('FeatureFlags', (options) => options.featureFlags),
-  live('tags', (options) => options.serverTags),
-  live('tls', (options) => describeTls(options.tls)),
-  live('allow_non_tls', (options) => options.allowNonTls),
+  OF_CLUSTER.advertise,
+  OF_CLUSTER.pingIntervalMs,
+  OF_CLUSTER.pingMax,
+  ...OF_LIMITS_AND_LOG.filter(({ reloadable }) => !reloadable),
+  OF_CLUSTER.routes,
+  OF_SERVER.pidFile,
+  OF_SERVER.portsFileDir,
+  OF_SERVER.featureFlags,
+  OF_SERVER.serverTags,
+  OF_SERVER.tls,
+  OF_SERVER.allowNonTls,
   fixed('ClusterTLS', (options) => options.cluster?.tls !== undefined),
-  live('cluster tls', (options) => describeTls(options.cluster?.tls)),
-  live('cluster no_advertise', (options) => options.cluster?.noAdvertise),
-  live('client_advertise', (options) => options.clientAdvertise),
+  OF_CLUSTER.tls,
+  OF_CLUSTER.noAdvertise,
+  OF_SERVER.clientAdvertise,
   live('console', ({ monitoring }) => monitoring?.console),
-  ...LIMIT_RULES.filter(({ reloadable }) => reloadable),
-  live('debug', (options) => options.log.debug),
-  live('trace', (options) => options.log.trace),
-  live('trace_verbose', (options) => options.log.traceVerbose),
-  live('trace_headers', (options) => options.log.traceHeaders),
-  live('max_traced_msg_len', (options) => options.log.maxTracedBytes),
-  live('log_file', (options) => options.log.file),
-  live('logtime', (options) => options.log.time),
-  live('logtime_utc', (options) => options.log.timeUtc),
-  live('metadata', (options) => options.serverMetadata),
+  ...OF_LIMITS_AND_LOG.filter(({ reloadable }) => reloadable),
 ];
+
+/** Rows of the tables that have no place in `ORDERED` come last. */
+const RULES = new Set([...ORDERED, ...[OF_SERVER, OF_JETSTREAM, OF_CLUSTER].flatMap((rules) => Object.values(rules))]);
 
 /** Compares the running options with those just loaded. One change that needs a restart is enough to refuse all. */
 export function planReload(running: ServerOptions, loaded: ServerOptions): ReloadPlan {

@@ -3,7 +3,7 @@
  * unknown options.
  */
 import type { Position, Problems } from './problems.ts';
-import type { Reader, Reading } from './readers.ts';
+import { type Reader, type Reading, address } from './readers.ts';
 import { kindName, type ConfigMap } from './values.ts';
 
 /** A `T` while it is being filled in: any member may be missing. */
@@ -53,6 +53,30 @@ export function set<Draft, Key extends keyof Draft>(
     const value = read(reading);
     if (value !== undefined) draft[key] = value;
   };
+}
+
+/** Lets `handler` work on one member of the draft. */
+export function within<Draft, Key extends keyof Draft>(
+  key: Key,
+  handler: OptionHandler<Draft[Key]>,
+): OptionHandler<Draft> {
+  return (draft, reading) => {
+    handler(draft[key], reading);
+  };
+}
+
+/** Reads `listen`, which sets the port, and the host if it names one. */
+export function listen(draft: { host?: string; port?: number }, reading: Reading): void {
+  const value = address(reading);
+  if (value === undefined) return;
+  if (value.host !== undefined) draft.host = value.host;
+  draft.port = value.port;
+}
+
+/** Reads a value that must be a map into `draft`, and returns that. */
+export function readMap<Draft>(options: Section<Draft>, draft: NoInfer<Draft>, reading: Reading): Draft {
+  nested(options, () => draft)(undefined, reading);
+  return draft;
 }
 
 /** An option whose value is a map with its own options. */

@@ -6,7 +6,7 @@ import { isNkey } from '../../base/nkey.ts';
 import { callout } from './callout.ts';
 import { mappings } from './mappings.ts';
 import { assembleOperator, type OperatorDraft } from './operator.ts';
-import { GLOBAL_ACCOUNT } from './options.ts';
+import { GLOBAL_ACCOUNT, ACCOUNT_JETSTREAM, ACCOUNT_LIMITS } from './options.ts';
 import type {
   AccountJetStreamOptions,
   AccountOptions,
@@ -20,11 +20,12 @@ import type {
 } from './options.ts';
 import { permissions } from './permissions.ts';
 import type { Position, Problems } from './problems.ts';
-import { flag, integer, storageSize, text, texts, timeout, type Reading } from './readers.ts';
+import { text, texts, timeout, type Reading } from './readers.ts';
 import { assembleSharing } from './import-rules.ts';
 import { accountTrace } from './message-trace.ts';
-import { inert, nested, readSection, section, set, unsupported, type Draft } from './section.ts';
+import { inert, nested, section, set, unsupported, readMap, within } from './section.ts';
 import { readExports, readImports, type ExportDraft, type ImportDraft } from './sharing.ts';
+import { rowsOf, valuesOf, type DraftOf } from './table.ts';
 import { users } from './users.ts';
 import { type ConfigValue, kindName } from './values.ts';
 
@@ -59,7 +60,7 @@ interface AccountDraft {
   trace?: AccountTraceOptions;
   /** Default for users without permissions of their own. */
   permissions?: PermissionOptions;
-  limits: Draft<Pick<AccountOptions, 'maxPayloadBytes' | 'maxSubscriptions' | 'maxConnections' | 'maxLeafNodes'>>;
+  limits: DraftOf<typeof ACCOUNT_LIMITS>;
 }
 
 export function emptySecurity(): SecurityDraft {
@@ -71,12 +72,7 @@ const authorization = section<SecurityDraft>([
   ['pass password', set('password', text)],
   ['token', set('token', text)],
   ['timeout', set('timeoutMs', timeout)],
-  [
-    'users',
-    (draft, reading) => {
-      users(draft.users, reading);
-    },
-  ],
+  ['users', within('users', users)],
   ['permissions permission default_permissions default_permission', set('permissions', permissions)],
   ['auth_callout auth_hook', set('callout', callout)],
   ['proxy_required', unsupported()],
@@ -85,26 +81,18 @@ const authorization = section<SecurityDraft>([
 /** Reads `authorization { … }`. */
 export function authorizationOption(draft: { readonly security: SecurityDraft }, reading: Reading): void {
   draft.security.position = reading.position;
-  nested(authorization, (security: SecurityDraft) => security)(draft.security, reading);
+  readMap(authorization, draft.security, reading);
 }
 
-const accountJetStream = section<Draft<AccountJetStreamOptions>>([
-  ['max_memory max_mem mem memory', set('maxMemoryBytes', storageSize({ min: -1 }))],
-  ['max_file max_store max_disk store disk', set('maxStorageBytes', storageSize({ min: -1 }))],
-  ['max_streams streams', set('maxStreams', integer({ min: -1 }))],
-  ['max_consumers consumers', set('maxConsumers', integer({ min: -1 }))],
-  ['max_ack_pending', set('maxAckPending', integer({ min: -1 }))],
-  ['mem_max_stream_bytes memory_max_stream_bytes', set('memoryMaxStreamBytes', storageSize({ min: -1 }))],
-  ['disk_max_stream_bytes store_max_stream_bytes', set('storageMaxStreamBytes', storageSize({ min: -1 }))],
-  ['max_bytes_required max_stream_bytes max_bytes', set('maxBytesRequired', flag)],
+const accountJetStream = section<DraftOf<typeof ACCOUNT_JETSTREAM>>([
+  ...rowsOf(ACCOUNT_JETSTREAM),
   ['cluster_traffic', inert()],
 ]);
 
-function jetStreamOfAccount(draft: AccountDraft, { name, value, position, problems }: Reading): void {
+function jetStreamOfAccount(draft: AccountDraft, reading: Reading): void {
+  const { name, value, position, problems } = reading;
   if (value.kind === 'map') {
-    const limits: Draft<AccountJetStreamOptions> = {};
-    readSection(value, accountJetStream, limits, problems, `${name}.`);
-    draft.jetStream = { ...UNLIMITED_JETSTREAM, ...limits };
+    draft.jetStream = valuesOf(ACCOUNT_JETSTREAM, readMap(accountJetStream, {}, reading));
   } else if (value.kind === 'boolean') {
     draft.jetStream = value.value ? 'enabled' : 'disabled';
   } else if (value.kind === 'string' && /^(enabled?|disabled?)$/i.test(value.value)) {
@@ -124,34 +112,14 @@ function accountNkey(_draft: AccountDraft, reading: Reading): void {
   reading.problems.error(reading.position, `Not a valid public nkey for an account: "${key}"`);
 }
 
-const accountLimits = section<AccountDraft['limits']>([
-  ['max_payload max_pay', set('maxPayloadBytes', integer({ min: -1 }))],
-  ['max_subscriptions max_subs', set('maxSubscriptions', integer({ min: -1 }))],
-  ['max_leafnodes max_leafs', set('maxLeafNodes', integer({ min: -1 }))],
-  ['max_connections max_conn', set('maxConnections', integer({ min: -1 }))],
-]);
+const accountLimits = section(rowsOf(ACCOUNT_LIMITS));
 
 const account = section<AccountDraft>([
-  [
-    'users',
-    (draft, reading) => {
-      users(draft.users, reading);
-    },
-  ],
+  ['users', within('users', users)],
   ['jetstream', jetStreamOfAccount],
   ['limits', nested(accountLimits, (draft: AccountDraft) => draft.limits)],
-  [
-    'exports',
-    (draft, reading) => {
-      readExports(draft.exports, reading);
-    },
-  ],
-  [
-    'imports',
-    (draft, reading) => {
-      readImports(draft.imports, reading);
-    },
-  ],
+  ['exports', within('exports', readExports)],
+  ['imports', within('imports', readImports)],
   ['mappings maps', set('mappings', mappings)],
   ['default_permissions default_permission', set('permissions', permissions)],
   ['nkey', accountNkey],
@@ -175,22 +143,13 @@ export function accountsOption(draft: { readonly security: SecurityDraft }, read
     const lists = { users: [], exports: [], imports: [] };
     const created: AccountDraft = { name: entry.key, position: entry.position, ...lists, limits: {} };
     const named = { name: `accounts.${entry.key}`, value: entry.value, position: entry.position, problems };
-    nested(account, () => created)(undefined, named);
+    readMap(account, created, named);
     if (entry.key === GLOBAL_ACCOUNT) problems.error(entry.position, '"$G" is a reserved account');
     else draft.security.accounts.push(created);
   }
 }
 
-const UNLIMITED_JETSTREAM: AccountJetStreamOptions = {
-  maxMemoryBytes: -1,
-  maxStorageBytes: -1,
-  maxStreams: -1,
-  maxConsumers: -1,
-  maxAckPending: -1,
-  memoryMaxStreamBytes: -1,
-  storageMaxStreamBytes: -1,
-  maxBytesRequired: false,
-};
+const UNLIMITED_JETSTREAM = valuesOf(ACCOUNT_JETSTREAM, {});
 
 /** Adds errors to `problems`. The result is only valid if there are none. */
 export function assembleSecurity(
@@ -218,15 +177,9 @@ export function assembleSecurity(
   const single = draft.user === undefined ? [] : [{ user: draft.user, password: draft.password ?? '' }];
   const byDefault = withPermissions(draft.permissions);
   const globalAccount: AccountOptions = {
-    name: GLOBAL_ACCOUNT,
+    ...emptyAccount(GLOBAL_ACCOUNT),
     users: [...single, ...draft.users].map(byDefault),
     jetStream: others.length === 0 ? UNLIMITED_JETSTREAM : undefined,
-    maxPayloadBytes: -1,
-    maxSubscriptions: -1,
-    maxConnections: -1,
-    maxLeafNodes: -1,
-    exports: [],
-    imports: [],
     mappings: draft.mappings,
   };
   const sharing = assembleSharing(draft.accounts, problems);
@@ -244,7 +197,7 @@ export function assembleSecurity(
   return {
     accounts: accounts.some(({ name }) => name === systemAccount)
       ? accounts
-      : [...accounts, { ...globalAccount, name: systemAccount, users: [], jetStream: undefined, mappings: [] }],
+      : [...accounts, emptyAccount(systemAccount)],
     systemAccount,
     token: draft.token,
     tokenPermissions: draft.permissions,
@@ -276,10 +229,7 @@ function emptyAccount(name: string): AccountOptions {
     name,
     users: [],
     jetStream: undefined,
-    maxPayloadBytes: -1,
-    maxSubscriptions: -1,
-    maxConnections: -1,
-    maxLeafNodes: -1,
+    ...valuesOf(ACCOUNT_LIMITS, {}),
     exports: [],
     imports: [],
     mappings: [],
@@ -299,10 +249,7 @@ function assembleAccount(
     name,
     users: ofAccount.map(withPermissions(draft.permissions)),
     jetStream: jetStream === 'disabled' ? undefined : jetStream === 'enabled' ? UNLIMITED_JETSTREAM : jetStream,
-    maxPayloadBytes: limits.maxPayloadBytes ?? -1,
-    maxSubscriptions: limits.maxSubscriptions ?? -1,
-    maxConnections: limits.maxConnections ?? -1,
-    maxLeafNodes: limits.maxLeafNodes ?? -1,
+    ...valuesOf(ACCOUNT_LIMITS, limits),
     mappings: draft.mappings ?? [],
     ...(draft.trace !== undefined && { trace: draft.trace }),
   };

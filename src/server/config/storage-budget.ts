@@ -4,7 +4,7 @@ import { totalmem } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { freeBytesSync } from '../../base/platform/free-space.ts';
 import { memoryLimitBytes } from '../../base/platform/memory-limit.ts';
-import type { JetStreamOptions } from './options.ts';
+import type { JetStreamOptions } from './server-options.ts';
 
 /**
  * Share of the free space that JetStream uses. The rest is for the system, and for this process in addition to its

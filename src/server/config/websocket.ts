@@ -1,13 +1,11 @@
 /** Owns reading the `websocket` block and its defaults, and checking it against the rest of the configuration. */
-import { GLOBAL_ACCOUNT, type SecurityOptions, type WebSocketOptions } from './options.ts';
+import { GLOBAL_ACCOUNT, type SecurityOptions } from './options.ts';
 import type { Position, Problems } from './problems.ts';
-import { address, duration, flag, port, text, textMap, texts, timeout, type Reading } from './readers.ts';
-import { nested, section, set, type Draft } from './section.ts';
-import type { TlsOptions } from './tls-options.ts';
+import { duration, flag, port, text, textMap, texts, timeout, DEFAULT_HOST } from './readers.ts';
+import { nested, section, set, listen, within } from './section.ts';
+import { option, optional, rowsOf, valuesOf, type DraftOf, type ValuesOf } from './table.ts';
 import { tls } from './tls.ts';
 
-const DEFAULT_HOST = '0.0.0.0';
-const DEFAULT_HANDSHAKE_TIMEOUT_MS = 2000;
 /** Headers that the handshake itself sets. */
 const RESERVED_HEADER =
   /^(host|connection|upgrade|content-length|transfer-encoding|nats-no-masking|sec-websocket-.*)$/i;
@@ -21,25 +19,49 @@ interface Login {
   timeoutMs?: number;
 }
 
-export type WebSocketDraft = Draft<{
-  host: string;
-  port: number;
-  advertise: string;
-  noTls: boolean;
-  tls: TlsOptions;
-  sameOrigin: boolean;
-  allowedOrigins: readonly string[];
-  compression: boolean;
-  handshakeTimeoutMs: number;
-  pingIntervalMs: number;
-  jwtCookie: string;
-  userCookie: string;
-  passCookie: string;
-  tokenCookie: string;
-  noAuthUser: string;
-  headers: Readonly<Record<string, string>>;
-  position: Position;
-}> & { readonly login: Login };
+const WEBSOCKET = {
+  host: option('host net', text, DEFAULT_HOST),
+  /** -1: any free port. */
+  port: option('port', port, 0),
+  /** `host:port` or `host` that clients and peers are told instead of the listener's. */
+  advertise: optional('advertise', text),
+  /** Undefined: clients connect without TLS. */
+  tls: optional('tls', tls),
+  /** Whether messages are compressed if the client supports it. */
+  compression: option('compression compress', flag, false),
+  /** Whether only pages with the same origin as this listener may connect. */
+  sameOrigin: option('same_origin', flag, false),
+  /** Allowed origins, such as `https://example.com`. Empty: all origins. */
+  allowedOrigins: option('allowed_origins allowed_origin allow_origins allow_origin origins origin', texts, []),
+  handshakeTimeoutMs: option('handshake_timeout', timeout, 2000),
+  /** Undefined: the server's setting applies. */
+  pingIntervalMs: optional('ping_interval', duration({ min: 10, seconds: 'allowed' })),
+  /** Additional headers in the answer to the handshake. */
+  headers: option('headers', textMap, {}),
+};
+
+const COOKIES = {
+  user: optional('user_cookie', text),
+  pass: optional('pass_cookie', text),
+  authToken: optional('token_cookie', text),
+  jwt: optional('jwt_cookie', text),
+};
+
+/** The listener for WebSocket clients, for example browsers. */
+export interface WebSocketOptions extends ValuesOf<typeof WEBSOCKET> {
+  /** Names of cookies whose values are used for credentials that CONNECT does not have. */
+  readonly cookies: ValuesOf<typeof COOKIES>;
+  /** Undefined: the server's setting applies. */
+  readonly security: SecurityOptions | undefined;
+}
+
+export interface WebSocketDraft extends DraftOf<typeof WEBSOCKET> {
+  readonly cookies: DraftOf<typeof COOKIES>;
+  readonly login: Login;
+  noTls?: boolean;
+  noAuthUser?: string;
+  position?: Position;
+}
 
 const authorization = section<Login>([
   ['user username', set('user', text)],
@@ -49,32 +71,13 @@ const authorization = section<Login>([
 ]);
 
 export const webSocket = section<WebSocketDraft>([
+  ...rowsOf(WEBSOCKET),
+  ...rowsOf(COOKIES).map(([names, handler]) => [names, within<WebSocketDraft, 'cookies'>('cookies', handler)] as const),
   ['listen', listen],
-  ['host net', set('host', text)],
-  ['port', set('port', port)],
-  ['advertise', set('advertise', text)],
   ['no_tls', set('noTls', flag)],
-  ['same_origin', set('sameOrigin', flag)],
-  ['allowed_origins allowed_origin allow_origins allow_origin origins origin', set('allowedOrigins', texts)],
-  ['compression compress', set('compression', flag)],
-  ['handshake_timeout', set('handshakeTimeoutMs', timeout)],
-  ['ping_interval', set('pingIntervalMs', duration({ min: 10, seconds: 'allowed' }))],
-  ['jwt_cookie', set('jwtCookie', text)],
-  ['user_cookie', set('userCookie', text)],
-  ['pass_cookie', set('passCookie', text)],
-  ['token_cookie', set('tokenCookie', text)],
   ['no_auth_user', set('noAuthUser', text)],
   ['authorization authentication', nested(authorization, (draft: WebSocketDraft) => draft.login)],
-  ['headers', set('headers', textMap)],
-  ['tls', set('tls', tls)],
 ]);
-
-function listen(draft: WebSocketDraft, reading: Reading): void {
-  const value = address(reading);
-  if (value === undefined) return;
-  if (value.host !== undefined) draft.host = value.host;
-  draft.port = value.port;
-}
 
 /**
  * How clients log in to the server in general. `singleUser`: true if the configuration has only one user name and
@@ -95,16 +98,17 @@ export function assembleWebSocket(
   problems: Problems,
 ): WebSocketOptions | undefined {
   if (draft.port === undefined || draft.port === 0) return undefined;
-  const { position, headers = {}, allowedOrigins = [], jwtCookie } = draft;
+  const { headers, ...values } = valuesOf(WEBSOCKET, draft);
+  const cookies = valuesOf(COOKIES, draft.cookies);
   const fail = (message: string): void => {
-    problems.error(position, `websocket: ${message}`);
+    problems.error(draft.position, `websocket: ${message}`);
   };
   if (draft.tls === undefined && draft.noTls !== true) {
     fail('TLS is required, unless "no_tls: true" says that clients may connect without');
   }
-  if (jwtCookie !== undefined && server.security.operator === undefined)
+  if (cookies.jwt !== undefined && server.security.operator === undefined)
     fail('jwt_cookie needs an operator, whose accounts have users with JWTs');
-  for (const origin of allowedOrigins) {
+  for (const origin of values.allowedOrigins) {
     if (!isOrigin(origin)) fail(`allowed_origins: "${origin}" is not an origin such as "https://example.com"`);
   }
   for (const [name, value] of Object.entries(headers)) {
@@ -112,20 +116,7 @@ export function assembleWebSocket(
     else if (RESERVED_HEADER.test(name)) fail(`headers: "${name}" can not be set, the handshake needs it`);
     else if (!HEADER_VALUE.test(value)) fail(`headers: the value of "${name}" may not have line breaks`);
   }
-  return {
-    host: draft.host ?? DEFAULT_HOST,
-    port: draft.port,
-    advertise: draft.advertise,
-    tls: draft.tls,
-    compression: draft.compression ?? false,
-    sameOrigin: draft.sameOrigin ?? false,
-    allowedOrigins,
-    handshakeTimeoutMs: draft.handshakeTimeoutMs ?? DEFAULT_HANDSHAKE_TIMEOUT_MS,
-    pingIntervalMs: draft.pingIntervalMs,
-    cookies: { user: draft.userCookie, pass: draft.passCookie, authToken: draft.tokenCookie, jwt: jwtCookie },
-    headers,
-    security: ownSecurity(draft, server, fail),
-  };
+  return { ...values, cookies, headers, security: ownSecurity(draft, server, fail) };
 }
 
 function isOrigin(written: string): boolean {

@@ -1,0 +1,70 @@
+/**
+ * Owns the tables of options. A row has all there is to say about its option: its names in the file, its bounds, its
+ * default and its rule for reloads. Type, draft, section and reload rules follow from the table, and
+ * test/config/documentation.test.ts compares it with the manual.
+ */
+import type { Reader } from './readers.ts';
+import { set, type Draft, type OptionHandler } from './section.ts';
+
+export interface Option<T> extends OptionRules<T> {
+  /** The option's name, followed by its aliases, separated by blanks. */
+  readonly names: string;
+  readonly read: Reader<T>;
+  readonly byDefault: T;
+}
+
+interface OptionRules<T> {
+  /** Returns the value that takes effect in place of the one given. */
+  settle?(given: T): T;
+  /** Only for an option that needs a restart: its name in the reference server's refusal of a reload. */
+  readonly fixedAs?: string;
+  /** Name in the log of a reload, if that is not the option's first name. */
+  readonly loggedAs?: string;
+  /** `secret`: the log of a reload omits the value. `growing`: a reload may only raise this limit. */
+  readonly reload?: 'secret' | 'growing';
+  /** Formats the value for the log of a reload. */
+  show?(value: T): unknown;
+}
+
+export type Table = Readonly<Record<string, Option<unknown>>>;
+export type ValuesOf<T extends Table> = { readonly [K in keyof T]: T[K]['byDefault'] };
+export type DraftOf<T extends Table> = Draft<ValuesOf<T>>;
+
+export function option<T>(
+  names: string,
+  read: Reader<T>,
+  byDefault: NoInfer<T>,
+  rules?: OptionRules<NoInfer<T>>,
+): Option<T> {
+  return { names, read, byDefault, ...rules };
+}
+
+/** An option without a default. */
+export function optional<T>(
+  names: string,
+  read: Reader<T>,
+  rules?: OptionRules<NoInfer<T> | undefined>,
+): Option<T | undefined> {
+  return option<T | undefined>(names, read, undefined, rules);
+}
+
+export function firstName(names: string): string {
+  return names.split(' ')[0]!;
+}
+
+/** Returns the rows of a section that reads the table's options. */
+export function rowsOf<T extends Table>(table: T): (readonly [names: string, handler: OptionHandler<DraftOf<T>>])[] {
+  return Object.entries(table).map(([key, { names, read }]) => [
+    names,
+    set<Record<string, unknown>, string>(key, read as Reader<object>),
+  ]);
+}
+
+/** Returns the table's options in the table's order, with defaults for those that the draft lacks. */
+export function valuesOf<T extends Table>(table: T, draft: DraftOf<T>): ValuesOf<T> {
+  const values = Object.entries(table).map(([key, row]) => {
+    const value = draft[key] ?? row.byDefault;
+    return [key, row.settle === undefined ? value : row.settle(value)];
+  });
+  return Object.fromEntries(values) as ValuesOf<T>;
+}
