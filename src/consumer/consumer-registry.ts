@@ -272,7 +272,8 @@ export class ConsumerRegistry {
     const before = member.replicated;
     const error = seq === 0 ? undefined : this.#resetRefusal(before.config, seq);
     if (error !== undefined) return refused(error);
-    const startSeq = seq === 0 ? before.floorStreamSeq + 1 : seq;
+    const reservedSeq = Math.min(before.reservedThrough, this.#host.state().lastSeq);
+    const startSeq = seq === 0 ? Math.max(before.floorStreamSeq, reservedSeq) + 1 : seq;
     this.#restartAt(member, { seq: startSeq, initial: before.initial });
     this.#releaseAfter(before);
     return done(startSeq, { kind: 'restarted', member });
@@ -422,6 +423,7 @@ export class ConsumerRegistry {
     digest.mix(state.pending.size);
     digest.mix(state.pending.lowest);
     digest.mix(state.exhausted.size);
+    if (state.reservedThrough > 0) digest.mix(state.reservedThrough);
     if (state.jobs === undefined) return;
     digest.mix(state.jobs.dead.size);
     digest.mix(state.jobs.delayed.size);

@@ -250,7 +250,7 @@ class StreamConsumers implements ConsumerSet {
   }
 
   serverStopping(): void {
-    for (const consumer of this.#term?.replicated() ?? []) consumer.serverStopping();
+    this.#term?.serverStopping();
   }
 
   streamDeleted(): void {

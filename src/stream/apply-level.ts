@@ -9,7 +9,8 @@
  *    sequence on a subject with wildcards applies to all matches; the message of a schedule cancels no schedule on its
  *    target; copied messages keep their time to live; deleting a consumer releases the messages below its start;
  *    consumers follow the stream's number of replicas; a full stream accepts a message that no consumer needs;
- *    streams and consumers may have settings in their metadata (base/setting-keys.ts).
+ *    streams and consumers may have settings in their metadata (base/setting-keys.ts); consumers without acks may
+ *    reserve messages.
  *
  * Up to level 2, an entry names a rule by its kind or by a member. From level 3 on, the header of every entry has the
  * level (entry-format.ts), and code that applies it asks `ReplicatedState.entryLevel`.

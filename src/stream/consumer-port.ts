@@ -9,11 +9,18 @@ import type { StreamClock } from './stream-clock.ts';
 import { StreamReads, type ReadOptions } from './stream-reads.ts';
 import type { ConsumerHost } from './types.ts';
 
+interface PortOptions extends ReadOptions {
+  readonly clock: StreamClock;
+  readonly rulesAreKnown: (level: number) => boolean;
+}
+
 export class ConsumerPort extends StreamReads implements ConsumerHost {
+  readonly rulesAreKnown: (level: number) => boolean;
   readonly #clock: StreamClock;
 
-  constructor(roles: StreamRoles, options: ReadOptions & { readonly clock: StreamClock }) {
+  constructor(roles: StreamRoles, options: PortOptions) {
     super(roles, options);
+    this.rulesAreKnown = options.rulesAreKnown;
     this.#clock = options.clock;
   }
 

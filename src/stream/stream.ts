@@ -149,7 +149,9 @@ class Stream implements StateMachine {
       },
     });
     const reads = { account, createdUs, group, loader, runtime, consumerMachine };
-    this.#consumerMachine = options.createConsumerMachine(new ConsumerPort(this.#roles, { ...reads, clock }));
+    this.#consumerMachine = options.createConsumerMachine(
+      new ConsumerPort(this.#roles, { ...reads, clock, rulesAreKnown }),
+    );
     this.access = new StreamAccess(this.#roles, { ...reads, waiters: this.#waiters, rulesAreKnown });
   }
 

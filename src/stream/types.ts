@@ -263,6 +263,8 @@ export interface ConsumerHost extends StreamReader {
   readonly status: GroupStatus;
   /** True if no other node can lead the stream right now. `status` alone may be outdated. */
   hasLeaderLease(): boolean;
+  /** True if all members know the rules of an apply level. */
+  rulesAreKnown(level: number): boolean;
   /** See `StreamInstance.identity`. */
   identity(): Promise<string>;
   /** True if messages may name their source in a form that only servers can read. */

@@ -8,6 +8,8 @@
  *     limit 3                removes all messages below this sequence
  *     failover               a new leader continues from a checkpoint of the recorded state
  *     busy 8 [workers=2]     so many rounds, not shown, in which each worker pulls one message and acks it
+ *     fetch 4 [batch=10]     so many rounds, not shown, in which a client pulls a batch and its delivery is recorded
+ *     handover               the leader is about to hand over
  *     dead | copied 1 ..     takes the dead messages to send, or reports their dead letters as stored
  *     info                   shows the numbers of a consumer info
  *     pull inbox [batch=5] [expires=1000] [heartbeat=100] [max_bytes=200] [no_wait=true] [group=g] [id=pin]
@@ -128,6 +130,7 @@ export class ConsumerScript implements ScriptRun {
       replies: { ack: '$JS.ACK.S.', flowControl: '$JS.FC.S.' },
       congested: () => false,
       watchWorker: (worker: string, onChange: () => void) => Object.assign(this.#target(worker), { onChange }),
+      mayReserve: () => true,
       terminationsHeard: () => true,
     };
     const onReady = (): void => {
@@ -174,6 +177,12 @@ export class ConsumerScript implements ScriptRun {
         return;
       case 'busy':
         for (let round = 0; round < Number(first); round++) this.#busyRound(core, Number(options.get('workers')));
+        return;
+      case 'fetch':
+        for (let round = 0; round < Number(first); round++) this.#fetchRound(core, options);
+        return;
+      case 'handover':
+        core.revokeUnsent();
         return;
       case 'dead':
         this.#events.push(`dead: ${JSON.stringify(core.takeDead())}`);
@@ -243,6 +252,15 @@ export class ConsumerScript implements ScriptRun {
     this.#record(core);
     this.#turn(core);
     for (const seq of [...this.#delivered.keys()].slice(known)) this.#ack(core, seq, '');
+    this.#events.length = shown;
+  }
+
+  #fetchRound(core: ConsumerCore, options: ReadonlyMap<string, string>): void {
+    const shown = this.#events.length;
+    this.#act(core, 'pull', ['inbox'], options);
+    this.#turn(core);
+    this.#record(core);
+    this.#turn(core);
     this.#events.length = shown;
   }
 
@@ -420,6 +438,8 @@ function stepTexts(steps: string[]): ProgressSteps {
     assign: (seq, worker) => steps.push(`assign ${seq} to ${worker || 'an unknown worker'}`),
     clearMessage: (seq) => steps.push(`clear ${seq}`),
     revokeCleared: () => steps.push('revoke cleared'),
+    reserve: (through) => steps.push(through === 0 ? 'revoke reserved' : `reserve through ${through}`),
+    skipReserved: (count, lastSeq) => steps.push(`skip ${count} reserved through ${lastSeq}`),
     skip: (seq) => steps.push(`skip ${seq}`),
   };
 }

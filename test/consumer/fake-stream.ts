@@ -8,6 +8,7 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import { SubjectMatcher } from '../../src/base/subjects.ts';
 import type { GroupStatus, LogIndex, Term } from '../../src/raft/index.ts';
 import {
+  APPLY_LEVEL,
   emptyMessageView,
   readMessage,
   SeqList,
@@ -91,10 +92,16 @@ export class FakeStream implements ConsumerHost {
   offMs = 0;
   /** Set while the leader has no lease: settles when a quorum has said whether this node still leads. */
   doubts: Promise<void> | undefined;
+  /** The newest apply level that all replicas know. */
+  knownLevel = APPLY_LEVEL;
 
   constructor(config: StreamConfig, proposer: Proposer) {
     this.config = config;
     this.#proposer = proposer;
+  }
+
+  rulesAreKnown(level: number): boolean {
+    return level <= this.knownLevel;
   }
 
   apply(entry: FakeEntry, context: ApplyContext): void {

@@ -142,6 +142,8 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     clearMessage: note('clearMessage'),
     revokeCleared: note('revokeCleared'),
     assign: note('assign'),
+    reserve: note('reserve'),
+    skipReserved: note('skipReserved'),
   });
   assert.deepEqual(seen, [
     ['deliver', 10, 500, 1000],

@@ -18,3 +18,21 @@ export async function assertFound(bug: PlantedBug, kind: PlanKind): Promise<void
   }
   assert.fail('no run has shown it');
 }
+
+/** A class with a bug, and its faulty members. */
+export type Faulty = readonly [owner: { readonly prototype: object }, members: object];
+
+export function faulty<T extends object>(owner: { readonly prototype: T }, members: Partial<T> & ThisType<T>): Faulty {
+  return [owner, members];
+}
+
+/** Replaces the members of a class while `run` runs. */
+export async function withFaulty([{ prototype }, members]: Faulty, run: () => Promise<void>): Promise<void> {
+  const sound = Object.getOwnPropertyDescriptors(prototype);
+  Object.defineProperties(prototype, Object.getOwnPropertyDescriptors(members));
+  try {
+    await run();
+  } finally {
+    Object.defineProperties(prototype, sound);
+  }
+}

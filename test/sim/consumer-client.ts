@@ -96,6 +96,11 @@ export class ConsumerClient {
     for (let client = 0; client < CLIENTS; client++) this.#pull(leader, 1, RUSH_EXPIRES_NS);
   }
 
+  /** Pulls a batch, if the consumer is durable and has no acks. */
+  replay(leader: OpenStream, batch: number): void {
+    if (this.#isAtMostOnce) this.#pull(leader, batch);
+  }
+
   /** Pulls all messages and acks them. */
   drain(leader: OpenStream): void {
     if (this.#reference === undefined) this.#create(leader);
@@ -122,6 +127,7 @@ export class ConsumerClient {
     log.note(`${source} delivers ${this.config.name} ${seq}#${attempts}`);
     if (seq !== message.seq) this.#complain(`${message.seq} came as ${seq}`);
     this.#checkAgainstLog(seq, attempts);
+    if (this.#isAtMostOnce && this.model.wasDelivered(seq)) this.#complain(`${seq} came twice, and has no acks`);
     // A new leader may not know all deliveries of the former one.
     if (source !== this.#lastSource) this.model.leaderChanged();
     this.#lastSource = source;
@@ -162,7 +168,7 @@ export class ConsumerClient {
     if (isLimited ? recorded !== attempts : recorded >= attempts) {
       this.#complain(`${seq} came as attempt ${attempts}, and the log says ${recorded}`);
     }
-    if (this.#isAtMostOnce && seq > reference.delivered.streamSeq)
+    if (this.#isAtMostOnce && seq > Math.max(reference.delivered.streamSeq, reference.reservedThrough))
       this.#complain(`${seq} came before it was in the log`);
     if (!isLimited && !this.#isAtMostOnce && reference.config.pauseUntilUs !== undefined)
       this.#complain(`${seq} came during a pause`);

@@ -30,6 +30,13 @@ export function drawConsumers({ name, retention }: StreamConfig, random: Random)
   return third === undefined ? pair : [...pair, make('other', third)];
 }
 
+/** Returns a durable consumer without acks. */
+export function drawReplay({ name: stream }: StreamConfig, random: Random): ConsumerConfig {
+  const name = `${stream}-replay`;
+  const filterSubjects = random.pick([[], ['k.*']]);
+  return consumerConfig({ name, durableName: name, ackPolicy: 'none', maxAckPending: 0, filterSubjects });
+}
+
 const ORDER_KEYS: readonly OrderKey[] = [
   { kind: 'subject' },
   { kind: 'tokens', positions: [2] },

@@ -57,6 +57,8 @@ export interface Plan {
   readonly hasReplicaReads?: boolean;
   /** Settings of all consumers with explicit acks. */
   readonly jobs?: JobSettings;
+  /** Whether the only consumer of a stream is a durable one without acks, whose client is very busy. */
+  readonly hasReplays?: boolean;
   /** Virtual time with faults, before all are repaired. */
   readonly durationMs: number;
 }
@@ -66,7 +68,7 @@ export interface Plan {
  * `taking`: streams mirror and source others. `drifting`: clocks run at different rates. `timing`: wrong clocks are
  * corrected at the end, and scheduled messages become due. `blackouts`: streams are in memory, and all nodes restart at
  * once. `survivors`: the same with most nodes. `reading`: linearizable reads at all replicas. `jobs`: consumers
- * with order by key and retries.
+ * with order by key and retries. `replays`: busy consumers without acks.
  */
 export type PlanKind =
   | 'plain'
@@ -79,7 +81,8 @@ export type PlanKind =
   | 'blackouts'
   | 'survivors'
   | 'reading'
-  | 'jobs';
+  | 'jobs'
+  | 'replays';
 
 const FIRST_GROUP = 10;
 /**
@@ -126,9 +129,20 @@ export function drawPlanOf(kind: PlanKind, random: Random, durationMs: number): 
       return withReplicaReads(drawPlanOf(random.pick(BASE_KINDS), random, durationMs));
     case 'jobs':
       return { ...drawPlanOf(random.pick(BASE_KINDS), random, durationMs), jobs: drawJobSettings(random) };
+    case 'replays':
+      return withReplays(drawPlan(random, durationMs));
     case 'takingMoving':
       return onTheMove(withTakers(drawPlan(random, durationMs), random), random);
   }
+}
+
+/** One stream, with frequent changes of its leader. A work queue allows no consumer without acks. */
+function withReplays(plan: Plan): Plan {
+  const streams = plan.streams.slice(0, 1).map(({ config, ...spec }) => ({
+    ...spec,
+    config: { ...config, retention: config.retention === 'workqueue' ? 'interest' : config.retention },
+  }));
+  return { ...plan, streams, faults: LEADERLESS, faultPauseMs: { min: 200, max: 500 }, hasReplays: true };
 }
 
 function drawPlan(random: Random, durationMs: number): Plan {

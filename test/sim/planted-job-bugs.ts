@@ -5,7 +5,7 @@ import { Clearance } from '../../src/consumer/order/clearance.ts';
 import { KeyLanes } from '../../src/consumer/order/key-lanes.ts';
 import { JobState } from '../../src/consumer/state/job-state.ts';
 import { Ledger } from '../../src/consumer/state/ledger.ts';
-import { assertFound } from './bug-search.ts';
+import { assertFound, faulty, withFaulty, type Faulty } from './bug-search.ts';
 import type { Plan } from './plan.ts';
 
 export interface PlantedJobBug {
@@ -13,8 +13,7 @@ export interface PlantedJobBug {
   /** See `PlantedBug`. */
   readonly seed: number;
   readonly jobs: Partial<JobSettings>;
-  /** The class with the bug, and its faulty members. */
-  readonly faulty: readonly [owner: { readonly prototype: object }, members: object];
+  readonly faulty: Faulty;
 }
 
 const NO_SETTINGS: JobSettings = { nakDelaysMs: [], maxDelayed: 0, releaseAfterDisconnectMs: 0 };
@@ -25,27 +24,13 @@ const checkWorkers = Reflect.get(WorkerWatch.prototype, 'check');
 
 /** Shows that the simulation finds the bug, and takes the bug out again. */
 export async function assertJobBugFound({ what, seed, jobs, faulty }: PlantedJobBug): Promise<void> {
-  const [{ prototype }, members] = faulty;
-  const sound = Object.getOwnPropertyDescriptors(prototype);
   const change = (drawn: Plan): Plan => ({
     ...drawn,
     faults: [],
     durationMs: DURATION_MS,
     jobs: { ...NO_SETTINGS, ...jobs },
   });
-  Object.defineProperties(prototype, Object.getOwnPropertyDescriptors(members));
-  try {
-    await assertFound({ what, seed, change, interference: () => ({}) }, 'jobs');
-  } finally {
-    Object.defineProperties(prototype, sound);
-  }
-}
-
-function faulty<T extends object>(
-  owner: { readonly prototype: T },
-  members: Partial<T> & ThisType<T>,
-): PlantedJobBug['faulty'] {
-  return [owner, members];
+  await withFaulty(faulty, () => assertFound({ what, seed, change, interference: () => ({}) }, 'jobs'));
 }
 
 export const PLANTED_JOB_BUGS: readonly PlantedJobBug[] = [

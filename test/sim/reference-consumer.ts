@@ -3,6 +3,7 @@
  * floor. It applies the consumer's steps from the committed log, and reports invalid ones.
  */
 import type { ArchivedConsumerState, ConsumerConfig } from '../../src/consumer/index.ts';
+import { MAX_RESERVED } from '../../src/consumer/delivery/reservation.ts';
 import { subjectFilter, type SubjectFilter } from '../../src/stream/index.ts';
 import type { Complain } from './checkers.ts';
 import { keyOf, ReferenceJobs } from './reference-jobs.ts';
@@ -31,6 +32,8 @@ export class ReferenceConsumer {
   readonly exhausted = new Map<number, number>();
   readonly delivered: Place;
   readonly floor: Place;
+  /** Messages up to this sequence may be sent before their delivery is in the log. */
+  reservedThrough = 0;
   /** Undefined until a step has needed it. */
   jobs: ReferenceJobs | undefined;
   readonly #stream: StreamModel;
@@ -147,6 +150,26 @@ export class ReferenceConsumer {
     const uncounted = wasCleared ? maxDelayed : Math.min(maxDelayed, jobs?.delayed.size ?? 0);
     if (maxAckPending > 0 && this.pending.size - uncounted > maxAckPending)
       this.#complain(`${this.pending.size} are pending`);
+  }
+
+  reserve(through: number): void {
+    if (this.config.ackPolicy !== 'none') this.#complain('it has acks, and reserves messages');
+    const size = through - this.delivered.streamSeq;
+    if (size > MAX_RESERVED) this.#complain(`${size} sequences are reserved`);
+    this.reservedThrough = through;
+  }
+
+  /** The leader has counted earlier, so `count` may include messages that are removed by now. */
+  skipReserved(count: number, lastSeq: number): void {
+    const { delivered } = this;
+    const most = Math.max(delivered.streamSeq, Math.min(this.reservedThrough, this.#stream.lastSeq));
+    if (lastSeq > most) this.#complain(`${lastSeq} is skipped, and only ${most} may have been sent`);
+    const stored = this.ahead.filter((seq) => seq <= lastSeq).length;
+    if (count < stored) this.#complain(`${stored} are skipped, and counted as ${count}`);
+    this.reservedThrough = 0;
+    delivered.consumerSeq += count;
+    delivered.streamSeq = Math.max(delivered.streamSeq, lastSeq);
+    Object.assign(this.floor, delivered);
   }
 
   #checkKey(seq: number, verb: string): void {

@@ -156,6 +156,14 @@ export class ReferenceConsumers {
       assign: (seq, worker) => {
         consumer.assign(seq, worker);
       },
+      reserve: (through) => {
+        consumer.reserve(through);
+      },
+      skipReserved: (count, lastSeq) => {
+        const firstSeq = consumer.delivered.streamSeq + 1;
+        consumer.skipReserved(count, lastSeq);
+        for (let seq = firstSeq; seq <= lastSeq; seq++) this.#release(seq);
+      },
       markDead: unexpected,
       endDead: unexpected,
       skip: unexpected,
@@ -202,7 +210,8 @@ export class ReferenceConsumers {
   #reset(name: string, seq: number): void {
     const before = this.#consumers.get(name);
     if (before === undefined) return;
-    this.#begin(before.config, { start: seq === 0 ? before.floor.streamSeq + 1 : seq, initial: before.initial });
+    const done = Math.max(before.floor.streamSeq, Math.min(before.reservedThrough, this.#stream.lastSeq));
+    this.#begin(before.config, { start: seq === 0 ? done + 1 : seq, initial: before.initial });
     this.#releaseAfter(before);
   }
 

@@ -2,7 +2,7 @@
  * Runs many seeds of the simulation, and prints a command that replays each failure:
  *
  *     npm run sim -- --seeds N [--from M] [--moving] [--taking] [--drifting] [--starved] [--timing] [--blackouts] [--survivors]
- *                    [--reading] [--jobs]
+ *                    [--reading] [--jobs] [--replays]
  */
 import { parseArgs } from 'node:util';
 import type { PlanKind } from './plan.ts';
@@ -24,13 +24,15 @@ const { values } = parseArgs({
     survivors: { type: 'boolean', default: false },
     reading: { type: 'boolean', default: false },
     jobs: { type: 'boolean', default: false },
+    replays: { type: 'boolean', default: false },
     verbose: { type: 'boolean', default: false },
   },
 });
 const from = Number(values.from);
 const to = from + Number(values.seeds);
 const movingOr = (kind: PlanKind): PlanKind => (values.moving ? 'moving' : kind);
-const jobsOr = values.jobs ? 'jobs' : 'plain';
+const replaysOr = values.replays ? 'replays' : 'plain';
+const jobsOr = values.jobs ? 'jobs' : replaysOr;
 const readingOr = values.reading ? 'reading' : jobsOr;
 const survivorsOr = values.survivors ? 'survivors' : readingOr;
 const inMemoryOr = values.blackouts ? 'blackouts' : survivorsOr;
@@ -41,7 +43,9 @@ const kind = values.taking ? (values.moving ? 'takingMoving' : 'taking') : movin
 const options = { kind, ...(values.duration !== undefined && { durationMs: Number(values.duration) }) } as const;
 const shownOptions = process.argv
   .slice(2)
-  .filter((each) => /^--(moving|taking|drifting|starved|timing|blackouts|survivors|reading|jobs|duration)/.test(each))
+  .filter((each) =>
+    /^--(moving|taking|drifting|starved|timing|blackouts|survivors|reading|jobs|replays|duration)/.test(each),
+  )
   .join(' ');
 const failed: number[] = [];
 let acknowledgements = 0;

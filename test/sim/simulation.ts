@@ -30,6 +30,7 @@ const DURATIONS_MS: Readonly<Record<PlanKind, number>> = {
   survivors: 4000,
   reading: 3000,
   jobs: 3000,
+  replays: 3000,
 };
 const START_LIMIT_MS = 10_000;
 /** Time limit for the recovery after all faults are repaired, in virtual time. */
@@ -115,6 +116,7 @@ class Simulation {
           fastestClock,
           hasDailyJobs,
           jobs: this.#plan.jobs,
+          hasReplays: this.#plan.hasReplays === true,
         }),
       ]),
     );

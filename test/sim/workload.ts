@@ -24,7 +24,7 @@ import {
   type ShownMessage,
 } from './checkers.ts';
 import { ConsumerClient } from './consumer-client.ts';
-import { drawConsumers, withJobs } from './consumer-plan.ts';
+import { drawConsumers, drawReplay, withJobs } from './consumer-plan.ts';
 import type { EventLog } from './event-log.ts';
 import { KeptStates } from './kept-states.ts';
 import type { Random } from './random.ts';
@@ -56,6 +56,7 @@ const LARGE_BYTES = 5000;
 /** Messages of a rush, and the rounds in which workers take them one at a time. */
 const RUSH_MESSAGES = 60;
 const RUSH_ROUNDS = 30;
+const REPLAY_MESSAGES = 5;
 
 type PurgeOperation = Extract<StreamOperation, { readonly op: 'purge' }>;
 
@@ -68,6 +69,7 @@ export interface WorkloadSurroundings {
   readonly fastestClock: number;
   readonly hasDailyJobs: boolean;
   readonly jobs: JobSettings | undefined;
+  readonly hasReplays: boolean;
   /** Returns another stream, according to its log. */
   readonly origin: (name: string) => Origin;
 }
@@ -287,6 +289,7 @@ export class Workload {
     const leader = this.leader();
     if (leader === undefined) return;
     if (this.#surroundings.jobs?.order !== undefined && random.chance(0.008)) this.#rush(RUSH_ROUNDS);
+    if (this.#surroundings.hasReplays) this.#replay(leader);
     const dice = random.integer(0, 100);
     if (dice < 45 && !this.#takesPublishes) this.#actAsConsumer(leader);
     else if (dice < 45 && this.spec.config.allowAtomic && random.chance(0.2)) this.#publishAtomic(leader);
@@ -307,6 +310,14 @@ export class Workload {
     if (rounds === 0) return;
     this.#surroundings.time.schedule(this.#surroundings.random.integer(3, 7), () => {
       this.#rush(rounds - 1);
+    });
+  }
+
+  /** Keeps a consumer without acks so busy that it reserves messages. */
+  #replay(leader: OpenStream): void {
+    this.publish(REPLAY_MESSAGES, () => this.#composeKeyed());
+    leader.whenAwake(() => {
+      for (const consumer of this.consumers) consumer.replay(leader, 2 * REPLAY_MESSAGES);
     });
   }
 
@@ -680,8 +691,9 @@ export class Workload {
   }
 
   #makeConsumers(): ConsumerClient[] {
-    const { random, log, time, fastestClock, jobs } = this.#surroundings;
-    return drawConsumers(this.spec.config, random).map(
+    const { random, log, time, fastestClock, jobs, hasReplays } = this.#surroundings;
+    const configs = hasReplays ? [drawReplay(this.spec.config, random)] : drawConsumers(this.spec.config, random);
+    return configs.map(
       (config) =>
         new ConsumerClient(withJobs(config, jobs), {
           workers: this.#workers,

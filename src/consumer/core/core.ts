@@ -22,6 +22,7 @@ import type { AttemptFacts } from '../advisories.ts';
 import { consumerInfo } from '../consumer-info.ts';
 import { MessageSource } from '../delivery/message-source.ts';
 import { PushTarget } from '../delivery/push-target.ts';
+import { skipReserved } from '../delivery/reservation.ts';
 import { assumeClearedSent } from '../order/clearance.ts';
 import { changesOrder, endOrder, needsOrder, startOrder } from '../order/ordering.ts';
 import { PriorityRule } from '../pull/priority-rule.ts';
@@ -83,10 +84,11 @@ export class ConsumerCore {
     { effects, onReady, onInterestChange }: CoreHost,
   ) {
     const ledger = new Ledger(replicated, environment.stream, effects);
-    const { config, deliveredStreamSeq, waiting } = ledger.state;
+    const { config, waiting } = ledger.state;
     const filter = subjectFilter(config.filterSubjects);
+    skipReserved(ledger, environment.stream, filter);
     const source = new MessageSource(environment.stream, {
-      position: deliveredStreamSeq + 1,
+      position: ledger.state.deliveredStreamSeq + 1,
       initial: replicated.initial,
       filter,
       onReady,
@@ -135,10 +137,11 @@ export class ConsumerCore {
 
   /** The consumer's earliest deadline, at which the caller must call `time()`. */
   get wakeAtMs(): number {
-    const { retryAtMs, push, clearance } = this.dispatcher;
+    const { retryAtMs, push, clearance, reservation } = this.dispatcher;
     const jobsMs = Math.min(this.#acks.workers?.dueMs ?? Infinity, clearance?.dueMs ?? Infinity);
     const deliveryMs = Math.min(this.ledger.ackDueMs, jobsMs, retryAtMs, (push ?? this.#pulls).dueMs);
-    return Math.min(deliveryMs, this.#inactivity.dueMs, this.#pause.dueMs, this.#priority.dueMs);
+    const idleMs = Math.min(reservation?.dueMs ?? Infinity, this.#inactivity.dueMs);
+    return Math.min(deliveryMs, idleMs, this.#pause.dueMs, this.#priority.dueMs);
   }
 
   // ---- begin and end --------------------------------------------------------------------------------------------
@@ -187,14 +190,15 @@ export class ConsumerCore {
     this.close();
   }
 
-  /** This node is about to give up the leadership. The next leader should not wait for messages that were not sent. */
-  beforeHandover(): void {
+  /** Revokes what was cleared or reserved, so that the log shows exactly which messages were sent. */
+  revokeUnsent(): void {
     this.dispatcher.clearance?.revoke();
+    this.dispatcher.reservation?.revoke();
   }
 
   /** The node is about to stop. */
   serverStopping(): void {
-    this.beforeHandover();
+    this.revokeUnsent();
     if (this.config.numReplicas <= 1) this.#pulls.serverStops();
   }
 
@@ -283,7 +287,7 @@ export class ConsumerCore {
     if (before.filterSubjects.join(' ') !== config.filterSubjects.join(' ')) {
       this.#source.setFilter(subjectFilter(config.filterSubjects));
     }
-    this.dispatcher.clearance?.revoke();
+    this.revokeUnsent();
     if (changesOrder(before, config)) this.#startOrder();
     this.#followWorkers();
     this.#followDead();
@@ -313,7 +317,7 @@ export class ConsumerCore {
   drain(draining: boolean): void {
     if (this.#draining === draining) return;
     this.#draining = draining;
-    if (draining) this.dispatcher.clearance?.revoke();
+    if (draining) this.revokeUnsent();
     else this.#effects.turn = true;
   }
 
@@ -416,6 +420,7 @@ export class ConsumerCore {
     const { held, state, log } = this.ledger;
     held.beforeRecord();
     this.dispatcher.clearance?.beforeRecord();
+    this.dispatcher.reservation?.beforeRecord();
     this.#priority.beforeRecord();
     if (this.#hasFollowers() || state.waiting.size > 0) recordInboxes(state.waiting, this.#pulls.inboxes(), log);
   }
@@ -424,7 +429,7 @@ export class ConsumerCore {
   recorded(): void {
     this.ledger.followFloor();
     this.#priority.afterRecord();
-    this.ledger.held.afterRecord();
+    this.ledger.held.afterRecord(this.dispatcher.reservation?.through);
     this.#followDead();
     this.dispatcher.clearance?.afterRecord();
     if (!needsOrder(this.ledger)) endOrder(this.dispatcher, this.ledger);
@@ -438,6 +443,7 @@ export class ConsumerCore {
     const { workers } = this.#acks;
     if (workers !== undefined && workers.dueMs <= nowMs) workers.release(nowMs);
     if (dispatcher.clearance !== undefined && dispatcher.clearance.dueMs <= nowMs) dispatcher.clearance.revoke();
+    if (dispatcher.reservation !== undefined && dispatcher.reservation.dueMs <= nowMs) dispatcher.reservation.revoke();
     if (dispatcher.retryAtMs <= nowMs) {
       dispatcher.retryAtMs = Infinity;
       this.#effects.turn = true;

@@ -11,8 +11,8 @@
  * 4. Not too much earlier progress waits to be recorded.
  *
  * If attempts are limited (`max_deliver`), the consumer has order by key, or it is durable and has no acks, the attempt
- * is recorded first, and the message is sent after that. A turn comes as soon as something changes that may allow a
- * delivery: see `ConsumerEffects.turn`, and `retryAtMs` for the passing of time.
+ * is recorded first, and the message is sent after that, unless it was cleared or reserved. A turn comes as soon as
+ * something changes that may allow a delivery: see `ConsumerEffects.turn`, and `retryAtMs` for the passing of time.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { withReadableSource } from '../../base/header-block.ts';
@@ -24,6 +24,7 @@ import { headersOnly, wholeMessage, withHeader, type MessageParts } from '../del
 import type { MessageSource } from '../delivery/message-source.ts';
 import { Pacing } from '../delivery/pacing.ts';
 import type { PushTarget } from '../delivery/push-target.ts';
+import { isAtMostOnce, Reservation } from '../delivery/reservation.ts';
 import type { Clearance } from '../order/clearance.ts';
 import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
@@ -71,6 +72,8 @@ export class Dispatcher {
   order: KeyOrder | undefined;
   /** Undefined unless the consumer has order by key, and may clear messages. */
   clearance: Clearance | undefined;
+  /** Undefined unless the consumer is durable and has no acks. */
+  readonly reservation: Reservation | undefined;
   #pacing: Pacing | undefined;
   /** Time at which a postponed delivery may be tried again. */
   retryAtMs = Infinity;
@@ -113,6 +116,7 @@ export class Dispatcher {
     this.#pulls = parts.pulls;
     this.#sampling = parts.sampling;
     this.#onReady = parts.onReady;
+    if (isAtMostOnce(parts.ledger.state.config)) this.reservation = new Reservation(environment, effects, parts.ledger);
     this.#reply = new AckReplyWriter(environment.replies.ack, parts.ledger.state.name);
     const { buffer } = this.#reply;
     this.delivery = { target: undefined, message: this.#view, parts: undefined, reply: buffer, replyBytes: 0 };
@@ -262,6 +266,7 @@ export class Dispatcher {
     this.#request = request;
     this.bytes = bytes;
     const isCleared = this.clearance !== undefined && this.#isCleared(this.clearance, seq, request!);
+    const isReserved = this.reservation?.take(seq, nowMs) === true;
     if (attempt === 1) ledger.deliver(seq, nowMs, timestampUs);
     else ledger.redeliver(seq, attempt, nowMs);
     if (isFromSource) {
@@ -270,7 +275,7 @@ export class Dispatcher {
     } else if (wasDeferred) {
       this.order?.deliveredFree(seq);
     }
-    if (isCleared || !this.#needsRecord()) {
+    if (isCleared || isReserved || !this.#needsRecord()) {
       this.#prepare(message, request, replyBytes);
       return 'send';
     }

@@ -147,8 +147,8 @@ export class Consumer implements Delivering, Due, Recorded {
     this.#close();
   }
 
-  beforeHandover(): void {
-    this.#core.beforeHandover();
+  revokeUnsent(): void {
+    this.#core.revokeUnsent();
     this.#carryOut();
   }
 

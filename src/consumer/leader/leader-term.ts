@@ -8,7 +8,7 @@ import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import type { Term } from '../../raft/index.ts';
-import { emptyStoredMessage, type ConsumerHost } from '../../stream/index.ts';
+import { emptyStoredMessage, LEVEL_3, type ConsumerHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
 import type { RegistryChange, ConsumerRegistry } from '../consumer-registry.ts';
@@ -60,6 +60,8 @@ export class LeaderTerm {
   readonly #view = emptyStoredMessage();
   /** True while this node still leads but is about to hand over. */
   #leaving = false;
+  /** True once the node has begun to stop. It still serves its clients for a moment. */
+  #stopping = false;
 
   constructor(number: Term, services: TermServices) {
     const { host, registry, outlet, deadLetters, runtime, advisories, nowMs } = services;
@@ -87,6 +89,7 @@ export class LeaderTerm {
         replies: services.replies,
         congested: (target) => outlet.congested(target),
         watchWorker: (worker, onChange) => outlet.watchWorker(worker, onChange),
+        mayReserve: () => !this.#leaving && !this.#stopping && host.rulesAreKnown(LEVEL_3),
         terminationsHeard: (consumer) => advisories.terminationsHeard(consumer),
       },
       outlet,
@@ -257,6 +260,7 @@ export class LeaderTerm {
   /** Proposes to restart delivery at stream sequence `seq` (0: after the ack floor). */
   async reset(name: string, seq: number): Promise<unknown> {
     const consumer = this.find(name);
+    if (consumer?.config.ackPolicy === 'none') consumer.revokeUnsent();
     // Acks received until now must be part of the ack floor, after which delivery may restart.
     if (consumer !== undefined) await this.recorder.recorded(consumer);
     return this.#services.host.proposeOperation(encodeOperation({ op: 'reset', name, seq }));
@@ -357,8 +361,14 @@ export class LeaderTerm {
   beforeHandover(): Promise<void> {
     this.#leaving = true;
     this.#turns.pause();
-    for (const consumer of this.#consumers.values()) if (consumer.config.jobs !== undefined) consumer.beforeHandover();
+    for (const consumer of this.#consumers.values()) consumer.revokeUnsent();
     return waitAtMost(this.#services.runtime, HANDOVER_PATIENCE_MS, this.recorder.allRecorded());
+  }
+
+  /** The node is about to stop. */
+  serverStopping(): void {
+    this.#stopping = true;
+    for (const consumer of this.replicated()) consumer.serverStopping();
   }
 
   /** The handover did not happen. */

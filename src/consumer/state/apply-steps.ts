@@ -79,6 +79,14 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
     revokeCleared: () => {
       state.jobs?.cleared.clear();
     },
+    reserve: (through) => {
+      state.reservedThrough = through;
+    },
+    skipReserved: (count, lastSeq) => {
+      const firstSeq = state.deliveredStreamSeq + 1;
+      state.skipReserved(count, lastSeq);
+      if (stream.config.retention === 'interest') for (let seq = firstSeq; seq <= lastSeq; seq++) release(seq);
+    },
     skip: (seq) => {
       // A work queue keeps the message for another consumer.
       if (state.skip(seq) && stream.config.retention === 'interest') release(seq);

@@ -14,6 +14,8 @@ const VERSION_WITH_JOBS = 3;
  * Earlier versions keep it among the others, where it has no effect.
  */
 const ACTIVITY = 'active ';
+/** Prefix of the text with the end of a reservation. There is none while a node runs an earlier version. */
+const RESERVED = 'reserved ';
 /** Number of sequences of an initial list per page. */
 export const LIST_PAGE_SEQS = 16_384;
 
@@ -42,6 +44,7 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
   state.jobs?.encode(writer);
   for (const text of state.sentTimes) writer.text(text);
   if (state.lastDeliveryUs + state.lastAckUs > 0) writer.text(`${ACTIVITY}${state.lastDeliveryUs} ${state.lastAckUs}`);
+  if (state.reservedThrough > 0) writer.text(`${RESERVED}${state.reservedThrough}`);
   return writer.copy();
 }
 
@@ -94,6 +97,8 @@ function decodeTexts(reader: ByteReader, state: ReplicatedConsumer): void {
       const [deliveryUs, ackUs] = text.slice(ACTIVITY.length).split(' ');
       state.lastDeliveryUs = Number(deliveryUs) as TimestampUs;
       state.lastAckUs = Number(ackUs) as TimestampUs;
+    } else if (text.startsWith(RESERVED)) {
+      state.reservedThrough = Number(text.slice(RESERVED.length));
     } else {
       state.sentTimes = [...state.sentTimes, text];
     }

@@ -206,6 +206,27 @@ export class Ledger {
     this.#noted();
   }
 
+  /** Reserves the sequences up to `through` in the entry that is about to be made; 0: none. */
+  reserve(through: number): void {
+    if (through === this.state.reservedThrough) return;
+    this.state.reservedThrough = through;
+    this.log.reserve(through);
+  }
+
+  /** Notes that no sequence is reserved any more. */
+  revokeReserved(): void {
+    if (this.state.reservedThrough === 0) return;
+    this.reserve(0);
+    this.#effects.record(RECORD_MS);
+  }
+
+  /** Notes that the `count` reserved messages up to `lastSeq` count as delivered. */
+  skipReserved(count: number, lastSeq: number): void {
+    this.state.skipReserved(count, lastSeq);
+    this.log.skipReserved(count, lastSeq);
+    this.#effects.record(0);
+  }
+
   /** Notes that the deferred message `seq` will not be delivered. */
   skip(seq: number): void {
     this.state.skip(seq);

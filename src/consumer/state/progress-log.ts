@@ -36,6 +36,9 @@ const STEP = {
   assign: 15,
   clearMessage: 16,
   revokeCleared: 17,
+  // A leader takes these steps only when all nodes know them.
+  reserve: 18,
+  skipReserved: 19,
 } as const;
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
@@ -57,6 +60,8 @@ export interface ProgressSteps {
   clearMessage(seq: number): void;
   revokeCleared(): void;
   assign(seq: number, worker: string): void;
+  reserve(through: number): void;
+  skipReserved(count: number, lastSeq: number): void;
 }
 
 type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finish | typeof STEP.defer;
@@ -183,6 +188,17 @@ export class ProgressLog {
     this.#step(STEP.revokeCleared);
   }
 
+  reserve(through: number): void {
+    this.#step(STEP.reserve);
+    this.#seq(through);
+  }
+
+  skipReserved(count: number, lastSeq: number): void {
+    this.#step(STEP.skipReserved);
+    this.#writer.number(count);
+    this.#seq(lastSeq);
+  }
+
   /** Moves all steps into `entry`, with their length first, and empties the log. */
   takeInto(entry: ByteWriter): void {
     this.#closeRange();
@@ -303,6 +319,12 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         break;
       case STEP.revokeCleared:
         steps.revokeCleared();
+        break;
+      case STEP.reserve:
+        steps.reserve((lastSeq += reader.signed()));
+        break;
+      case STEP.skipReserved:
+        steps.skipReserved(reader.number(), (lastSeq += reader.signed()));
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

@@ -40,6 +40,8 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   deliveredStreamSeq: number;
   floorConsumerSeq = 0;
   floorStreamSeq: number;
+  /** The leader may have sent the messages up to this sequence without a record (delivery/reservation.ts); 0: none. */
+  reservedThrough = 0;
   /**
    * Messages below this sequence may have been skipped, by the start position or a former filter, and never delivered.
    */
@@ -98,6 +100,13 @@ export class ReplicatedConsumer implements ConsumerIdentity {
       this.jobs?.delivered(seq, consumerSeq);
     }
     return consumerSeq;
+  }
+
+  /** Ends the reservation, and counts its `count` messages up to `lastSeq` as delivered without acks. */
+  skipReserved(count: number, lastSeq: number): void {
+    this.reservedThrough = 0;
+    this.floorConsumerSeq = this.deliveredConsumerSeq += count;
+    this.passOver(lastSeq + 1);
   }
 
   /**
@@ -240,7 +249,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     if (movesFloor) this.#raiseFloor();
   }
 
-  /** Every message below `seq` was purged: it counts as delivered and acked. */
+  /** Every message below `seq` was purged or skipped: it counts as delivered and acked. */
   passOver(seq: number): void {
     this.deliveredStreamSeq = Math.max(this.deliveredStreamSeq, seq - 1);
     this.floorStreamSeq = Math.max(this.floorStreamSeq, seq - 1);
@@ -301,6 +310,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     copy.deliveredConsumerSeq = this.deliveredConsumerSeq;
     copy.floorConsumerSeq = this.floorConsumerSeq;
     copy.floorStreamSeq = this.floorStreamSeq;
+    copy.reservedThrough = this.reservedThrough;
     copy.passedOverBelow = this.passedOverBelow;
     copy.lastDeliveryUs = this.lastDeliveryUs;
     copy.lastAckUs = this.lastAckUs;
