@@ -141,7 +141,7 @@ class Stream implements StateMachine {
       batches: options.batches ?? new BatchBudget(),
       purgeStep: options.purgeStep ?? MESSAGES_PER_PURGE_STEP,
       consumerMachine,
-      beforeBatch: () => {
+      beforeWrite: () => {
         this.#consumerMachine.beforeProposal();
       },
       batchAbandoned: (batch, reason) => {

@@ -323,8 +323,8 @@ export interface ConsumerMachine {
   staysLeader(): void;
   canProposeAgain(): void;
   /**
-   * Messages are about to be proposed. Progress proposed now is written to disk and sent to followers together with
-   * them.
+   * Messages or operations are about to be proposed. Progress proposed now is written to disk and sent to followers
+   * together with them.
    */
   beforeProposal(): void;
   /** `level`: as in `ApplyContext`. */

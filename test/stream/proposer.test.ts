@@ -20,6 +20,37 @@ test('a publish on an idle stream is proposed at once; those that arrive meanwhi
   assert.equal(group.entries.size, 2);
 });
 
+test('operations that waited for the disk share the next write with waiting progress and messages', async () => {
+  const { submit, group, host, consumerMachine } = openFixture();
+  group.maxInFlight = 1;
+  submit([{ subject: 'a' }]);
+  submit([{ subject: 'b' }]);
+  const results = ['x', 'y', 'z'].map((name) => host.proposeOperation(Buffer.from(name)));
+  consumerMachine.onProposal = () => host.proposeProgress(Buffer.from('acks'));
+  group.commit(group.pending.splice(0));
+  assert.equal(group.pending.length, 5);
+  group.commit(group.pending.splice(0));
+  assert.deepEqual(await Promise.all(results), ['x', 'y', 'z']);
+  assert.deepEqual(consumerMachine.events, ['stored 1-1', 'progress acks', 'stored 2-2']);
+});
+
+test('a write holds a limited number and size of operations', () => {
+  const { submit, group, host } = openFixture();
+  const writesFor = (count: number, bytes: number): number[] => {
+    const writes: number[] = [];
+    submit([{ subject: 'a' }]);
+    for (let i = 0; i < count; i++) void host.proposeOperation(Buffer.alloc(bytes));
+    while (group.pending.length > 0) {
+      writes.push(group.pending.length);
+      group.commit(group.pending.splice(0));
+    }
+    return writes;
+  };
+  group.maxInFlight = 1;
+  assert.deepEqual(writesFor(150, 1), [1, 64, 64, 22]);
+  assert.deepEqual(writesFor(3, 300_000), [1, 2, 1]);
+});
+
 test('a large backlog is proposed beside the entry in flight, but only once until the disk pauses', () => {
   const { submit, group } = openFixture();
   Object.assign(group, { maxInFlight: 1, overlapBytes: 1000 });

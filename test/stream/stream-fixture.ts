@@ -100,6 +100,7 @@ export class RecordingConsumers implements ConsumerMachine {
   pagesWritten: readonly (readonly [Buffer, Buffer])[] = [[Buffer.from('k'), Buffer.from('v')]];
   restored: readonly (readonly [Buffer, Buffer])[] = [];
   onOperation: (body: Buffer) => unknown = (body) => body.toString();
+  onProposal: () => void = () => undefined;
 
   applyOperation(body: Buffer): unknown {
     return this.onOperation(body);
@@ -126,7 +127,7 @@ export class RecordingConsumers implements ConsumerMachine {
     this.events.push('status');
   }
   beforeProposal(): void {
-    // This consumer machine has nothing to propose.
+    this.onProposal();
   }
   beforeHandover(): Promise<void> {
     return Promise.resolve();

@@ -181,8 +181,9 @@ export class ProgressRecorder implements ProgressSink {
     }
   }
 
-  /** An entry of messages is about to be proposed: progress that is due soon is proposed with it. */
+  /** Other entries are about to be proposed: progress that waits for the disk, or is due soon, is proposed with them. */
   rideAlong(): void {
+    this.canProposeAgain();
     if (this.#busy || this.#dueMs === Infinity) return;
     if (this.#dueMs - this.#runtime.monotonicMs() <= RIDE_ALONG_MS) this.#flush();
   }
@@ -203,7 +204,6 @@ export class ProgressRecorder implements ProgressSink {
     const runtime = this.#runtime;
     const dueMs = runtime.monotonicMs() + delayMs;
     this.#dueMs = Math.min(this.#dueMs, dueMs);
-    if (dueMs >= this.#timerAtMs) return;
     const isLazy = delayMs >= RECORD_LAZILY_MS;
     const atMs = isLazy ? nextMoment(runtime, MOMENT_MS, delayMs) : dueMs;
     if (atMs >= this.#timerAtMs) return;

@@ -62,8 +62,8 @@ export interface LeaderDependencies {
   readonly consumerMachine: () => ConsumerMachine;
   /** Returns whether all members know the rules of an apply level. */
   readonly rulesAreKnown: (level: number) => boolean;
-  /** Called before messages are proposed to an idle group. */
-  readonly beforeBatch: () => void;
+  /** Called before the first entry of a disk write is proposed. */
+  readonly beforeWrite: () => void;
   readonly batchAbandoned: (batch: string, reason: AbandonReason) => void;
 }
 
@@ -90,7 +90,7 @@ export class StreamLeader {
     this.#dependencies = dependencies;
     const nowUs = (): TimestampUs => clock.nowUs();
     const level = (): number => (dependencies.rulesAreKnown(APPLY_LEVEL) ? APPLY_LEVEL : FIRST_LEVEL);
-    this.proposer = new Proposer(group, { term, nowUs, level, beforeBatch: dependencies.beforeBatch });
+    this.proposer = new Proposer(group, { term, nowUs, level, beforeWrite: dependencies.beforeWrite });
     const { proposer } = this;
     this.#counters = state.config.allowMsgCounter
       ? new CounterSink({ proposer, group, nowUs, replies, state, read })

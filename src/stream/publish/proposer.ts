@@ -24,6 +24,8 @@ const MAX_BATCH_MESSAGES = 65_536;
 /** Most bytes of publishes that wait to be proposed. Further ones are refused. */
 const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
 const MAX_QUEUED_OPERATIONS = 10_000;
+/** Most operations that share a disk write. Their callers are answered in a few turns of the event loop. */
+const MAX_OPERATIONS_PER_WRITE = 64;
 
 /** A submission with the kind of entry it needs. Messages that depend on each other get an entry of their own. */
 export interface Publishes extends Submission {
@@ -62,8 +64,8 @@ export class Proposer {
   readonly #nowUs: () => TimestampUs;
   /** Returns the level of the rules for the next entry. */
   readonly #level: () => number;
-  /** Called before messages are proposed to an idle group. */
-  readonly #beforeBatch: () => void;
+  /** Called before the first entry of a disk write is proposed, so that progress can share the write. */
+  readonly #beforeWrite: () => void;
   #queue: Publishes[] = [];
   #queuedBytes = 0;
   #pendingBytes = 0;
@@ -81,14 +83,14 @@ export class Proposer {
       readonly term: Term;
       readonly nowUs: () => TimestampUs;
       readonly level: () => number;
-      readonly beforeBatch: () => void;
+      readonly beforeWrite: () => void;
     },
   ) {
     this.#group = group;
     this.#term = options.term;
     this.#nowUs = options.nowUs;
     this.#level = options.level;
-    this.#beforeBatch = options.beforeBatch;
+    this.#beforeWrite = options.beforeWrite;
   }
 
   /**
@@ -123,7 +125,7 @@ export class Proposer {
     }
     this.#pendingBytes += messages.length;
     if (this.#queue.length === 0 && this.#operations.length === 0 && this.#group.canPropose) {
-      this.#beforeBatch();
+      this.#beforeWrite();
       if (this.#proposeBatch([submission], count, messages.length)) return;
     }
     this.#queue.push(submission);
@@ -157,16 +159,29 @@ export class Proposer {
   /** Proposes everything that waits, as far as the group accepts it. */
   flush(): void {
     if (this.#group.canPropose) this.#proposedBeside = false;
-    while (this.#operations.length > 0 && this.#group.canPropose) {
-      const operation = this.#operations[0]!;
+    while (this.#operations.length + this.#queue.length > 0 && this.#group.canPropose) {
+      // Progress, operations and messages share the write: a steady supply of one must not starve the others.
+      this.#beforeWrite();
+      if (!this.#proposeOperations()) return;
+      if (this.#operations.length === 0 && this.#queue.length > 0 && !this.#proposeQueued()) return;
+    }
+    this.#proposeBeside();
+  }
+
+  /** Proposes the oldest operations, as many as share one write. Returns false if the group refused one. */
+  #proposeOperations(): boolean {
+    let bytes = 0;
+    for (let count = 0; count < MAX_OPERATIONS_PER_WRITE && bytes < MAX_BATCH_BYTES; count++) {
+      const operation = this.#operations[0];
+      if (operation === undefined) break;
       this.#proposedMessagesLast = false;
       const index = this.#propose(entryWith(operation.kind, this.#nowUs(), operation.payload));
-      if (index === undefined) return;
+      if (index === undefined) return false;
       this.#operations.shift();
       this.#inFlight.push({ kind: 'operation', index, operation });
+      bytes += operation.payload.length;
     }
-    while (this.#queue.length > 0 && this.#group.canPropose) if (!this.#proposeQueued()) return;
-    this.#proposeBeside();
+    return true;
   }
 
   /**
