@@ -1,14 +1,17 @@
 /** Owns starting a server in this process, and connecting it with the process's signals. */
 import { errorText } from '../base/error-text.ts';
+import { SystemRuntime } from '../base/runtime.ts';
 import { writePidFile, type ServerCommand } from './cli/index.ts';
 import { createLogger } from './logging/log.ts';
 import { Server } from './server.ts';
 import { exitOnUncaught, installSignalHandlers } from './signals.ts';
+import { sizeYoungGenerationByLoad } from './young-generation.ts';
 
 export async function run(command: ServerCommand & { readonly kind: 'run' }): Promise<void> {
   const { options, program, warnings } = command;
   const log = createLogger(options.log);
   exitOnUncaught(log.logger);
+  sizeYoungGenerationByLoad(new SystemRuntime());
   for (const warning of warnings) log.logger.warn({}, warning);
   const exit = (code: number): never => {
     log.close();

@@ -28,6 +28,18 @@ test('the record cache keeps the newest records up to its limit, and frees the m
   assert.deepEqual([...group.keys()], [62, 63, 64, 65]);
 });
 
+test('the record cache evicts a record ten periods after the one in which it was added', () => {
+  const cache = new RecordCache(MIB);
+  const group: CachedGroup = new Map();
+  for (let index = 1; index <= 12; index++) {
+    cache.add(group, index as LogIndex, Buffer.alloc(100));
+    cache.age();
+  }
+  assert.deepEqual([...group.keys()], [3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
+  for (let period = 0; period < 10; period++) cache.age();
+  assert.equal(group.size, 0);
+});
+
 const SMALL_RECORDS = {
   proposed: () => allocateRecord(160),
   received: () => recordToKeep(Buffer.allocUnsafe(300).subarray(100)),

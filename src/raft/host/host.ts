@@ -522,6 +522,7 @@ class Host implements RaftHost, GroupHost<Group> {
     const upkeeps = [...this.#groups.values()].map(({ upkeep }) => upkeep);
     for (const upkeep of upkeeps) upkeep.review();
     for (const [upkeep, how] of worthReleasing(upkeeps)) upkeep.release(how);
+    this.#memory.records.age();
     this.#memory.arena.tidy(SLABS_PER_REVIEW);
   }
 

@@ -8,7 +8,7 @@ import { ClusterPressure } from './upkeep/cluster-pressure.ts';
 import { DeadLetterRoute } from './consume/dead-letter-route.ts';
 import { ClusterUsage } from './upkeep/cluster-usage.ts';
 import { LeaderBalancer } from './upkeep/leader-balancer.ts';
-import { IdleCollector, processorMs } from './upkeep/idle-collector.ts';
+import { GarbageWatch, heldBytes, processorMs } from './upkeep/garbage-watch.ts';
 import { MemoryGuard } from './upkeep/memory-guard.ts';
 import { NodeSpace } from './upkeep/node-space.ts';
 import { StoreLedger } from './upkeep/store-ledger.ts';
@@ -27,7 +27,7 @@ export class StreamHolder {
   readonly #space: NodeSpace;
   readonly #handover: StreamHandover;
   readonly #opener: StreamOpener;
-  readonly #idleCollector: IdleCollector;
+  readonly #garbageWatch: GarbageWatch;
 
   constructor(parts: SharedParts) {
     this.#parts = parts;
@@ -62,7 +62,7 @@ export class StreamHolder {
     this.#handover = this.#makeHandover();
     this.#opener = this.#makeOpener();
     this.balancer = new LeaderBalancer({ cluster, streams, runtime, logger, isEnabled: parts.balancesLeaders });
-    this.#idleCollector = new IdleCollector({ runtime, collect: () => meter.collect(), usedMs: processorMs });
+    this.#garbageWatch = new GarbageWatch({ runtime, collect: () => meter.collect(), usedMs: processorMs, heldBytes });
     cluster.onCatalogueChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) this.#handover.forget(previous.group);
     });
@@ -82,7 +82,7 @@ export class StreamHolder {
     if (this.#parts.cluster.clustered) this.balancer.start();
     this.#space.start();
     this.memory.start();
-    this.#idleCollector.start();
+    this.#garbageWatch.start();
     this.quotas.start();
   }
 
@@ -90,7 +90,7 @@ export class StreamHolder {
     this.balancer.stop();
     this.#space.stop();
     this.memory.stop();
-    this.#idleCollector.stop();
+    this.#garbageWatch.stop();
     this.quotas.stop();
   }
 

@@ -1,6 +1,6 @@
 /**
- * Owns the cache of recent records, shared by all groups of a node and limited in bytes, so that consumers at the end
- * of a stream need no disk access.
+ * Owns the cache of recent records, shared by all groups of a node and limited in bytes and age, so that consumers at the
+ * end of a stream need no disk access.
  */
 import type { LogIndex } from '../../types.ts';
 
@@ -9,12 +9,16 @@ export type CachedGroup = Map<LogIndex, Slot>;
 interface Slot {
   readonly group: CachedGroup;
   readonly index: LogIndex;
+  /** The period in which the record was added. */
+  readonly period: number;
   /** Undefined after the record was evicted. */
   record: Buffer | undefined;
 }
 
 /** Memory of the objects that describe a record. For a small record these are the larger part. */
 const OVERHEAD_BYTES = 512;
+/** Periods for which a record is kept. So the cache follows the load, and an idle node gives its memory back. */
+const PERIODS_KEPT = 10;
 /** Number of removed entries after which the array is shortened. */
 const COMPACT_AFTER = 1024;
 
@@ -27,17 +31,24 @@ export class RecordCache {
    */
   #queue: (Slot | undefined)[] = [];
   #head = 0;
+  #period = 0;
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
   add(group: CachedGroup, index: LogIndex, record: Buffer): void {
-    const slot = { group, index, record };
+    const slot = { group, index, period: this.#period, record };
     group.set(index, slot);
     this.#queue.push(slot);
     this.#bytes += record.length + OVERHEAD_BYTES;
     while (this.#bytes > this.#maxBytes && this.#queue.length - this.#head > 1) this.#dropOldest();
+  }
+
+  /** Begins the next period, and evicts the records that are too old then. */
+  age(): void {
+    const oldest = ++this.#period - PERIODS_KEPT;
+    while ((this.#queue[this.#head]?.period ?? oldest) < oldest) this.#dropOldest();
   }
 
   /** Evicts the group's record at `through`, and the earlier ones down to the first gap. */

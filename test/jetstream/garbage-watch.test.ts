@@ -1,0 +1,42 @@
+/** Tests when a node asks for a garbage collection. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { GarbageWatch } from '../../src/server/jetstream/upkeep/garbage-watch.ts';
+import { FakeRuntime } from '../stream/stream-fixture.ts';
+
+const MIB = 2 ** 20;
+
+/** Returns a function that lets time pass under a load, and resolves with the number of collections so far. */
+function watchedNode(liveMib: number): (seconds: number, cores: number, garbageMib?: number) => Promise<number> {
+  const runtime = new FakeRuntime();
+  let [usedMs, heldMib, collections] = [0, liveMib, 0];
+  const collect = (): Promise<number> => {
+    heldMib = liveMib;
+    return Promise.resolve(collections++);
+  };
+  new GarbageWatch({ runtime, usedMs: () => usedMs, heldBytes: () => heldMib * MIB, collect }).start();
+  return async (seconds, cores, garbageMib = 0) => {
+    for (let second = 0; second < seconds; second++) {
+      usedMs += cores * 1000;
+      heldMib += garbageMib;
+      runtime.advance(1000);
+      await nextTurn();
+    }
+    return collections;
+  };
+}
+
+test('a node collects its garbage once after each period of work', async () => {
+  const after = watchedNode(20);
+  assert.deepEqual(
+    [await after(300, 0.01), await after(20, 0.8), await after(300, 0.01), await after(5, 0.5), await after(10, 0)],
+    [0, 0, 1, 1, 2],
+  );
+});
+
+test('a node that works collects when garbage has piled up: the less often the more it holds, and never in a row', async () => {
+  assert.equal(await watchedNode(20)(60, 0.5, 0.5), 3);
+  assert.equal(await watchedNode(400)(600, 0.5, 0.5), 2);
+  assert.equal(await watchedNode(20)(60, 1, 100), 12);
+});
