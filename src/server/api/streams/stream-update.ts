@@ -39,6 +39,7 @@ export const STREAM_UPDATE: Endpoint = {
   subject: 'STREAM.UPDATE.*',
   responseType: 'stream_update_response',
   place: 'metaLeader',
+  idempotent: true,
 
   async handle(call) {
     const read = readStreamRequest(call);
