@@ -9,8 +9,10 @@ export type RunPrograms = (programs: readonly Program[]) => Promise<readonly Out
 /** Describes a difference without positions and names: findings with the same symptom probably have the same cause. */
 export function symptomOf({ program, finding }: Outcome): string | undefined {
   if (finding === undefined) return undefined;
-  const kind = program.steps.find(({ position }) => position === finding.position)?.step.kind ?? 'the end';
-  return `${finding.of} at ${kind}: ${finding.mismatches[0]?.path.replace(/\d+/g, '#')}`;
+  const step = program.steps.find(({ position }) => position === finding.position)?.step;
+  // Each form of a request has code of its own, so one fault must not hide that of another form.
+  const form = step !== undefined && 'request' in step ? ` {${Object.keys(step.request).join(', ')}}` : '';
+  return `${finding.of} at ${step?.kind ?? 'the end'}${form}: ${finding.mismatches[0]?.path.replace(/\d+/g, '#')}`;
 }
 
 /** Returns the outcome of the shortest selection of steps that was found to have the same symptom. */
