@@ -214,6 +214,20 @@ test('deleting a stream ends waiting pull requests with "409 Consumer Deleted"',
   assert.equal(group.outlet.openTargets, 0);
 });
 
+test('deleting a stream with many consumers spreads their advisories over several turns', async () => {
+  const group = new FakeGroup();
+  const names = Array.from({ length: 300 }, (_, number) => `c${number}`);
+  for (const name of names) await group.create(consumerConfig({ name, durableName: name }));
+  await group.run(1);
+  group.consumers.streamDeleted();
+  const atOnce = advisories(group.outlet.take());
+  assert.ok(atOnce.length < names.length);
+  assert.deepEqual(
+    [...atOnce, ...advisories(await group.run(1))].map((advisory) => advisory['consumer']),
+    names,
+  );
+});
+
 test('a paused consumer delivers nothing until the pause ends or it is resumed', async () => {
   const group = await groupWith({}, 3);
   const inMs = (ms: number): TimestampUs => (group.leader.runtime.wallUs() + ms * 1000) as TimestampUs;

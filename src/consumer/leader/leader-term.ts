@@ -7,6 +7,7 @@ import type { Seq } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
+import { runInSlices, type Sliced } from '../../base/slices.ts';
 import type { Term } from '../../raft/index.ts';
 import { emptyStoredMessage, LEVEL_3, type ConsumerHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
@@ -29,6 +30,7 @@ const EMPTY = Buffer.alloc(0);
 const HANDOVER_PATIENCE_MS = 2_000;
 /** Longest wait of an API call for earlier pull requests and acks. Without a quorum or disk space they stay open. */
 const SETTLE_PATIENCE_MS = 1_000;
+const ADVISORIES_PER_SLICE = 256;
 
 /** Services that a leader's term uses and that outlive it. */
 export interface TermServices {
@@ -141,11 +143,16 @@ export class LeaderTerm {
 
   /** The stream is about to be deleted. */
   streamDeleted(): void {
-    const consumers = [...this.#consumers];
+    const consumers = [...this.#consumers.values()];
     this.#consumers.clear();
-    for (const [, consumer] of consumers) {
-      consumer.deleted();
-      this.#services.advisories.publish(consumer.name, { kind: 'deleted' });
+    for (const consumer of consumers) consumer.deleted();
+    void runInSlices(this.#adviseDeleted(consumers), this.#services.runtime);
+  }
+
+  *#adviseDeleted(consumers: readonly Consumer[]): Sliced<void> {
+    for (const [at, { name }] of consumers.entries()) {
+      if (at > 0 && at % ADVISORIES_PER_SLICE === 0) yield;
+      this.#services.advisories.publish(name, { kind: 'deleted' });
     }
   }
 
