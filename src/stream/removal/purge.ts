@@ -21,8 +21,8 @@ const MANY_SUBJECTS = 250_000;
 const SUBJECT_COST = 4;
 /** Most notifications of consumers that one step causes. */
 const NOTIFICATIONS_PER_STEP = 32_768;
-/** Finding the consumers of a message takes about as long as this many notifications. */
-const LOOKUP_COST = 8;
+/** Finding the consumers of a message takes about as long as notifying all of them, within these limits. */
+const LOOKUP_COST = { least: 8, most: 64 };
 
 export type Purge = Extract<StreamOperation, { readonly op: 'purge' }>;
 
@@ -137,10 +137,11 @@ function shortened(
   const { store, consumers, messagesPerStep } = context;
   if (consumers.consumerCount() * messagesPerStep <= NOTIFICATIONS_PER_STEP) return step.below;
   let left = NOTIFICATIONS_PER_STEP;
-  const limit = NOTIFICATIONS_PER_STEP / LOOKUP_COST + 1;
+  const lookupCost = Math.min(Math.max(consumers.consumerCount(), LOOKUP_COST.least), LOOKUP_COST.most);
+  const limit = Math.ceil(NOTIFICATIONS_PER_STEP / lookupCost) + 1;
   for (const seq of collectMatching(store, requestedFilter([step.filter]), { ...step, limit })) {
     if (left <= 0) return seq;
-    left -= LOOKUP_COST + (consumers.concernedBy?.(store.subjects.bytesOf(store.subjectOf(seq))) ?? 0);
+    left -= lookupCost + (consumers.concernedBy?.(store.subjects.bytesOf(store.subjectOf(seq))) ?? 0);
   }
   return step.below;
 }
