@@ -87,6 +87,16 @@ test('any method is answered, HEAD without the body', () =>
     assert.equal((await get('/varz', 'POST')).status, 200);
   }));
 
+test('a long document arrives whole, wherever its characters of several bytes are', async () => {
+  for (const start of ['', 'é']) {
+    const serverName = start + '🌊'.repeat(300_000);
+    const usual = sources();
+    await withMonitoring({ ...usual, identity: { ...usual.identity, serverName } }, async (get) => {
+      assert.ok((await get('/varz')).text.includes(`"server_name": "${serverName}"`));
+    });
+  }
+});
+
 test('an invalid parameter is answered with status 400 and an explanation', () =>
   withMonitoring(sources(), async (get) => {
     const cases = [

@@ -58,7 +58,7 @@ export async function documentText(
     recent = [];
     await slice.next();
   }
-  return written.join('') + recent.join('');
+  return [...written, recent.join('')].join('');
 }
 
 /** `step`: the indentation of one level. `newLine`: what starts a line at the level of `value`. */

@@ -7,11 +7,13 @@ import { openFileShares } from '../../base/platform/open-files.ts';
 import type { TlsHandshakes } from '../tls/index.ts';
 import type { ConsoleEntry } from './console-entry.ts';
 import { NOT_FOUND, type EndpointAnswer, type MonitoringEndpoints } from './endpoints.ts';
+import { Slice } from './slice.ts';
 
 /** How long idle connections stay open. Probes and exporters send a request every few seconds. */
 const KEEP_ALIVE_MS = 30_000;
 /** Limit for the body of a request. Only the console reads bodies. */
 const MAX_BODY_BYTES = 64 * 1024;
+const CHARS_PER_PART = 256 * 1024;
 /** Other paths wait for the end of the start, because launchers take an answer to them as the sign to connect. */
 const ANSWERED_DURING_START = new Set(['/healthz', '/metrics']);
 
@@ -86,7 +88,7 @@ export class MonitoringServer {
       }
       const local = this.#withoutBase(path);
       const answer = local === undefined ? undefined : await this.#answer(local, search, request);
-      send(response, answer ?? NOT_FOUND, request.method === 'HEAD');
+      await send(response, answer ?? NOT_FOUND, request.method === 'HEAD');
     } catch (error) {
       this.#logger.error({ path, error }, 'monitoring request failed');
       response.writeHead(500).end();
@@ -166,15 +168,31 @@ async function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
   return Buffer.concat(chunks);
 }
 
-function send(
+async function send(
   response: ServerResponse,
   { status, contentType, body, headers }: EndpointAnswer,
   headOnly: boolean,
-): void {
+): Promise<void> {
+  const parts = await encodeInSlices(body);
   response.writeHead(status, {
     'Content-Type': contentType,
-    'Content-Length': Buffer.byteLength(body),
+    'Content-Length': parts.reduce((sum, { length }) => sum + length, 0),
     ...(headers ?? (contentType === 'application/json' ? { 'Access-Control-Allow-Origin': '*' } : {})),
   });
-  response.end(headOnly ? undefined : body);
+  if (!headOnly) for (const part of parts) response.write(part);
+  response.end();
+}
+
+/** A document with thousands of consumers has tens of megabytes. */
+async function encodeInSlices(text: string): Promise<Buffer[]> {
+  const parts: Buffer[] = [];
+  const slice = new Slice();
+  for (let start = 0, end = 0; start < text.length; start = end) {
+    if (slice.isOver()) await slice.next();
+    end = start + CHARS_PER_PART;
+    // The halves of a surrogate pair must stay together.
+    if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end++;
+    parts.push(Buffer.from(text.slice(start, end)));
+  }
+  return parts;
 }

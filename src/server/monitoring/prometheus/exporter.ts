@@ -1,5 +1,6 @@
 /** Owns a scrape: collects all values once and writes them as text. Between scrapes nothing is updated. */
 import type { ServerMetrics } from '../metrics.ts';
+import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { CONTENT_TYPE, Exposition } from './exposition.ts';
 import { FAMILIES } from './families.ts';
@@ -29,13 +30,18 @@ export class PrometheusExporter {
 
   async #write(): Promise<string> {
     const [sources, metrics] = [this.#sources, this.#metrics];
+    // Before the first scrape, the modules for it were loaded in this turn.
+    const slice = new Slice();
+    await slice.next();
     const survey = await this.#surveyor.survey(sources.loads, performance.now());
     const scrape = { sources, metrics, traffic: sources.traffic(), survey };
     const exposition = new Exposition();
     for (const family of FAMILIES) {
+      if (slice.isOver()) await slice.next();
       exposition.begin(family);
       family.write(scrape, exposition);
     }
+    await slice.next();
     return exposition.text() + (await this.#process.text());
   }
 }
