@@ -3,6 +3,6 @@
  * server's archives.
  */
 export { ArchiveError } from './archive-error.ts';
-export { ArchiveReader, type ArchiveListener, type ArchivedMessage } from './archive-reader.ts';
+export { ArchiveReader, type ArchivedMessage } from './archive-reader.ts';
 export { ArchiveWriter } from './archive-writer.ts';
 export { S2Decoder, S2Encoder } from './s2-frames.ts';

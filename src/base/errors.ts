@@ -88,3 +88,8 @@ export class InvariantError extends Error {
 export function invariant(condition: boolean, message: string): asserts condition {
   if (!condition) throw new InvariantError(message);
 }
+
+/** For `catch`, where the next leader takes over the work. Any other error is thrown again. */
+export function ignoreLostLeadership(error: unknown): void {
+  if (!(error instanceof UnavailableError)) throw error;
+}

@@ -1,10 +1,6 @@
 /** Owns the addresses of nodes: route URLs in the configuration, and `host:port` as nodes send them to each other. */
+import { type Address, formatAddress } from '../base/address.ts';
 import { isAllInterfaces } from '../base/platform/listen-host.ts';
-
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
 
 const DEFAULT_ROUTE_PORT = 6222;
 const SCHEME = /^[a-z][a-z-]*:\/\//i;
@@ -29,10 +25,6 @@ export function parseAddress(text: string): Address | undefined {
   const host = text.slice(0, colon);
   const bare = host.startsWith('[') && host.endsWith(']') ? host.slice(1, -1) : host;
   return /[\s/@[\]]/.test(bare) ? undefined : { host: bare, port };
-}
-
-export function formatAddress({ host, port }: Address): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /**

@@ -1,11 +1,12 @@
 /** Owns a node of a cluster: it connects links, known nodes, the meta group, leaders, interest and requests. */
 import { lookup } from 'node:dns/promises';
+import { formatAddress, type Address } from '../base/address.ts';
 import type { NodeId } from '../base/brand.ts';
 import { UnavailableError, StorageError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { META_GROUP } from '../raft/index.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
-import { formatAddress, parseAddress, parseRoute, tellableHost, type Address } from './addresses.ts';
+import { parseAddress, parseRoute, tellableHost } from './addresses.ts';
 import { GROWN, INVITATION } from './cluster-identity.ts';
 import { FirstContact } from './first-contact.ts';
 import { randomBase62 } from './catalogue/group-name.ts';

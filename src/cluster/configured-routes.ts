@@ -3,8 +3,8 @@
  * each. Estimates the number of nodes behind them, although one node may have several addresses.
  */
 import { isIPv6 } from 'node:net';
+import { formatAddress, type Address } from '../base/address.ts';
 import type { NodeId } from '../base/brand.ts';
-import { formatAddress, type Address } from './addresses.ts';
 
 /** Resolves a name to all of its IP addresses, because it may stand for many nodes. */
 export type Resolve = (host: string) => Promise<readonly string[]>;

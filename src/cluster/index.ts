@@ -18,12 +18,11 @@ import type { ClusterNode } from './types.ts';
 
 export * from './types.ts';
 export { holdersOf } from './catalogue/catalogue-state.ts';
-export { HeldGroups, type HeldGroupsOptions } from './held-groups.ts';
-export { hasTag, type PlacementRules } from './catalogue/placement.ts';
+export { HeldGroups } from './held-groups.ts';
+export { hasTag } from './catalogue/placement.ts';
 export { fileState, volatileState, type DurableState } from './node-state.ts';
 export type { GrpcLinks } from './transport/grpc-links.ts';
-export type { Description, LinkListener, LinkName, Links } from './links.ts';
-export type { ClusterNodeOptions, LinkOptions, PeerOptions, PeerTlsOptions } from './options.ts';
+export type { PeerOptions, PeerTlsOptions } from './options.ts';
 
 /** Creates gRPC links. They start to listen when the cluster starts. */
 export async function createLinks(options: LinkOptions): Promise<GrpcLinks> {

@@ -2,10 +2,10 @@
  * Owns the known nodes and their addresses. It finds them through the configured routes (one working route is enough,
  * because nodes exchange what they know), keeps a link to each, and estimates how many nodes the configuration expects.
  */
+import type { Address } from '../base/address.ts';
 import type { NodeId } from '../base/brand.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
-import type { Address } from './addresses.ts';
 import { ClusterIdentity, formerClusterId, INVITATION } from './cluster-identity.ts';
 import { ConfiguredRoutes, type Resolve } from './configured-routes.ts';
 import { FRAME, type Description, type Links } from './links.ts';

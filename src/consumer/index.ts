@@ -4,7 +4,7 @@
  */
 export type * from './types.ts';
 export * from './config/index.ts';
-export { createConsumers, type ConsumerSetOptions } from './consumer-set.ts';
+export { createConsumers } from './consumer-set.ts';
 export { DeadLetterIntake } from './dead/dead-letter-intake.ts';
 export { ackKind } from './acks/ack-payload.ts';
 export { replySubjects } from './acks/reply-subjects.ts';

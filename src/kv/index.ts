@@ -3,4 +3,4 @@ export { directGet, NOT_FOUND } from './direct-get.ts';
 export type { DirectGetRequest } from './direct-get.ts';
 export { ReplyWriter, statusReply } from './direct-reply.ts';
 export { lookUpMessage } from './message-lookup.ts';
-export type { Lookup, MessageSelector } from './message-lookup.ts';
+export type { MessageSelector } from './message-lookup.ts';

@@ -29,7 +29,7 @@ export interface RedriveClient {
 }
 
 /** The members of `STREAM.INFO` that a redrive reads. */
-export interface StreamFacts {
+export interface RedriveStreamInfo {
   readonly config: {
     readonly name: string;
     readonly subjects?: readonly string[];
@@ -56,14 +56,14 @@ export class RedriveError extends Error {
 
 export class Redriver {
   readonly #client: RedriveClient;
-  readonly #source: StreamFacts;
+  readonly #source: RedriveStreamInfo;
   readonly #subject: string | undefined;
   /** Message ids of the redriven messages in the source from `#searchedFrom` on, at the start of this run. */
   readonly #sentEarlier = new Set<string>();
   #searchedFrom: number;
 
   /** `source`: the stream in which the messages died. `subject` replaces the original subjects. */
-  constructor(client: RedriveClient, source: StreamFacts, subject?: string) {
+  constructor(client: RedriveClient, source: RedriveStreamInfo, subject?: string) {
     this.#client = client;
     this.#source = source;
     this.#subject = subject;
@@ -81,7 +81,7 @@ export class Redriver {
   }
 
   /** Sends dead letters of the stream `holder` back in their order, and deletes them there. @throws {RedriveError} */
-  async sendBack(holder: StreamFacts, letters: readonly StoredDeadLetter[]): Promise<void> {
+  async sendBack(holder: RedriveStreamInfo, letters: readonly StoredDeadLetter[]): Promise<void> {
     const [oldest] = letters;
     if (oldest === undefined) return;
     this.#check(holder, letters);
@@ -99,7 +99,7 @@ export class Redriver {
     });
   }
 
-  #check({ config: holder }: StreamFacts, letters: readonly StoredDeadLetter[]): void {
+  #check({ config: holder }: RedriveStreamInfo, letters: readonly StoredDeadLetter[]): void {
     const { name, subjects = [], duplicate_window: window = 0, no_ack: noAck } = this.#source.config;
     if (holder.deny_delete === true) {
       throw new RedriveError('unsafe', `${holder.name} denies deletes, so each run would send all again`);

@@ -7,7 +7,7 @@
  * of the old messages.
  */
 import type { Seq } from '../base/brand.ts';
-import { NoRoomError, UnavailableError } from '../base/errors.ts';
+import { NoRoomError, UnavailableError, ignoreLostLeadership } from '../base/errors.ts';
 import type { Runtime } from '../base/runtime.ts';
 import {
   emptyPlacedBatch,
@@ -157,8 +157,4 @@ export class MirrorFeed implements UpstreamSink {
       return this.#stream.status.role === 'leader' ? 'retry' : 'over';
     }
   }
-}
-
-function ignoreLostLeadership(error: unknown): void {
-  if (!(error instanceof UnavailableError)) throw error;
 }

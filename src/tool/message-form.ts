@@ -2,7 +2,7 @@
 import type { Context } from './context.ts';
 import { ExternalCommand } from './external-command.ts';
 import { UsageError } from './failure.ts';
-import { harmlessLine, printMessage, type MessageForm, type ShownMessage } from './output/index.ts';
+import { harmlessLine, printMessage, type MessageForm, type PrintedMessage } from './output/index.ts';
 import { flag, text, type Input } from './parameters/index.ts';
 
 export const MESSAGE_FORM = {
@@ -19,7 +19,7 @@ export const MESSAGE_FORM = {
 type FormInput = Input<typeof MESSAGE_FORM>;
 
 /** Prints one message. `number` counts the messages of this command from 1. */
-export type PrintMessage = (message: ShownMessage, number?: number) => Promise<void>;
+export type PrintMessage = (message: PrintedMessage, number?: number) => Promise<void>;
 
 /**
  * `most`: the largest possible number of messages; undefined: any number.
@@ -50,7 +50,7 @@ function translation(
   line: string,
   form: MessageForm,
   context: Context,
-): (message: ShownMessage) => Promise<ShownMessage> {
+): (message: PrintedMessage) => Promise<PrintedMessage> {
   const program = new ExternalCommand(line, 'Subject|Stream');
   return async (message) => {
     if (form === 'headers' || form === 'subject') return message;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completeAddress, formatAddress, parseAddress, parseRoute } from '../../src/cluster/addresses.ts';
+import { formatAddress } from '../../src/base/address.ts';
+import { completeAddress, parseAddress, parseRoute } from '../../src/cluster/addresses.ts';
 
 test('a route may have a scheme, user, port and path, or leave them out', () => {
   const cases: readonly [string, string][] = [

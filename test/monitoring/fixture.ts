@@ -52,6 +52,7 @@ export function stream(name: string, more: Partial<StreamFacts> = {}): StreamFac
     name,
     groupName: `S-R3F-${name}`,
     storage: 'file',
+    activeUs: 0,
     replicated: true,
     leads: true,
     messages: 5,

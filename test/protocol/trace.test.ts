@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { redactedConnect } from '../../src/server/client/trace/traced-operations.ts';
 import type { ProtocolLog } from '../../src/server/logging/protocol-log.ts';
-import { redactedConnect } from '../../src/server/client/trace/redacted-connect.ts';
 import { printable, quotedBytes } from '../../src/server/logging/printable.ts';
 import { startServer, TestClient, type TestServer } from './harness.ts';
 

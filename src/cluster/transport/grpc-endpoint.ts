@@ -7,10 +7,11 @@
  * empty requests.
  */
 import * as grpc from '@grpc/grpc-js';
+import { formatAddress } from '../../base/address.ts';
 import { invariant } from '../../base/errors.ts';
 import { isAllInterfaces } from '../../base/platform/listen-host.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { formatAddress, parseAddress } from '../addresses.ts';
+import { parseAddress } from '../addresses.ts';
 import type { Description } from '../links.ts';
 import type { PeerTlsOptions } from '../options.ts';
 import { PeerCredentials } from './peer-credentials.ts';

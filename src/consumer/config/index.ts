@@ -1,12 +1,6 @@
 /** Public interface of config/: the rules of a consumer's configuration. */
 export type { ConsumerConfigRequest, ConsumerContext } from './request.ts';
-export {
-  allowedReplicas,
-  consumerReplicas,
-  normaliseConsumerConfig,
-  withPause,
-  type ConsumerConfigResult,
-} from './normalise.ts';
+export { allowedReplicas, consumerReplicas, normaliseConsumerConfig, withPause } from './normalise.ts';
 export { jobSettingsOf, withJobSettings } from './job-settings.ts';
 export { isPriorityGroup } from './priority-checks.ts';
 export { checkSharing, isSourcing } from './sharing-checks.ts';

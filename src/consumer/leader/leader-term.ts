@@ -4,7 +4,7 @@
  * earlier term can be left over.
  */
 import type { Seq } from '../../base/brand.ts';
-import { UnavailableError } from '../../base/errors.ts';
+import { ignoreLostLeadership } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import { runInSlices, type Sliced } from '../../base/slices.ts';
@@ -383,8 +383,4 @@ export class LeaderTerm {
     this.#leaving = false;
     this.#turns.resume();
   }
-}
-
-function ignoreLostLeadership(error: unknown): void {
-  if (!(error instanceof UnavailableError)) throw error;
 }

@@ -23,14 +23,11 @@ export interface RecoveredGroup {
   readonly isDescribed: boolean;
   /** True if the state machine must be restored from the checkpoint. */
   readonly hasCheckpoint: boolean;
-  /** Size of the records after the checkpoint. */
-  readonly logBytes: number;
 }
 
 interface LogFinding {
   readonly log: StoredEntry[];
   readonly memberships: { readonly index: LogIndex; readonly membership: Membership }[];
-  readonly bytes: number;
   readonly top: LogIndex;
   /** Why the log is invalid from some entry on; undefined if it is valid to its end. */
   readonly defect: string | undefined;
@@ -89,7 +86,6 @@ export async function recoverGroup(
     repairing,
     isDescribed: info !== undefined,
     hasCheckpoint: typeof root === 'object',
-    logBytes: found.bytes,
   };
 }
 
@@ -123,7 +119,6 @@ async function followLog(storage: GroupStorage, snapshot: SnapshotPoint): Promis
   const log: StoredEntry[] = [];
   const memberships: LogFinding['memberships'] = [];
   let { index, term, checksum } = snapshot;
-  let bytes = 0;
   let top = index;
   let defect: string | undefined;
   for await (const [at, record] of storage.recordsFrom((index + 1) as LogIndex)) {
@@ -140,13 +135,12 @@ async function followLog(storage: GroupStorage, snapshot: SnapshotPoint): Promis
       index = at;
       term = entry.term;
       checksum = chainChecksum(record);
-      bytes += record.length;
       log.push({ index, term, checksum });
       const membership = entry.kind === 'membership' ? decodeMembership(entry.body) : undefined;
       if (membership !== undefined) memberships.push({ index, membership });
     }
   }
-  return { log, memberships, bytes, top, defect };
+  return { log, memberships, top, defect };
 }
 
 /** State of a group without stored data. A memory group may have lasting pages, after which its log continues. */

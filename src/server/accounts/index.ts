@@ -1,3 +1,3 @@
 /** Public interface of accounts/: the list of accounts. */
-export { AccountRegistry, type AccountWatcher } from './account-registry.ts';
+export { AccountRegistry } from './account-registry.ts';
 export { SharedSubjects } from './shared-subjects.ts';

@@ -1,5 +1,6 @@
 /** Owns determining the addresses at which clients reach this server, for clients and for other nodes. */
 import { networkInterfaces } from 'node:os';
+import { formatAddress } from '../../base/address.ts';
 import { isAllInterfaces } from '../../base/platform/listen-host.ts';
 
 /** `host:port` of the configured host. If the server listens on all interfaces, one address per external interface. */
@@ -11,8 +12,8 @@ export function clientUrls(listen: {
   if (listen.advertise !== undefined) {
     return [/:\d+$/.test(listen.advertise) ? listen.advertise : `${listen.advertise}:${listen.port}`];
   }
-  if (!isAllInterfaces(listen.host)) return [join(listen.host, listen.port)];
-  return outsideAddresses().map((host) => join(host, listen.port));
+  if (!isAllInterfaces(listen.host)) return [formatAddress(listen)];
+  return outsideAddresses().map((host) => formatAddress({ host, port: listen.port }));
 }
 
 /**
@@ -36,8 +37,4 @@ function outsideAddresses(): readonly string[] {
     // No file descriptor is free to read the interfaces, so the last result stays in use.
   }
   return known;
-}
-
-function join(host: string, port: number): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

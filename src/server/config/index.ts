@@ -1,6 +1,6 @@
 /** Public interface of config/: the options of a server. */
 export { emptyOverrides, type FlagOverrides } from './draft.ts';
-export { loadOptions, type LoadedOptions, type LoadInputs } from './load.ts';
+export { loadOptions, type LoadedOptions } from './load.ts';
 export { mappingProblem, mappingsIn } from './mappings.ts';
 export { CONNECTION_TYPES, GLOBAL_ACCOUNT } from './options.ts';
 export type {
@@ -15,7 +15,6 @@ export type {
   PermissionOptions,
   ResponseOptions,
   SecurityOptions,
-  ServiceResponse,
   SubjectMappingOptions,
   SubjectRules,
   UserOptions,
@@ -24,25 +23,16 @@ export type { WebSocketOptions } from './websocket.ts';
 export type {
   LeafCompression,
   LeafListenerOptions,
-  LeafLoginOptions,
   LeafNodeOptions,
   LeafProxy,
   LeafRemoteOptions,
   LeafUrl,
 } from './leafnodes.ts';
-export type {
-  ConsoleOptions,
-  ClusterCredentials,
-  ClusterOptions,
-  JetStreamOptions,
-  LogOptions,
-  MonitoringOptions,
-  ServerOptions,
-} from './server-options.ts';
+export type { ConsoleOptions, ClusterOptions, JetStreamOptions, LogOptions, ServerOptions } from './server-options.ts';
 export { responseOptions, withResponses } from './permissions.ts';
 export { ConfigError, Problems } from './problems.ts';
 export { parseAddress, invalidRoute, parseRoute } from './readers.ts';
-export { planReload, type OptionChange, type ReloadPlan } from './reload.ts';
+export { planReload } from './reload.ts';
 export { assembleSharing } from './import-rules.ts';
 export type { ExportDraft, ImportDraft } from './sharing.ts';
 export { storageBudget, type StorageBudget } from './storage-budget.ts';

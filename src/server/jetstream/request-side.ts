@@ -2,7 +2,7 @@
  * Owns the side of JetStream that takes the requests of clients, for streams on all nodes: publishes, acks and calls.
  */
 import type { Timer } from '../../base/runtime.ts';
-import { Api, type ApiMemory } from '../api/index.ts';
+import type { Api, ApiMemory } from '../api/index.ts';
 import type { SharedParts } from './service-parts.ts';
 import type { StreamHolder } from './stream-holder.ts';
 import { ApiGateway } from './requests/api-gateway.ts';
@@ -32,7 +32,7 @@ export class RequestSide {
 
   constructor(parts: SharedParts, holder: StreamHolder) {
     this.#parts = parts;
-    const { cluster, streams, accounts, logger } = parts;
+    const { cluster, streams, accounts } = parts;
     const seen = new SeenIndexes();
     const captures = new StreamCaptures({
       ...parts,
@@ -45,8 +45,7 @@ export class RequestSide {
       lend: (bytes, task) => holder.memory.lend(bytes, task),
     };
     const backend = new NodeBackend({ ...parts, memory, seen, usage: holder.usage, balancer: holder.balancer });
-    const api = new Api(backend, logger);
-    backend.serve(api);
+    const { api } = backend;
     const remoteGets = new RemoteGets({ ...parts, replicas: backend.replicas });
     this.#gateway = new ApiGateway({ ...parts, api, backend, consumers, captures, seen, remoteGets });
     this.api = api;

@@ -17,14 +17,17 @@ export interface StreamSummary extends StreamCounts {
   readonly leads: boolean;
   /** The limit of bytes, which the stream reserves on this node. 0: no limit. */
   readonly maxBytes: number;
+  /** Time of the latest message, or of the stream's creation. */
+  readonly activeUs: number;
 }
 
 export function summaryOf({ assignment, instance }: LocalStream): StreamSummary {
   const { account, name, storage } = assignment;
-  const { messages, bytes, firstSeq, lastSeq, consumerCount } = instance.state();
+  const { messages, bytes, firstSeq, lastSeq, lastTimestampUs, consumerCount } = instance.state();
   const leads = instance.status.role === 'leader';
   const maxBytes = Math.max(0, instance.config.maxBytes);
-  return { account, name, storage, leads, messages, bytes, firstSeq, lastSeq, consumerCount, maxBytes };
+  const activeUs = Math.max(lastTimestampUs, assignment.createdUs);
+  return { account, name, storage, leads, messages, bytes, firstSeq, lastSeq, consumerCount, maxBytes, activeUs };
 }
 
 /** Adds up a figure of the streams, for each kind of storage. */

@@ -4,6 +4,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
+import { formatAddress } from '../../base/address.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { LeafProxy, LeafUrl } from '../config/index.ts';
 
@@ -18,7 +19,7 @@ export async function openTunnel(
   url: LeafUrl,
   { runtime, proxy: { credentials, timeoutMs } }: { readonly runtime: Runtime; readonly proxy: LeafProxy },
 ): Promise<void> {
-  const request = [`CONNECT ${authorityOf(url)} HTTP/1.1`, `Host: ${authorityOf(url)}`];
+  const request = [`CONNECT ${formatAddress(url)} HTTP/1.1`, `Host: ${formatAddress(url)}`];
   if (credentials) request.push(`Proxy-Authorization: Basic ${Buffer.from(credentials).toString('base64')}`);
   socket.write(request.join('\r\n') + END_OF_HEADERS);
   const { head } = await readAnswer(socket, runtime, timeoutMs);
@@ -35,7 +36,7 @@ export async function upgradeToWebSocket(
   const key = randomBytes(16).toString('base64');
   const request = [
     `GET ${url.path}${PATH} HTTP/1.1`,
-    `Host: ${authorityOf(url)}`,
+    `Host: ${formatAddress(url)}`,
     'Upgrade: websocket',
     'Connection: Upgrade',
     `Sec-WebSocket-Key: ${key}`,
@@ -53,10 +54,6 @@ export async function upgradeToWebSocket(
   const { WebSocketStream } = await import('../client/websocket/index.ts');
   const terms = { runtime, compression: false, unmasked: true, isClient: true, maxCompressedBytes: () => 0 };
   return new WebSocketStream(socket, rest, terms);
-}
-
-function authorityOf({ host, port }: LeafUrl): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 function readAnswer(

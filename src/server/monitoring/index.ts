@@ -3,7 +3,7 @@ import type { MonitoringServer } from './http.ts';
 
 export { ConsoleEntry } from './console-entry.ts';
 export { createLedStreams } from './node-led-streams.ts';
-export { MonitoringEndpoints, type EndpointAnswer } from './endpoints.ts';
+export { MonitoringEndpoints } from './endpoints.ts';
 export type { ConnectionFacts, SubscriptionFacts } from './connection-facts.ts';
 export { accountTitle } from './documents/account-titles.ts';
 export { accountStatistics } from './documents/accounts.ts';
@@ -17,23 +17,16 @@ export async function loadMonitoringServer(): Promise<typeof MonitoringServer> {
   return (await import('./http.ts')).MonitoringServer;
 }
 export type {
-  AccountFacts,
   AssetReadiness,
   JetStreamFacts,
   LeafFacts,
-  Listeners,
   MetaFacts,
   MonitoringSources,
   RaftGroupFacts,
-  RaftPeerFacts,
   Readiness,
   ReplicaFacts,
   RouteFacts,
-  MonitoredServer,
   StreamFacts,
-  SubscriptionTotals,
-  TrafficTotals,
-  WireObject,
 } from './sources.ts';
 export { CpuMeter, jetStreamFields } from './documents/varz.ts';
 export { documentText, TOO_LONG } from './document-text.ts';

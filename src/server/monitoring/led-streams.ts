@@ -1,5 +1,6 @@
 /** Owns the interface through which the console and its history read single streams that this node leads. */
 import type { ConsumerInspection, ConsumerProgress } from '../../consumer/index.ts';
+import type { StreamSummary } from '../jetstream/stream-summary.ts';
 import type { WireObject } from './sources.ts';
 
 export interface LedStreams {
@@ -9,13 +10,7 @@ export interface LedStreams {
   find(account: string, name: string): LedStream | undefined;
 }
 
-export interface LedStream {
-  readonly account: string;
-  readonly name: string;
-  readonly lastSeq: number;
-  readonly messages: number;
-  /** Time of the latest message, or of the stream's creation. */
-  readonly activeUs: number;
+export interface LedStream extends Pick<StreamSummary, 'account' | 'name' | 'lastSeq' | 'messages' | 'activeUs'> {
   /** Returns the stream as in `STREAM.INFO`. */
   info(): WireObject;
   /** Returns the progress of all consumers, or of the one named. */

@@ -1,5 +1,6 @@
 /** Owns reading the streams that this node leads from its JetStream service. */
 import type { LocalStream } from '../jetstream/local-streams.ts';
+import { summaryOf } from '../jetstream/stream-summary.ts';
 import { consumerDocument, streamDocument } from './info-documents.ts';
 import type { LedStream, LedStreams } from './led-streams.ts';
 import type { RunningJetStream } from './node-parts.ts';
@@ -20,15 +21,15 @@ export function createLedStreams(jetStream: () => RunningJetStream | undefined):
 }
 
 function ledStream(running: RunningJetStream, local: LocalStream): LedStream | undefined {
-  const { assignment, instance, consumers } = local;
+  const { instance, consumers } = local;
   if (instance.status.role !== 'leader') return undefined;
-  const { lastSeq, messages, lastTimestampUs } = instance.state();
+  const { account, name, lastSeq, messages, activeUs } = summaryOf(local);
   return {
-    account: assignment.account,
-    name: assignment.name,
+    account,
+    name,
     lastSeq,
     messages,
-    activeUs: Math.max(lastTimestampUs, assignment.createdUs),
+    activeUs,
     info: () => streamDocument(running, local),
     progress: (consumer) => consumers.progress(consumer),
     inspect: (consumer, limit) => {

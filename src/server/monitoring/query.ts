@@ -61,7 +61,7 @@ export class Query {
   }
 
   /** @throws {BadParameter} */
-  page(): Page {
+  page(): PageRange {
     const limit = this.count('limit', 0);
     return { offset: this.count('offset', 0), limit: limit === 0 ? DEFAULT_LIMIT : limit };
   }
@@ -69,11 +69,11 @@ export class Query {
 
 const DEFAULT_LIMIT = 1024;
 
-export interface Page {
+export interface PageRange {
   readonly offset: number;
   readonly limit: number;
 }
 
-export function cut<T>(items: readonly T[], page: Page): readonly T[] {
+export function cut<T>(items: readonly T[], page: PageRange): readonly T[] {
   return items.slice(page.offset, page.offset + page.limit);
 }

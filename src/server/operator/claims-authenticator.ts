@@ -1,6 +1,7 @@
 /**
  * Owns logins with claims: the user's claims are signed by a key of its account, whose claims the operator has signed.
  */
+import { objectIn, textIn, textsIn } from '../../base/json-fields.ts';
 import { decodeClaims } from '../../base/nats-jwt.ts';
 import { decodeSignature, isSignedBy } from '../../base/nkey.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -13,7 +14,7 @@ import type {
 import { createNonce } from '../client/login/nonce.ts';
 import { type CloseReason, ERR } from '../protocol/index.ts';
 import type { OperatorOptions } from '../config/index.ts';
-import type { CalloutInquiry } from '../callout/index.ts';
+import type { CalloutInquiry, CalloutTerms } from '../callout/index.ts';
 import {
   type AccountClaims,
   accountOfUser,
@@ -22,8 +23,13 @@ import {
   type LoginRules,
   type UserLogin,
 } from '../claims/index.ts';
-import { type Delegation, delegationOf } from './delegated-login.ts';
 import type { TrustedAccounts } from './trusted-accounts.ts';
+
+interface Delegation {
+  readonly terms: CalloutTerms;
+  /** Whether the service may place clients in this account. */
+  allows(account: string): boolean;
+}
 
 const REFUSED: AuthenticationOutcome = {
   kind: 'refused',
@@ -218,4 +224,20 @@ function disconnectionFor(
     case 'terms':
       return { kind: 'goes', reason: 'Credentials Revoked', error: undefined };
   }
+}
+
+/**
+ * Returns how the account delegates a login to its auth callout service: `authorization` in its claims. Undefined: the
+ * login is not delegated, and the user's own claims decide.
+ */
+function delegationOf(account: AccountClaims, user: string, timeoutMs: number): Delegation | undefined {
+  const authorization = objectIn(account.claims.nats, 'authorization');
+  const users = textsIn(authorization, 'auth_users');
+  if (users.length === 0 || users.includes(user)) return undefined;
+  const allowed = textsIn(authorization, 'allowed_accounts');
+  const { key, signers } = account;
+  return {
+    terms: { account: key, issuer: key, signers, xkey: textIn(authorization, 'xkey') || undefined, timeoutMs },
+    allows: (target) => target === key || allowed.includes(target) || allowed.includes('*'),
+  };
 }

@@ -8,6 +8,7 @@ import type { ClusterNode } from '../../cluster/index.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import type { CalloutInquiry } from '../callout/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
+import { closeSurplus } from '../client/login-review.ts';
 import type { OperatorOptions } from '../config/index.ts';
 import { readAccount } from '../claims/index.ts';
 import { ClaimsAuthenticator } from './claims-authenticator.ts';
@@ -15,7 +16,6 @@ import { ClaimsInquiry } from './claims-inquiry.ts';
 import { ClaimsServices } from './claims-services.ts';
 import { ClaimsStore } from './claims-store.ts';
 import { ClusterClients } from './cluster-clients.ts';
-import { reviewConnectedUsers } from './connected-users.ts';
 import { HubClaims } from './hub-claims.ts';
 import { TrustedAccounts } from './trusted-accounts.ts';
 
@@ -117,4 +117,19 @@ export class OperatorMode {
     if (isTrusted) await this.#store.keep(account, jwt);
     return jwt;
   }
+}
+
+/**
+ * Applies new claims of an account to its clients and leaf links: disconnects those that are no longer allowed, and
+ * changes the limits of the others.
+ */
+function reviewConnectedUsers(account: string, frontEnd: FrontEnd, authenticator: ClaimsAuthenticator): void {
+  for (const holder of frontEnd.rightsHolders()) {
+    const { identity } = holder;
+    const review = identity?.account === account ? authenticator.review(identity) : undefined;
+    if (review?.kind === 'goes') holder.close(review.reason, review.error);
+    else if (review?.kind === 'stays') holder.changeIdentity(review.identity);
+  }
+  const staying = [...frontEnd.connections()].filter(({ identity }) => identity?.account === account);
+  closeSurplus(staying, staying[0]?.identity?.maxConnections ?? Infinity);
 }

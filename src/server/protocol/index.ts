@@ -3,7 +3,7 @@ export { equalBytes, NO_BYTES } from './bytes.ts';
 export { ChunkPool } from './chunk-pool.ts';
 export { type ConnectOptions, type Credentials, DEFAULT_OPTIONS, parseConnectOptions } from './connect-options.ts';
 export { isBlank, isSeparator, readSize } from './control-line.ts';
-export { type ConnectionInfo, formatInfo, type ServerInfo } from './info.ts';
+export { formatInfo, type ServerInfo } from './info.ts';
 export { Message } from './message.ts';
 export { type OperationHandler, type ParseFailure, type ParserTerms, ProtocolParser } from './parser.ts';
 export type { Publication } from './publication.ts';
@@ -15,5 +15,5 @@ export {
   replyViolation,
   subscriptionViolation,
 } from './refusals.ts';
-export { classifySubject, isServerReply, isServerSubject, type SubjectKind, subjectMatches } from './subjects.ts';
+export { classifySubject, isServerReply, isServerSubject, subjectMatches } from './subjects.ts';
 export { ProtocolWriter } from './writer.ts';

@@ -4,11 +4,10 @@ import { command } from '../command.ts';
 import { onInterruption, type Context } from '../context.ts';
 import { ToolError, UsageError } from '../failure.ts';
 import { stopAfter } from '../messages/stop-after.ts';
-import type { Column } from '../output/index.ts';
+import { type Column, asText, harmlessLine, type Output } from '../output/index.ts';
 import { argument, count, flag, manyArguments, optional } from '../parameters/index.ts';
 import { formatTime } from '../units.ts';
 import { BUCKET, KEY, openBucket } from './bucket.ts';
-import { entryDocument, entryLine } from './entry.ts';
 
 export const GET = command({
   summary: 'Print the value of a key',
@@ -146,3 +145,24 @@ export const WATCH = command({
     }
   },
 });
+
+/** JSON form of an entry: `value` if it is text, otherwise `value_base64`. */
+function entryDocument({ bucket, key, value, revision, created, operation }: KvEntry): object {
+  const text = asText(value);
+  return {
+    bucket,
+    key,
+    revision,
+    created: created.toISOString(),
+    operation,
+    ...(text === undefined ? { value_base64: Buffer.from(value).toString('base64') } : { value: text }),
+  };
+}
+
+/** One line with time, operation and key. */
+function entryLine(entry: KvEntry, { style }: Output): string {
+  const { key, value, revision, created, operation } = entry;
+  const content = operation === 'PUT' ? (asText(value) ?? Buffer.from(value).toString('base64')) : '';
+  const head = `${formatTime(created)}  #${revision}  ${operation.padEnd(5)}`;
+  return `${style.dim(head)}  ${style.bold(key)}${content === '' ? '' : `  ${harmlessLine(content)}`}\n`;
+}

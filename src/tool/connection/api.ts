@@ -13,6 +13,8 @@ interface Page extends Answer {
   readonly total: number;
 }
 
+type Lists<T> = Readonly<Record<string, readonly T[] | null | undefined>>;
+
 export interface ApiOptions {
   readonly prefix: string;
   readonly timeoutMs: number;
@@ -75,8 +77,8 @@ export class ApiClient {
   async list<T>(call: string, key: string, filter: object = {}): Promise<readonly T[]> {
     const gathered: T[] = [];
     for (;;) {
-      const page = await this.request<Page>(call, { ...filter, offset: gathered.length });
-      const members = (page as unknown as Readonly<Record<string, readonly T[] | null | undefined>>)[key] ?? [];
+      const page = await this.request<Page & Lists<T>>(call, { ...filter, offset: gathered.length });
+      const members = page[key] ?? [];
       gathered.push(...members);
       if (members.length === 0 || gathered.length >= page.total) return gathered;
     }

@@ -1,4 +1,4 @@
-/** Owns checking whether the priority groups of a consumer have a pinned client. */
+/** Owns reading from a consumer's info whether clients use it. */
 import type { ConsumerInfo } from '@nats-io/jetstream';
 
 /** Missing in the library's type. */
@@ -10,4 +10,12 @@ interface PriorityGroups {
 export function isPinned(info: ConsumerInfo): boolean {
   const { priority_groups: groups = [] } = info as PriorityGroups;
   return info.config.priority_policy === 'pinned_client' && groups.every(({ pinned_client_id: id = '' }) => id !== '');
+}
+
+/**
+ * Time of the last delivery or ack; undefined: none yet. The server sends a time, although the library's type is a
+ * number.
+ */
+export function lastActive({ last_active: active }: { readonly last_active: unknown }): string | undefined {
+  return typeof active === 'string' ? active : undefined;
 }

@@ -3,8 +3,8 @@ import type { ConsumerInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import { EXPRESSION, EXPRESSION_HELP, Question } from '../expressions/index.ts';
 import { count, duration, flag, integer, nameArgument, optional, text, type Input } from '../parameters/index.ts';
+import { isPinned, lastActive } from './activity.ts';
 import { REPORT_COLUMNS } from './look.ts';
-import { isPinned } from './pinning.ts';
 
 const CRITERIA = {
   pull: flag('Only pull consumers'),
@@ -70,15 +70,10 @@ export function matcher(criteria: Criteria, now = Date.now()): Predicate {
   if (waiting !== undefined) predicates.push((one) => one.num_waiting <= waiting);
   if (ackPending !== undefined) predicates.push((one) => one.num_ack_pending <= ackPending);
   if (pending !== undefined) predicates.push((one) => one.num_pending <= pending);
-  if (idle !== undefined) predicates.push((one) => age(lastActive(one)) >= idle);
+  if (idle !== undefined) predicates.push((one) => age(lastActive(one.delivered)) >= idle);
   if (created !== undefined) predicates.push((one) => age(one.created) >= created);
   if (replicas !== undefined) predicates.push((one) => 1 + (one.cluster?.replicas?.length ?? 0) <= replicas);
   if (leader !== undefined) predicates.push((one) => one.cluster?.leader === leader);
   if (criteria.pinned) predicates.push(isPinned);
   return (consumer) => predicates.every((matches) => matches(consumer));
-}
-
-/** Time of the last delivery; undefined: none yet. The server sends a time, although the library's type is a number. */
-function lastActive({ delivered }: ConsumerInfo): string | undefined {
-  return delivered.last_active as unknown as string | undefined;
 }

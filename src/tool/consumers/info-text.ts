@@ -3,6 +3,7 @@ import type { ConsumerConfig, ConsumerInfo } from '@nats-io/jetstream';
 import type { Fact, Output } from '../output/index.ts';
 import { clusterFacts, metadataFacts } from '../streams/info-text.ts';
 import { formatAge, formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';
+import { lastActive } from './activity.ts';
 import { jobFacts, jobStateFacts } from './job-options.ts';
 
 export function consumerText(info: ConsumerInfo, output: Output): string {
@@ -97,14 +98,10 @@ function mode({ config, push_bound: bound }: ConsumerInfo): readonly Fact[] {
 
 function state(info: Omit<ConsumerInfo, 'config'>): readonly Fact[] {
   const { delivered, ack_floor: floor } = info;
-  const position = ({
-    stream_seq: seq,
-    consumer_seq: number,
-    last_active: active,
-  }: ConsumerInfo['delivered']): string => {
-    const last = active as unknown as string | undefined;
+  const position = (pair: ConsumerInfo['delivered']): string => {
+    const last = lastActive(pair);
     const age = last === undefined ? '' : `, ${formatAge(Date.now() - Date.parse(last))} ago`;
-    return `sequence ${formatCount(seq)}, delivery ${formatCount(number)}${age}`;
+    return `sequence ${formatCount(pair.stream_seq)}, delivery ${formatCount(pair.consumer_seq)}${age}`;
   };
   return [
     ['Delivered', position(delivered)],

@@ -4,11 +4,19 @@ import { command } from '../command.ts';
 import { onInterruption, type Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { MESSAGE_FORM, printerOf, type PrintMessage } from '../message-form.ts';
+import { charts } from '../output/index.ts';
 import { checkSubject, flag, manyArguments, text, type Input } from '../parameters/index.ts';
+import { Rate, watch } from '../watching.ts';
 import { Exchanges } from './exchanges.ts';
-import { drawRates } from './rates.ts';
 import { MessageReceiver, RECEIVING_OPTIONS } from './receiver.ts';
 import { readsStream, readStream, REPLAY_OPTIONS } from './replay.ts';
+
+const INTERVAL_MS = 1000;
+
+interface Counters {
+  readonly messages: number;
+  readonly bytes: number;
+}
 
 const PARAMETERS = {
   subjects: manyArguments('SUBJECT', 'Subjects to listen on; "*" matches one token, ">" all remaining ones'),
@@ -111,4 +119,21 @@ function matched(
       exchanges.stop();
     },
   };
+}
+
+/** Draws the live charts of `--graph`. Resolves once `ended` is aborted. */
+async function drawRates(counters: Counters, context: Context, ended: AbortSignal): Promise<void> {
+  const [messages, bytes] = [new Rate(), new Rate()];
+  const series = { messages: [] as number[], bytes: [] as number[] };
+  const look = (): Promise<string> => {
+    series.messages.push(messages.next(counters.messages));
+    series.bytes.push(bytes.next(counters.bytes));
+    return Promise.resolve(
+      charts(context.output, [
+        ['Messages per second', series.messages],
+        ['Bytes per second', series.bytes],
+      ]),
+    );
+  };
+  await watch({ interval: INTERVAL_MS, count: undefined }, context, look, ended);
 }

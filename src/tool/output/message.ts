@@ -14,7 +14,7 @@ export interface StreamPosition {
   readonly pending?: number;
 }
 
-export interface ShownMessage {
+export interface PrintedMessage {
   readonly subject: string;
   readonly reply?: string | undefined;
   readonly headers?: MsgHdrs | undefined;
@@ -34,7 +34,7 @@ const NEWLINE = Buffer.from('\n');
 
 export async function printMessage(
   output: Output,
-  message: ShownMessage,
+  message: PrintedMessage,
   form: MessageForm,
   count?: number,
 ): Promise<void> {
@@ -46,7 +46,7 @@ export async function printMessage(
 }
 
 /** JSON form of a message: `data` if the content is text, otherwise `data_base64`. */
-function messageDocument({ subject, reply, headers, data, position, arrived }: ShownMessage): unknown {
+function messageDocument({ subject, reply, headers, data, position, arrived }: PrintedMessage): unknown {
   const text = asText(data);
   return {
     subject,
@@ -71,7 +71,7 @@ export function asText(data: Uint8Array): string | undefined {
   }
 }
 
-function fullText(output: Output, message: ShownMessage, form: MessageForm, count: number | undefined): string {
+function fullText(output: Output, message: PrintedMessage, form: MessageForm, count: number | undefined): string {
   const { subject, reply, headers, data, position, arrived, afterMs } = message;
   const number = count === undefined ? '' : `[#${count}] `;
   const answer = reply === undefined || reply === '' ? '' : ` reply to ${harmlessLine(reply)}`;

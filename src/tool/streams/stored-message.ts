@@ -2,7 +2,7 @@
 import { command } from '../command.ts';
 import { UsageError } from '../failure.ts';
 import { MESSAGE_FORM, printerOf } from '../message-form.ts';
-import type { ShownMessage } from '../output/index.ts';
+import type { PrintedMessage } from '../output/index.ts';
 import { flag, numberArgument, optional, text, time, toggle } from '../parameters/index.ts';
 import { FORCE, NAME } from './configure.ts';
 
@@ -64,7 +64,7 @@ function query({ seq, last, lastFor, subject, since }: Selection): object {
   return { seq };
 }
 
-export async function shownMessage(stream: string, { message }: MessageGetAnswer): Promise<ShownMessage> {
+export async function shownMessage(stream: string, { message }: MessageGetAnswer): Promise<PrintedMessage> {
   const { MsgHdrsImpl } = await import('@nats-io/transport-node');
   const headers = message.hdrs === undefined ? undefined : MsgHdrsImpl.decode(Buffer.from(message.hdrs, 'base64'));
   return {

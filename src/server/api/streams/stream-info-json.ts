@@ -1,18 +1,20 @@
 /** Owns the JSON that describes a stream, as its leader sees it, or as another member sees it if there is no leader. */
 import type { NodeId, TimestampUs } from '../../../base/brand.ts';
 import { writeMembers } from '../../../base/config/member.ts';
-import { PLACEMENT } from '../../../base/config/stream-members.ts';
+import { PLACEMENT, SOURCE } from '../../../base/config/stream-members.ts';
 import { invariant } from '../../../base/errors.ts';
 import { msToNanos } from '../../../base/time/go-duration.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
 import type { GroupStatus, PeerStatus } from '../../../raft/index.ts';
+import type { OriginInfo } from '../../../sourcing/index.ts';
 import { streamSettingsOf, type StreamConfig } from '../../../stream/index.ts';
 import type { ApiBackend, ApiStream } from '../backend.ts';
-import { originsJson } from './origins-json.ts';
 import { dynamicMetadata, streamConfigJson, streamStateJson } from './stream-wire.ts';
 import type { StateDetails } from './stream-wire.ts';
 import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import { peerId } from '../wire.ts';
+
+const NEVER_ACTIVE = -1;
 
 /** A replica that keeps up counts as current if it was in contact within this time. */
 const CURRENT_WITHIN_MS = 10_000;
@@ -177,4 +179,25 @@ export function alternatesJson(backend: ApiBackend, assignment: StreamAssignment
     domain,
     cluster: backend.clusterName,
   }));
+}
+
+/** Returns `mirror` or `sources`, with each origin's lag, silence and last error. Only the leader knows them. */
+function originsJson({ stream, origins }: ApiStream): object {
+  const infos = origins();
+  if (infos.length === 0) return {};
+  return stream.config.mirror === undefined ? { sources: infos.map(originJson) } : { mirror: originJson(infos[0]!) };
+}
+
+function originJson({ source, lag, activeMs, seq, error }: OriginInfo): object {
+  const { name, external, filter_subject, subject_transforms } = writeMembers(SOURCE, source);
+  return {
+    name,
+    external,
+    lag,
+    seq: seq || undefined,
+    active: activeMs === undefined ? NEVER_ACTIVE : msToNanos(activeMs),
+    error: error && { code: error.code, err_code: error.errCode, description: error.description },
+    filter_subject,
+    subject_transforms,
+  };
 }

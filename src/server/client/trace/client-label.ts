@@ -1,4 +1,5 @@
 /** Owns how a log line names a client: `127.0.0.1:50000 - cid:7 - "v1.2:go:app" - "ACME/user:alice"`. */
+import { formatAddress } from '../../../base/address.ts';
 import type { Identity } from '../login/connection-auth.ts';
 import type { ConnectionType } from '../../config/index.ts';
 import type { ConnectOptions } from '../../protocol/index.ts';
@@ -13,9 +14,8 @@ export function clientLabel(
   },
   session: { readonly connected: boolean; readonly options: ConnectOptions; readonly identity: Identity },
 ): string {
-  const host = address.host.includes(':') ? `[${address.host}]` : address.host;
   const kind = address.connectionType === 'WEBSOCKET' ? 'wid' : 'cid';
-  const label = `${host}:${address.port} - ${kind}:${address.connectionId}`;
+  const label = `${formatAddress(address)} - ${kind}:${address.connectionId}`;
   if (!session.connected) return label;
   const { version, lang, name, credentials } = session.options;
   const program = [version === '' ? '' : `v${version}`, lang, name].filter((part) => part !== '').join(':');

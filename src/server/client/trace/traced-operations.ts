@@ -1,7 +1,12 @@
 /** Owns logging what a client sends. While the protocol is logged, it is placed between the parser and the session. */
-import type { Message, OperationHandler, ParseFailure } from '../../protocol/index.ts';
+import { printable } from '../../logging/printable.ts';
+import { type Message, type OperationHandler, type ParseFailure, parseConnectOptions } from '../../protocol/index.ts';
 import type { ClientTrace } from './client-trace.ts';
-import { redactedConnect } from './redacted-connect.ts';
+
+const SECRET_FIELDS = new Set(['pass', 'auth_token', 'jwt', 'nkey', 'sig']);
+/** Matches a string, and also its value if the string is the name of a field with a text. */
+const STRING_FIELD = /"((?:[^"\\]|\\.)*)"(?:(\s*:\s*)"(?:[^"\\]|\\.)*")?/g;
+const UNREADABLE = '{[REDACTED]}';
 
 export class TracedOperations implements OperationHandler {
   readonly #handler: OperationHandler;
@@ -48,4 +53,18 @@ export class TracedOperations implements OperationHandler {
   onFailure(failure: ParseFailure): void {
     this.#handler.onFailure(failure);
   }
+}
+
+/**
+ * Returns the CONNECT without secrets. `userIsSecret`: old clients send their token as the user name. A malformed
+ * CONNECT is left out completely, because it may have secrets anywhere.
+ */
+export function redactedConnect(json: Buffer, userIsSecret: boolean): string {
+  if (parseConnectOptions(json) === undefined) return UNREADABLE;
+  const text = json.toString('utf8').replace(STRING_FIELD, (field: string, name: string, colon?: string) => {
+    if (colon === undefined) return field;
+    const key = (JSON.parse(`"${name}"`) as string).toLowerCase();
+    return SECRET_FIELDS.has(key) || (userIsSecret && key === 'user') ? `"${name}"${colon}"[REDACTED]"` : field;
+  });
+  return printable(text);
 }

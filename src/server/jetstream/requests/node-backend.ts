@@ -13,20 +13,20 @@ import type {
   StreamAssignment,
 } from '../../../cluster/index.ts';
 import { META_GROUP, type GroupId, type Term } from '../../../raft/index.ts';
-import type {
-  AccountLimits,
-  AccountUsage,
+import {
+  type AccountLimits,
+  type AccountUsage,
+  type ApiBackend,
+  type ApiMemory,
+  type ApiRequest,
+  type ApiResponse,
+  type JsonResponse,
+  type ApiStream,
+  type RestoreRequest,
+  type ServerLimits,
+  type SnapshotRequest,
+  type StreamAction,
   Api,
-  ApiBackend,
-  ApiMemory,
-  ApiRequest,
-  ApiResponse,
-  JsonResponse,
-  ApiStream,
-  RestoreRequest,
-  ServerLimits,
-  SnapshotRequest,
-  StreamAction,
 } from '../../api/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
@@ -92,6 +92,8 @@ export class NodeBackend implements ApiBackend {
   readonly memory: ApiMemory;
   readonly catalogue: Catalogue;
   readonly replicas: ReadableReplicas;
+  /** The API on this backend. It also answers the requests that other nodes forward. */
+  readonly api: Api;
   readonly #archives: ArchiveService;
   readonly #accounts: ReadonlyMap<string, AccountLimits | undefined>;
   readonly #cluster: ClusterNode;
@@ -100,7 +102,6 @@ export class NodeBackend implements ApiBackend {
   readonly #advisories: Advisories;
   readonly #usage: ClusterUsage;
   readonly #balancer: LeaderBalancer;
-  #api: Api | undefined;
 
   constructor(options: NodeBackendOptions) {
     this.runtime = options.runtime;
@@ -120,12 +121,8 @@ export class NodeBackend implements ApiBackend {
     this.catalogue = new VisibleCatalogue(options.cluster.catalogue);
     this.replicas = new ReadableReplicas({ ...options, catalogue: this.catalogue });
     this.#archives = new ArchiveService({ ...options, backend: this });
-  }
-
-  /** From now on, `api` answers requests of other nodes. It was created with this backend. */
-  serve(api: Api): void {
-    this.#api = api;
-    this.#cluster.serve(API_SERVICE, (_from, body) => this.#answerPeer(api, body));
+    this.api = new Api(this, options.logger);
+    this.#cluster.serve(API_SERVICE, (_from, body) => this.#answerPeer(body));
   }
 
   /** Call it when the cluster has started. */
@@ -219,7 +216,7 @@ export class NodeBackend implements ApiBackend {
     timeoutMs: number,
   ): Promise<JsonResponse | undefined> {
     const deadlineMs = this.runtime.monotonicMs() + timeoutMs;
-    const mayRepeat = this.#api?.mayRepeat(request.subject) === true;
+    const mayRepeat = this.api.mayRepeat(request.subject);
     const response = await callLeader(this.#route.openLane(group), {
       bytes: request.body.length + request.headers.length,
       mayRepeat,
@@ -246,14 +243,14 @@ export class NodeBackend implements ApiBackend {
   async #answerWhenReady({ request, envelope }: LeaderQuestion): Promise<ApiResponse | undefined> {
     const { group, revision, timeoutMs } = envelope;
     const local = await this.#streams.whenReady(group as GroupId, revision, timeoutMs);
-    const response = local && (await this.#api?.handle(request));
+    const response = local && (await this.api.handle(request));
     return response?.kind === 'leaderless' ? undefined : response;
   }
 
-  async #answerPeer(api: Api, frame: Buffer): Promise<Buffer> {
+  async #answerPeer(frame: Buffer): Promise<Buffer> {
     const decoded = decodeApiRequest(frame);
     if (decoded === undefined) return encodeApiResponse(NO_ANSWER);
-    if (decoded.envelope.group === 0) return encodeApiResponse(await api.handle(decoded.request));
+    if (decoded.envelope.group === 0) return encodeApiResponse(await this.api.handle(decoded.request));
     return encodeApiResponse((await this.#answerWhenReady(decoded)) ?? { kind: 'leaderless' });
   }
 }

@@ -1,4 +1,5 @@
 /** Owns the rows that describe a server, a stream, a consumer and a connection. */
+import { formatAddress } from '../../../base/address.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import { healthOfNode } from '../documents/healthz.ts';
 import type { ConsumerLoad, ReplicaLoad, StreamLoad } from '../loads.ts';
@@ -115,7 +116,7 @@ export function connectionRow(node: string, connection: ConnectionFacts): Row {
     user,
     name,
     program: `${lang} ${version}`.trim(),
-    address: ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`,
+    address: formatAddress({ host: ip, port }),
     isEncrypted: security !== undefined,
     sinceMs: startUs / 1000,
     roundTripMs: rttUs === undefined ? undefined : rttUs / 1000,

@@ -14,7 +14,7 @@ export interface ViewRows {
   readonly connection: ConnectionRow & ConnectionDetails;
   /** Connections that receive some of the asked subjects. */
   readonly subscribers: ConnectionRow & { readonly subjects: readonly string[] };
-  readonly blockedKeys: BlockedKey;
+  readonly blockedKeys: BlockedKeyRow;
   /** One row from each server that has recorded something. */
   readonly history: HistoryRow;
 }
@@ -38,8 +38,8 @@ export interface Answers {
   readonly latestMessages: MessagePage;
   readonly payloads: { readonly payloads: readonly string[]; readonly next?: number };
   readonly keys: { readonly keys: readonly (ShownMessage & { readonly key: string })[]; readonly next?: number };
-  readonly subjects: SubjectCounts;
-  readonly blockedKeys: { readonly keys: readonly BlockedKey[] };
+  readonly subjects: SubjectsPage;
+  readonly blockedKeys: { readonly keys: readonly BlockedKeyRow[] };
   readonly deadLetterStreams: { readonly names: readonly string[] };
   readonly deadLetters: MessagePage;
   /** `next` and `upTo` continue the run. */
@@ -195,7 +195,7 @@ export interface StreamInfo {
 }
 
 /** The members of `CONSUMER.INFO` that the console reads. */
-export interface ConsumerInfo {
+export interface ConsumerInfoJson {
   readonly created: string;
   readonly config: Config & { readonly deliver_subject?: string; readonly metadata?: Readonly<Record<string, string>> };
   readonly delivered: { readonly last_active?: string };
@@ -212,7 +212,7 @@ export interface ConsumerInfo {
 }
 
 export interface ConsumerDetails {
-  readonly info: ConsumerInfo;
+  readonly info: ConsumerInfoJson;
   readonly outstanding: readonly OutstandingMessage[];
   readonly pulls: readonly { readonly inbox: string; readonly wanted: number }[];
 }
@@ -225,7 +225,7 @@ export interface OutstandingMessage {
   readonly dueInMs: number | undefined;
 }
 
-export interface BlockedKey {
+export interface BlockedKeyRow {
   readonly key: string;
   readonly waiting: number;
   /** 0: no message holds the key, and the next one waits for a worker. */
@@ -256,7 +256,7 @@ export interface MessagePage {
   readonly next?: number;
 }
 
-export interface SubjectCounts {
+export interface SubjectsPage {
   readonly total: number;
   /** True if the subjects are those with most messages; false if there are too many to compare them. */
   readonly isRanked: boolean;

@@ -1,5 +1,6 @@
 /** Owns the document `/varz`: the server's identity, configuration and traffic. */
 import { availableParallelism } from 'node:os';
+import { formatAddress } from '../../../base/address.ts';
 import type { LeafRemoteOptions, SecurityOptions, ServerOptions, TlsOptions } from '../../config/index.ts';
 import { expiryOf } from '../../tls/index.ts';
 import { formatTime, formatUptime, unlessEmpty } from '../format.ts';
@@ -114,10 +115,7 @@ function clusterFields(options: ServerOptions, listeners: Listeners) {
     addr: cluster.host,
     cluster_port: listeners.clusterPort ?? cluster.port,
     auth_timeout: (cluster.authorization?.timeoutMs ?? AUTH_TIMEOUT_S * 1000) / 1000,
-    ...unlessEmpty(
-      'urls',
-      cluster.routes.map(({ host, port }) => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`)),
-    ),
+    ...unlessEmpty('urls', cluster.routes.map(formatAddress)),
     ...unlessEmpty('tls_required', cluster.tls !== undefined),
     ...tlsFields(cluster.tls),
   };
@@ -159,7 +157,7 @@ function remoteFields({ account, urls, denyImports, denyExports }: LeafRemoteOpt
   const denied = { ...unlessEmpty('exports', denyExports), ...unlessEmpty('imports', denyImports) };
   return {
     local_account: account,
-    urls: urls.map(({ host, port }) => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`)),
+    urls: urls.map(formatAddress),
     ...(Object.keys(denied).length > 0 && { deny: denied }),
   };
 }

@@ -11,8 +11,6 @@ import type { TrafficTotals } from '../sources.ts';
 import { SeriesTable, type Charted, type SeriesPlace } from './series-table.ts';
 import { INTERVAL_MS, Series, type Line, type Sample } from './series.ts';
 
-export type { Charted } from './series-table.ts';
-
 const MAX_STREAMS = 128;
 const MAX_CONSUMERS = 256;
 /** Streams and consumers that the sweep visits in one interval. */

@@ -1,3 +1,3 @@
 /** Public interface of history/: rates and backlogs of the last minutes, for the charts of the console. */
-export { History, type Charted } from './history.ts';
+export { History } from './history.ts';
 export { INTERVAL_MS } from './series.ts';

@@ -1,8 +1,8 @@
 /** Owns the metrics of consumers. Only the leader of their stream reports them. */
 import { single, type Family } from './family.ts';
-import type { ConsumerRow } from './survey.ts';
+import type { SurveyedConsumer } from './survey.ts';
 
-function perConsumer(name: string, help: string, value: (row: ConsumerRow) => number): Family {
+function perConsumer(name: string, help: string, value: (row: SurveyedConsumer) => number): Family {
   return {
     name,
     help,

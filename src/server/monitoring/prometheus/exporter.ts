@@ -1,11 +1,19 @@
 /** Owns a scrape: collects all values once and writes them as text. Between scrapes nothing is updated. */
+import { collectDefaultMetrics, Registry } from 'prom-client';
 import type { ServerMetrics } from '../metrics.ts';
 import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { CONTENT_TYPE, Exposition } from './exposition.ts';
 import { FAMILIES } from './families.ts';
-import { ProcessMetrics } from './process-metrics.ts';
 import { Surveyor } from './survey.ts';
+
+/** prom-client writes `Nan` where Prometheus expects `NaN`. */
+const NOT_A_NUMBER = / Nan$/gm;
+/**
+ * Gauges whose names end like those of counters. They are written without a type, so that they do not break Prometheus'
+ * conventions.
+ */
+const MISNAMED_GAUGE = /^(# TYPE \S+_total) gauge$/gm;
 
 export class PrometheusExporter {
   readonly contentType = CONTENT_TYPE;
@@ -43,5 +51,19 @@ export class PrometheusExporter {
     }
     await slice.next();
     return exposition.text() + (await this.#process.text());
+  }
+}
+
+/** The metrics of the process and of Node.js, which prom-client collects. */
+class ProcessMetrics {
+  readonly #registry = new Registry();
+
+  constructor() {
+    collectDefaultMetrics({ register: this.#registry });
+  }
+
+  async text(): Promise<string> {
+    const text = await this.#registry.metrics();
+    return text.replace(MISNAMED_GAUGE, '$1 untyped').replace(NOT_A_NUMBER, ' NaN').trimStart();
   }
 }

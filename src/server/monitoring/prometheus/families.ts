@@ -1,5 +1,5 @@
 /**
- * Owns the list of the server's metrics, in the order of the output. Those of the process are in process-metrics.ts.
+ * Owns the list of the server's metrics, in the order of the output. Those of the process are in exporter.ts.
  */
 import { CLUSTER_FAMILIES } from './cluster-families.ts';
 import { CONSUMER_FAMILIES } from './consumer-families.ts';

@@ -3,4 +3,3 @@
  */
 export { PrometheusExporter } from './exporter.ts';
 export { FAMILIES } from './families.ts';
-export type { Family, MetricType } from './family.ts';

@@ -40,20 +40,20 @@ const LOYALTY = 2;
 /** Added to the weight of those with problems, so that they come before the busiest. */
 const TROUBLE = 1e12;
 
-export interface StreamRow {
+export interface SurveyedStream {
   readonly labels: string;
   readonly replica: ReplicaLoad;
 }
 
-export interface ConsumerRow {
+export interface SurveyedConsumer {
   readonly labels: string;
   readonly load: ConsumerLoad;
   readonly stuckSeconds: number;
 }
 
 export interface Survey {
-  readonly streams: readonly StreamRow[];
-  readonly consumers: readonly ConsumerRow[];
+  readonly streams: readonly SurveyedStream[];
+  readonly consumers: readonly SurveyedConsumer[];
   /** Labels of the streams without a leader. */
   readonly leaderless: readonly string[];
   readonly totals: Totals;

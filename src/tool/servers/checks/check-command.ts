@@ -27,7 +27,7 @@ export function checkCommand<P extends Parameters>(options: CheckOptions<P>): Co
     parameters: { ...parameters, ...FORMAT_OPTIONS },
     examples,
     run: async (values, context) => {
-      const input = values as unknown as Input<P>;
+      const input = values as Input<P>;
       const findings = new Findings(item(input));
       try {
         await look(input, findings, context);

@@ -1,7 +1,7 @@
 /** Owns `server check consumer`: backlog, acknowledgements and time of the last delivery. */
 import type { ConsumerInfo } from '@nats-io/jetstream';
+import { isPinned, lastActive } from '../../consumers/activity.ts';
 import { consumerInfo } from '../../consumers/configure.ts';
-import { isPinned } from '../../consumers/pinning.ts';
 import { duration, flag, integer, nameArgument, optional, text } from '../../parameters/index.ts';
 import { formatAge, formatCount } from '../../units.ts';
 import { checkCommand } from './check-command.ts';
@@ -68,8 +68,8 @@ export const CONSUMER = checkCommand({
   },
 });
 
-/** Undefined: no delivery yet. The server sends a time, although the library's type is a number. */
-function silence({ last_active: active }: ConsumerInfo['delivered']): number | undefined {
-  const last = active as unknown as string | undefined;
+/** Undefined: no delivery yet. */
+function silence(pair: ConsumerInfo['delivered']): number | undefined {
+  const last = lastActive(pair);
   return last === undefined ? undefined : Math.max(0, Date.now() - Date.parse(last));
 }

@@ -52,7 +52,7 @@ export function repeatedly<P extends Parameters>({ name, summary, parameters, pr
     parameters: { ...parameters, ...WATCHING },
     examples: [`server watch ${name} --user admin --password secret`],
     run: async (values, context) => {
-      const input = values as unknown as Input<P> & Input<typeof WATCHING>;
+      const input = values as Input<P> & Input<typeof WATCHING>;
       const look = prepare(input, context);
       await watch(input, context, async () => {
         const { document, text } = await look();

@@ -9,7 +9,7 @@ import {
   type StreamMessage,
 } from '../../../../redrive/index.ts';
 import { ConsoleError } from '../console-error.ts';
-import type { Answers, ConsumerInfo, StreamInfo } from '../shapes.ts';
+import type { Answers, ConsumerInfoJson, StreamInfo } from '../shapes.ts';
 import type { UserSession } from '../user-session.ts';
 import { name, sequence, type ActionInput } from './input.ts';
 import { headerBlock } from './publishing.ts';
@@ -29,7 +29,7 @@ export async function findDeadLetterStreams(
   input: ActionInput,
 ): Promise<Answers['deadLetterStreams']> {
   const { stream, consumer } = originOf(input);
-  const { metadata } = (await session.ask<ConsumerInfo>(`CONSUMER.INFO.${stream}.${consumer}`)).config;
+  const { metadata } = (await session.ask<ConsumerInfoJson>(`CONSUMER.INFO.${stream}.${consumer}`)).config;
   const prefix = metadata?.[SETTING_PREFIX + SETTING];
   if (prefix === undefined || !activeIn(metadata).includes(SETTING)) return { names: [] };
   const { streams } = await session.ask<{ readonly streams?: readonly string[] | null }>('STREAM.NAMES', {

@@ -14,7 +14,7 @@ import {
 } from '../parts/elements.ts';
 import { bytes, count, countOf, duration, exact, Rates } from '../parts/format.ts';
 import { act, may, request, view } from '../parts/server.ts';
-import { Table, type Column } from '../parts/table.ts';
+import { Table, type SortableColumn } from '../parts/table.ts';
 import { ConsumerTable } from './consumers.ts';
 import { conditionsOf, streamColumns, streamKey } from './streams.ts';
 
@@ -163,7 +163,7 @@ function share(used: number, limit = 0): Child {
   return element('span', {}, `${bytes(used)} of ${bytes(limit)} `, meter);
 }
 
-function replicaColumn(server: string): Column<StreamRow> {
+function replicaColumn(server: string): SortableColumn<StreamRow> {
   return {
     title: server,
     cell: ({ replicas }) => {

@@ -1,7 +1,17 @@
 /** Owns the list of client connections of all servers, and the page of one of them. */
 import type { ConnectionDetails, ConnectionRow } from '../../shapes.ts';
 import { address } from '../parts/addresses.ts';
-import { chip, element, factItems, heading, link, section, update, type Fact, type Page } from '../parts/elements.ts';
+import {
+  chip,
+  element,
+  factItems,
+  heading,
+  link,
+  section,
+  update,
+  type ShownFact,
+  type Page,
+} from '../parts/elements.ts';
 import { bytes, count, duration, exact, Rates, time } from '../parts/format.ts';
 import { listPage } from '../parts/list-page.ts';
 import { view } from '../parts/server.ts';
@@ -104,7 +114,7 @@ export function connectionPage(name: Readonly<Record<'node' | 'id', string>>): P
   };
 }
 
-function factsOf(row: ConnectionRow & ConnectionDetails, rates: Rates): Fact[] {
+function factsOf(row: ConnectionRow & ConnectionDetails, rates: Rates): ShownFact[] {
   const { atMs, closed, roundTripMs } = row;
   return [
     ['User', userOf(row)],

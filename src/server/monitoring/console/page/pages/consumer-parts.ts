@@ -1,5 +1,5 @@
 /** Owns the parts of a consumer's page that show what it waits for: acks, keys and workers. */
-import type { BlockedKey, ConsumerDetails, OutstandingMessage, ViewRows } from '../../shapes.ts';
+import type { BlockedKeyRow, ConsumerDetails, OutstandingMessage, ViewRows } from '../../shapes.ts';
 import { messagesAddress, type ConsumerName } from '../parts/addresses.ts';
 import { element, link, section, update } from '../parts/elements.ts';
 import { countOf, duration, exact } from '../parts/format.ts';
@@ -73,7 +73,7 @@ export function outstandingPart(name: ConsumerName): ConsumerPart {
 }
 
 export function blockedKeysPart(name: ConsumerName): ConsumerPart {
-  const table = new Table<BlockedKey>({
+  const table = new Table<BlockedKeyRow>({
     keyOf: ({ key }) => key,
     columns: [
       { title: 'Key', kind: 'name', cell: ({ key }) => (key === '' ? element('i', {}, 'empty key') : key) },

@@ -1,5 +1,5 @@
 /** Owns the page of one consumer: why it makes no progress, its figures and charts, and its configuration. */
-import type { Config, ConsumerInfo, ConsumerRow } from '../../shapes.ts';
+import type { Config, ConsumerInfoJson, ConsumerRow } from '../../shapes.ts';
 import { streamAddress, type ConsumerName } from '../parts/addresses.ts';
 import { Charts } from '../parts/charts.ts';
 import { configItems, editConfig } from '../parts/configuration.ts';
@@ -13,7 +13,7 @@ import {
   link,
   section,
   update,
-  type Fact,
+  type ShownFact,
   type Page,
 } from '../parts/elements.ts';
 import { exact, time } from '../parts/format.ts';
@@ -47,7 +47,7 @@ export function consumerPage(name: ConsumerName): Page {
     section('Configuration', config),
   );
   const place = [link(streamAddress(name), name.stream), ` in ${name.account}`];
-  let info: ConsumerInfo | undefined;
+  let info: ConsumerInfoJson | undefined;
   const edit = (): unknown => info && editConsumer(name, info.config);
   return {
     title: name.consumer,
@@ -83,7 +83,7 @@ export function consumerPage(name: ConsumerName): Page {
   };
 }
 
-function factsOf(row: ConsumerRow, info: ConsumerInfo | undefined): Fact[] {
+function factsOf(row: ConsumerRow, info: ConsumerInfoJson | undefined): ShownFact[] {
   const { num_delayed: delayed = 0, num_blocked_keys: blockedKeys } = info?.millrace ?? {};
   const when = (moment: string | undefined): string => (moment === undefined ? 'never' : time(moment));
   return [

@@ -5,7 +5,7 @@ import { button, conditionChips, input, labelled, link, type Child, type Page } 
 import { count, exact, Rates } from '../parts/format.ts';
 import { listPage } from '../parts/list-page.ts';
 import { act, askAndAct, may, request } from '../parts/server.ts';
-import { Table, type Column } from '../parts/table.ts';
+import { Table, type SortableColumn } from '../parts/table.ts';
 
 const MAX_PAUSE_MINUTES = 7 * 24 * 60;
 
@@ -46,8 +46,8 @@ function nameOf({ account, stream, name }: ConsumerRow): ConsumerName {
   return { account, stream, consumer: name };
 }
 
-function columns(rates: Rates, isOfOneStream: boolean): Column<ConsumerRow>[] {
-  const place: Column<ConsumerRow>[] = [
+function columns(rates: Rates, isOfOneStream: boolean): SortableColumn<ConsumerRow>[] {
+  const place: SortableColumn<ConsumerRow>[] = [
     { title: 'Stream', sort: 'stream', cell: (row) => link(streamAddress(row), row.stream) },
     { title: 'Account', sort: 'account', cell: ({ account }) => account },
   ];

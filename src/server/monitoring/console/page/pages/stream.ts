@@ -1,5 +1,5 @@
 /** Owns the page of one stream: its figures, charts, consumers, subjects and configuration. */
-import type { Config, StreamInfo, StreamRow, SubjectCounts } from '../../shapes.ts';
+import type { Config, StreamInfo, StreamRow, SubjectsPage } from '../../shapes.ts';
 import { messagesAddress, type StreamName } from '../parts/addresses.ts';
 import { Charts } from '../parts/charts.ts';
 import { configItems, editConfig } from '../parts/configuration.ts';
@@ -17,7 +17,7 @@ import {
   section,
   update,
   type Child,
-  type Fact,
+  type ShownFact,
   type Page,
 } from '../parts/elements.ts';
 import { bytes, countOf, exact, time } from '../parts/format.ts';
@@ -88,7 +88,7 @@ export function streamPage(name: StreamName): Page {
   };
 }
 
-function factsOf(row: StreamRow, info: StreamInfo | undefined): Fact[] {
+function factsOf(row: StreamRow, info: StreamInfo | undefined): ShownFact[] {
   const { firstSeq = 0, lastSeq = 0, maxBytes = 0, maxMessages = 0, replicas, origins } = row;
   return [
     ['Messages', exact(row.messages) + (maxMessages > 0 ? ` of ${exact(maxMessages)}` : '')],
@@ -97,7 +97,7 @@ function factsOf(row: StreamRow, info: StreamInfo | undefined): Fact[] {
     ['Sequences', lastSeq >= firstSeq && lastSeq > 0 && `${firstSeq} to ${lastSeq}`],
     ['Last message', lastSeq > 0 && info && time(info.state.last_ts)],
     ['Replicas', replicas.map(({ name, state }) => (state === 'current' ? name : `${name} (${state})`)).join(', ')],
-    ...origins.map(({ kind, name, lag }): Fact => [`Lag of ${kind} ${name}`, exact(lag)]),
+    ...origins.map(({ kind, name, lag }): ShownFact => [`Lag of ${kind} ${name}`, exact(lag)]),
   ];
 }
 
@@ -118,7 +118,7 @@ function buttonsOf(name: StreamName, { replicas }: StreamRow, edit: (() => unkno
 function subjectsPart(name: StreamName): Pick<Page, 'element' | 'refresh'> {
   let loadedMs = -Infinity;
   const filter = input({ placeholder: 'all; wildcards * and >' });
-  const table = new Table<SubjectCounts['subjects'][number]>({
+  const table = new Table<SubjectsPage['subjects'][number]>({
     keyOf: ({ subject }) => subject,
     columns: [
       { title: 'Subject', kind: 'name', cell: ({ subject }) => subject },

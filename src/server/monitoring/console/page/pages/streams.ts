@@ -7,7 +7,7 @@ import { bytes, count, Rates } from '../parts/format.ts';
 import { listPage } from '../parts/list-page.ts';
 import { logIn, loginAccount, may, request, view } from '../parts/server.ts';
 import { STREAM_SETTINGS } from '../parts/settings.ts';
-import type { Column } from '../parts/table.ts';
+import type { SortableColumn } from '../parts/table.ts';
 
 export function streamsPage(): Page {
   const rates = new Rates();
@@ -59,7 +59,7 @@ export function streamColumns(rates: Rates) {
       isMinor: true,
       cell: ({ consumers }) => count(consumers),
     },
-  } satisfies Record<string, Column<StreamRow>>;
+  } satisfies Record<string, SortableColumn<StreamRow>>;
 }
 
 async function createStream(): Promise<void> {

@@ -3,7 +3,7 @@ import uPlot from 'uplot';
 import type { HistoryRow } from '../../shapes.ts';
 import { element, update } from './elements.ts';
 import { count } from './format.ts';
-import { view, type Parameters } from './server.ts';
+import { view, type QueryParameters } from './server.ts';
 
 const HEIGHT = 150;
 /** A young history is drawn over at least so many samples. */
@@ -22,10 +22,10 @@ type Line = (number | null)[];
 export class Charts {
   readonly element: HTMLElement;
   readonly #charts: readonly Chart[];
-  readonly #charted: Parameters;
+  readonly #charted: QueryParameters;
 
   /** `charted` names a stream or consumer, and is empty for the cluster. */
-  constructor(charted: Parameters, charts: readonly ChartTerms[]) {
+  constructor(charted: QueryParameters, charts: readonly ChartTerms[]) {
     this.#charted = charted;
     this.#charts = charts.map((terms) => new Chart(terms));
     this.element = element('div', { class: 'charts' }, ...this.#charts.map((chart) => chart.element));

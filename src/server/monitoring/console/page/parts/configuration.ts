@@ -1,6 +1,6 @@
 /** Owns the configuration of a stream or consumer on the page: as a list, and in a dialog that edits it. */
 import type { Config } from '../../shapes.ts';
-import { element, factItems, input, labelled, messageOf, type Fact } from './elements.ts';
+import { element, factItems, input, labelled, messageOf, type ShownFact } from './elements.ts';
 import { askAndAct } from './server.ts';
 import { formatDuration, readSetting, writeSetting, type Setting } from './settings.ts';
 
@@ -15,7 +15,9 @@ const SERVER_KEY = /^_(nats|millrace)\./;
 /** Returns the children of a `dl` with the members that are set, under their names in the API. */
 export function configItems({ metadata = {}, ...members }: Config): HTMLElement[] {
   const keys = Object.entries(metadata as Config).filter(([key]) => !SERVER_KEY.test(key));
-  return factItems([...Object.entries(members), ...keys].map(([name, value]): Fact => [name, written(name, value)]));
+  return factItems(
+    [...Object.entries(members), ...keys].map(([name, value]): ShownFact => [name, written(name, value)]),
+  );
 }
 
 /** Returns undefined for a value that means "off" or "no limit". */

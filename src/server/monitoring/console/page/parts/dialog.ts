@@ -1,7 +1,7 @@
 /** Owns dialogs. One stays open until its request has succeeded, so that a refusal costs the user no input. */
 import { button, element, messageOf, type Child } from './elements.ts';
 
-export interface Question {
+export interface DialogQuestion {
   readonly title: string;
   readonly text?: string;
   readonly fields?: readonly Child[];
@@ -14,7 +14,15 @@ export interface Question {
 }
 
 /** Opens a dialog. Resolves with true when `submit` has succeeded, and with false if the user cancels. */
-export function ask({ title, text, fields = [], confirm, isDangerous, isWide, submit }: Question): Promise<boolean> {
+export function ask({
+  title,
+  text,
+  fields = [],
+  confirm,
+  isDangerous,
+  isWide,
+  submit,
+}: DialogQuestion): Promise<boolean> {
   const problem = element('p', { class: 'bad', role: 'alert' });
   const confirming = element('button', { value: 'ok', class: isDangerous === true ? 'danger' : 'primary' }, confirm);
   const submitted = async (event: Event): Promise<void> => {

@@ -13,7 +13,7 @@ export interface Page {
 export type Child = Node | string | undefined | false;
 export type Attributes = Readonly<Record<string, string | number | boolean | undefined | ((event: Event) => unknown)>>;
 /** A title and its value. A fact without a value is left out. */
-export type Fact = readonly [title: string, value: Child];
+export type ShownFact = readonly [title: string, value: Child];
 
 /** Creates an element. A function in `attributes` listens to the event of that name; false and undefined are left out. */
 export function element<Tag extends keyof HTMLElementTagNameMap>(
@@ -49,7 +49,7 @@ function present(children: readonly Child[]): (Node | string)[] {
 }
 
 /** Returns the children of a `dl`. */
-export function factItems(facts: readonly Fact[]): HTMLElement[] {
+export function factItems(facts: readonly ShownFact[]): HTMLElement[] {
   return facts
     .filter(([, value]) => value !== undefined && value !== false)
     .map(([title, value]) => element('div', {}, element('dt', {}, title), element('dd', {}, value)));

@@ -2,7 +2,7 @@
 import type { ViewRows } from '../../shapes.ts';
 import { button, element, heading, input, labelled, update, type Child, type Page } from './elements.ts';
 import { exact, type Rates } from './format.ts';
-import { CHANGED, view, type Parameters } from './server.ts';
+import { CHANGED, view, type QueryParameters } from './server.ts';
 import { Table, type TableTerms } from './table.ts';
 
 const ROWS = 50;
@@ -16,7 +16,7 @@ export interface ListTerms<Name extends Listed> extends TableTerms<ViewRows[Name
   /** The rates that the columns show. */
   readonly rates?: Rates;
   /** Parameters that are sent with every request. */
-  readonly fixed?: Parameters;
+  readonly fixed?: QueryParameters;
   /** Returns the buttons beside the title. */
   readonly buttons?: () => readonly Child[];
 }

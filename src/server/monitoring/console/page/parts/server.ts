@@ -1,6 +1,6 @@
 /** Owns talking to the server: views, the login, and requests for the user who has logged in. */
 import type { Answers, View, ViewName, ViewRows } from '../../shapes.ts';
-import { ask, type Question } from './dialog.ts';
+import { ask, type DialogQuestion } from './dialog.ts';
 import { button, byId, element, input, labelled, messageOf, notify, update } from './elements.ts';
 import { toBase64 } from './payload.ts';
 
@@ -12,7 +12,7 @@ const NO_ANSWER = 'The server does not answer';
 const VIEW_TIMEOUT_MS = 30_000;
 const UNAUTHORIZED = 401;
 
-export type Parameters = Readonly<Record<string, string | number>>;
+export type QueryParameters = Readonly<Record<string, string | number>>;
 
 /** The credentials are kept only in the memory of the open page. */
 let login: { readonly authorization: string; readonly user: string; readonly account: string } | undefined;
@@ -31,7 +31,7 @@ export function loginAccount(): string | undefined {
 /** Fetches a view. Rejects with a message for the user. */
 export async function view<Name extends ViewName>(
   name: Name,
-  parameters: Parameters = {},
+  parameters: QueryParameters = {},
 ): Promise<View<ViewRows[Name]>> {
   const query = new URLSearchParams(Object.entries(parameters).map(([key, value]) => [key, String(value)]));
   const signal = AbortSignal.timeout(VIEW_TIMEOUT_MS);
@@ -75,7 +75,7 @@ export async function act(work: () => Promise<string>): Promise<void> {
 
 /** Like `act`, after a dialog. `submit` resolves with the notice to show. */
 export async function askAndAct(
-  question: Omit<Question, 'submit'> & { readonly submit: () => Promise<string> },
+  question: Omit<DialogQuestion, 'submit'> & { readonly submit: () => Promise<string> },
 ): Promise<void> {
   if (login === undefined && !(await logIn())) return;
   const submit = async (): Promise<void> => {

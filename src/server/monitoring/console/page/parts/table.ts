@@ -1,7 +1,7 @@
 /** Owns tables that update in place: rows keep their elements, so that the keyboard focus is not lost. */
 import { button, element, update, type Child } from './elements.ts';
 
-export interface Column<Row> {
+export interface SortableColumn<Row> {
   readonly title: string;
   readonly cell: (row: Row) => Child;
   /** On a phone, `name` and `state` form a row's first line, and the other cells follow with their titles. */
@@ -13,7 +13,7 @@ export interface Column<Row> {
 }
 
 export interface TableTerms<Row> {
-  readonly columns: readonly Column<Row>[];
+  readonly columns: readonly SortableColumn<Row>[];
   readonly keyOf: (row: Row) => string | number;
   /** Called with a column's `sort` when the user clicks its title. */
   readonly sorted?: (key: string) => void;
@@ -71,6 +71,6 @@ export class Table<Row> {
   }
 }
 
-function classesOf({ kind, isMinor }: Pick<Column<never>, 'kind' | 'isMinor'>): string {
+function classesOf({ kind, isMinor }: Pick<SortableColumn<never>, 'kind' | 'isMinor'>): string {
   return `${kind ?? 'text'}${isMinor === true ? ' minor' : ''}`;
 }
