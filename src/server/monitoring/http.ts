@@ -187,7 +187,7 @@ async function send(
 async function encodeInSlices(text: string): Promise<Buffer[]> {
   const parts: Buffer[] = [];
   const slice = new Slice();
-  for (let start = 0, end = 0; start < text.length; start = end) {
+  for (let start = 0, end: number; start < text.length; start = end) {
     if (slice.isOver()) await slice.next();
     end = start + CHARS_PER_PART;
     // The halves of a surrogate pair must stay together.
