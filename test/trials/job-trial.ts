@@ -10,13 +10,11 @@ import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { Random } from '../sim/random.ts';
 import { checkJobs } from './job-checks.ts';
-import { ACK_WAIT_MS, CONSUMER, DEAD_STREAM, drawJobs, isPoison, JOB_STREAM, type Job } from './jobs.ts';
+import { ACK_WAIT_MS, CONSUMER, DEAD_STREAM, drawJobs, isPoison, JOB_STREAM, MAX_DELIVER, type Job } from './jobs.ts';
 import type { TrialReport } from './trial-report.ts';
 import { WorkerProcess } from './worker-process.ts';
 
 const WORKERS_PER_PROCESS = 4;
-/** Enough attempts that kills alone never use them up. */
-const MAX_DELIVER = 8;
 const PUBLISHERS = 64;
 const TIMEOUT_MS = 2000;
 /** The trial gives up if the workers finish no job for this long. */
@@ -30,6 +28,7 @@ export interface JobTrialOptions {
   readonly workers: number;
   readonly kills: number;
   readonly plain: boolean;
+  readonly unlimited: boolean;
 }
 
 export async function runJobTrial(options: JobTrialOptions): Promise<TrialReport> {
@@ -69,7 +68,7 @@ class JobTrial {
   async run(options: JobTrialOptions): Promise<TrialReport> {
     const { processes } = this.#parts;
     const jobs = drawJobs(options.jobs, options.keys);
-    await this.#createQueue(options.plain);
+    await this.#createQueue(options);
     for (const each of processes) each.start();
     const startOf = (part: number): number => Math.floor((jobs.length * part) / options.kills);
     for (let part = 0; part < options.kills; part++) {
@@ -96,7 +95,7 @@ class JobTrial {
     };
   }
 
-  async #createQueue(plain: boolean): Promise<void> {
+  async #createQueue({ plain, unlimited }: JobTrialOptions): Promise<void> {
     const { streams, consumers } = this.#parts.manager;
     const dead = { name: DEAD_STREAM, subjects: ['dead.>'], metadata: { 'millrace.accept_dead_letters': 'true' } };
     const queue = { name: JOB_STREAM, subjects: ['jobs.*'], retention: RetentionPolicy.Workqueue };
@@ -105,7 +104,7 @@ class JobTrial {
       durable_name: CONSUMER,
       ack_policy: AckPolicy.Explicit,
       ack_wait: nanos(ACK_WAIT_MS),
-      max_deliver: MAX_DELIVER,
+      max_deliver: unlimited ? -1 : MAX_DELIVER,
       metadata: {
         ...(!plain && { 'millrace.order_by': 'subject' }),
         'millrace.dead_letter': 'dead',

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { jetstream, type JsMsg } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { waitFor } from '../harness/wait-for.ts';
-import { CONSUMER, JOB_STREAM, machineMs, type Job, type JournalLine } from './jobs.ts';
+import { CONSUMER, JOB_STREAM, machineMs, MAX_DELIVER, type Job, type JournalLine } from './jobs.ts';
 
 const WORK_MS = 5;
 const PULL_MS = 2000;
@@ -24,8 +24,9 @@ async function handle(worker: number, message: JsMsg): Promise<void> {
   };
   note('took');
   await delay(WORK_MS);
-  const fails = fate === 'failsAlways' || (fate === 'failsOnce' && message.info.deliveryCount === 1);
-  const success = fate === 'terminated' ? 'term' : 'ack';
+  const attempt = message.info.deliveryCount;
+  const fails = (fate === 'failsAlways' && attempt <= MAX_DELIVER) || (fate === 'failsOnce' && attempt === 1);
+  const success = fate === 'terminated' || fate === 'failsAlways' ? 'term' : 'ack';
   const answer = fails ? 'nak' : success;
   note(answer);
   message[answer]();

@@ -5,6 +5,8 @@ export const JOB_STREAM = 'JOBS';
 export const DEAD_STREAM = 'DEAD';
 export const CONSUMER = 'workers';
 export const ACK_WAIT_MS = 5000;
+/** Enough attempts that kills alone never use them up. */
+export const MAX_DELIVER = 8;
 
 const POISON_SHARE = 0.01;
 const NAK_SHARE = 0.05;

@@ -2,10 +2,11 @@
  * `npm run trials -- jobs|reads [options]`: long runs on three real nodes with the official client, under faults. Each
  * prints what it did and which promises were broken, and fails if one was. Linux only.
  *
- *     jobs   --jobs 200000 --keys 1000 --workers 20 --kills 50 [--plain]
+ *     jobs   --jobs 200000 --keys 1000 --workers 20 --kills 50 [--plain] [--unlimited]
  *     reads  --reads 100000 --faults 30 [--plain]
  *
  * `--plain` leaves out `millrace.order_by` or `millrace.reads`. The trial must then fail, which tests its checks.
+ * `--unlimited` leaves out `max_deliver`, so that the leader records deliveries ahead; workers give up by themselves.
  */
 import { parseArgs } from 'node:util';
 import { runJobTrial } from './job-trial.ts';
@@ -24,17 +25,18 @@ const { values, positionals } = parseArgs({
     reads: { type: 'string', default: '100000' },
     faults: { type: 'string', default: '30' },
     plain: { type: 'boolean', default: false },
+    unlimited: { type: 'boolean', default: false },
   },
 });
 
-function count(option: Exclude<keyof typeof values, 'plain'>): number {
+function count(option: Exclude<keyof typeof values, 'plain' | 'unlimited'>): number {
   const text = values[option];
   if (!/^[1-9]\d*$/.test(text)) throw new Error(`--${option} must be a whole number above 0, not "${text}"`);
   return Number(text);
 }
 
 function runTrial(name: string): Promise<TrialReport> {
-  const { plain } = values;
+  const { plain, unlimited } = values;
   if (name === 'reads') return runReadTrial({ reads: count('reads'), faults: count('faults'), plain });
   if (name !== 'jobs') throw new Error(`the trials are "jobs" and "reads", not "${name}"`);
   return runJobTrial({
@@ -43,6 +45,7 @@ function runTrial(name: string): Promise<TrialReport> {
     workers: count('workers'),
     kills: count('kills'),
     plain,
+    unlimited,
   });
 }
 
