@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { StorageError } from '../../src/base/errors.ts';
 import { EMPTY_NODE_STATE, fileState } from '../../src/cluster/node-state.ts';
 import { StateKeeper } from '../../src/cluster/state-keeper.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { nodeId } from './link-harness.ts';
 
 const unexpected = (error: Error): never => {
@@ -13,12 +13,8 @@ const unexpected = (error: Error): never => {
 };
 
 async function withFile(body: (path: string) => Promise<void>): Promise<void> {
-  const directory = await mkdtemp(join(tmpdir(), 'millrace-state-'));
-  try {
-    await body(join(directory, 'cluster-state'));
-  } finally {
-    await rm(directory, { recursive: true });
-  }
+  const directory = temporaryDirectory('state');
+  await body(join(directory, 'cluster-state'));
 }
 
 test("a node's state is read back as it was last saved", () =>

@@ -3,8 +3,7 @@
  * have the same file: names, ports and secrets come from the environment, as in containers.
  */
 import assert from 'node:assert/strict';
-import { mkdtemp, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { connect, type ConnectionOptions, type NatsConnection } from 'nats';
@@ -12,11 +11,12 @@ import { Authority, needsOpenssl } from '../harness/certificates.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { MILLRACE, ServerProcess, Servers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 /** Starts three nodes. `config` gets the cluster ports; `included` is the content of `accounts.conf` beside the file. */
 async function startNodes(config: (ports: readonly number[]) => string, included = ''): Promise<Servers> {
-  const directory = await mkdtemp(join(tmpdir(), 'millrace-configured-'));
+  const directory = temporaryDirectory('configured');
   const ports = await freePorts(12);
   const clusterPorts = ports.slice(0, 3);
   await writeFile(join(directory, 'accounts.conf'), included);

@@ -1,13 +1,13 @@
 /** Tests nodes without JetStream: in a cluster of their own, and in one with nodes that have it. */
 import assert from 'node:assert/strict';
-import { mkdtemp, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect, type NatsConnection } from 'nats';
 import { freePorts } from '../harness/free-ports.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { MILLRACE, ServerProcess, Servers, startServers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 /**
@@ -15,7 +15,7 @@ import { waitFor } from '../harness/wait-for.ts';
  * "localhost".
  */
 async function startSeedAndTwo(): Promise<Servers> {
-  const directory = await mkdtemp(join(tmpdir(), 'millrace-core-'));
+  const directory = temporaryDirectory('core');
   const ports = await freePorts(9);
   const seed = `nats://localhost:${ports[2]}`;
   const nodes: ServerProcess[] = [];

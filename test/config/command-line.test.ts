@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseCommandLine, type ServerCommand } from '../../src/server/cli/index.ts';
 import type { ServerOptions } from '../../src/server/config/index.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 function command(...words: string[]): ServerCommand {
   return parseCommandLine(['/usr/bin/node', '/opt/bin/nats-server', ...words], {});
@@ -24,14 +24,10 @@ function exitOf(...words: string[]): { code: number; stdout: string; stderr: str
 
 /** Runs `body` with the path of a file that holds `text`. */
 function withFile(text: string, body: (path: string) => void): void {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-config-'));
-  try {
-    const path = join(directory, 'server.conf');
-    writeFileSync(path, text);
-    body(path);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  const directory = temporaryDirectory('config');
+  const path = join(directory, 'server.conf');
+  writeFileSync(path, text);
+  body(path);
 }
 
 test('one dash, two dashes and an equals sign mean the same', () => {

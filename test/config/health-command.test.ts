@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { problemOf } from '../../src/server/cli/health-command.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 async function portOf(t: TestContext, server: Server): Promise<string> {
   server.listen(0, '127.0.0.1');
@@ -25,10 +25,7 @@ test('the health of a server with monitoring is checked there, at any configured
     response.writeHead(status).end();
   });
   const port = await portOf(t, server);
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-health-'));
-  t.after(() => {
-    rmSync(directory, { recursive: true });
-  });
+  const directory = temporaryDirectory('health');
   writeFileSync(join(directory, 'a.conf'), `host: "127.0.0.1"\nhttp_port: $PORT_NUMBER\nhttp_base_path: "/base"`);
   const run = { flags: ['-c', 'a.conf'], env: { PORT_NUMBER: port }, directory };
   assert.equal(await problemOf(run), undefined);

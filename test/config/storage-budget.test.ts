@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { closeSync, ftruncateSync, mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';
-import { tmpdir, totalmem } from 'node:os';
+import { closeSync, ftruncateSync, mkdirSync, openSync } from 'node:fs';
+import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fragmentSize } from '../../src/base/platform/free-space.ts';
 import { storageBudget, usableMemoryBytes } from '../../src/server/config/storage-budget.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { load } from './fixture.ts';
 
 const MIB = 2 ** 20;
@@ -24,19 +25,15 @@ test('a negative limit means unlimited, and 0 means no storage', () => {
 });
 
 test('the space that the store already uses is part of its budget', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-budget-'));
-  try {
-    const { jetStream } = load(`jetstream { store_dir: "${directory}" }`).options;
-    mkdirSync(join(directory, 'jetstream', 'log'), { recursive: true });
-    const before = storageBudget(jetStream!).maxFileBytes;
-    // It has a size, and takes no room.
-    const file = openSync(join(directory, 'jetstream', 'log', '1'), 'w');
-    ftruncateSync(file, 2 ** 40);
-    closeSync(file);
-    assert.ok(storageBudget(jetStream!).maxFileBytes - before > 2 ** 39);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  const directory = temporaryDirectory('budget');
+  const { jetStream } = load(`jetstream { store_dir: "${directory}" }`).options;
+  mkdirSync(join(directory, 'jetstream', 'log'), { recursive: true });
+  const before = storageBudget(jetStream!).maxFileBytes;
+  // It has a size, and takes no room.
+  const file = openSync(join(directory, 'jetstream', 'log', '1'), 'w');
+  ftruncateSync(file, 2 ** 40);
+  closeSync(file);
+  assert.ok(storageBudget(jetStream!).maxFileBytes - before > 2 ** 39);
 });
 
 test("a container's limit counts, minus the needs of the process itself, except for values that mean no limit", () => {

@@ -1,20 +1,17 @@
 /** The image's own scripts, with stand-ins for the programs that they call. */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { test } from 'node:test';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const IMAGE = join(import.meta.dirname, '..', '..', 'deploy', 'image');
 
 /** A directory in which `millrace` and `nats-server` write down how they were called. */
-function standIns(t: TestContext): { readonly directory: string; readonly env: NodeJS.ProcessEnv } {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-image-'));
-  t.after(() => {
-    rmSync(directory, { recursive: true });
-  });
+function standIns(): { readonly directory: string; readonly env: NodeJS.ProcessEnv } {
+  const directory = temporaryDirectory('image');
   const program = `#!/bin/sh\necho "$(basename "$0") $*" >> ${directory}/calls\n`;
   mkdirSync(join(directory, 'bin'));
   for (const name of ['millrace', 'nats-server']) writeFileSync(join(directory, 'bin', name), program, { mode: 0o755 });
@@ -26,8 +23,8 @@ function calls(directory: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
-test('the image takes flags, commands, and the names of servers before flags', (t) => {
-  const { directory, env } = standIns(t);
+test('the image takes flags, commands, and the names of servers before flags', () => {
+  const { directory, env } = standIns();
   for (const words of [
     ['-js'],
     ['stream', 'ls'],
@@ -56,7 +53,7 @@ test('the image takes flags, commands, and the names of servers before flags', (
 });
 
 test('a server is told to reload when a file that it uses changes', async (t) => {
-  const { directory, env } = standIns(t);
+  const { directory, env } = standIns();
   const watched = join(directory, 'certificates');
   mkdirSync(watched);
   writeFileSync(join(watched, 'tls.crt'), 'old');

@@ -3,27 +3,21 @@
  * hub. With the reference server's executable in PEER, it is also tested on each side.
  */
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { fmtCreds } from '@nats-io/jwt';
 import { createAccount } from '@nats-io/nkeys';
 import { connect, jwtAuthenticator } from '@nats-io/transport-node';
 import { createTestUser, TestOperator } from '../harness/operator.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { leafs, listeningPorts, PEER } from './linked-processes.ts';
 
 const TIMEOUT = { timeout: 30_000 };
-let directory: string;
-
-before(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'millrace-credentials-'));
-});
-
-after(() => rm(directory, { recursive: true, force: true }));
+const directory = temporaryDirectory('credentials');
 
 const PAIRS: readonly (readonly [string, string | undefined, string | undefined])[] = [
   ['ours and ours', undefined, undefined],

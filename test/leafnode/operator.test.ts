@@ -1,7 +1,6 @@
 /** Tests leaf links whose users and accounts an operator manages, between two server processes. */
 import assert from 'node:assert/strict';
-import { appendFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fmtCreds } from '@nats-io/jwt';
@@ -9,6 +8,7 @@ import { createAccount, type KeyPair } from '@nats-io/nkeys';
 import { connect, jwtAuthenticator, type NatsConnection } from '@nats-io/transport-node';
 import { createTestUser, TestOperator, type TestUser } from '../harness/operator.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { interested, leafs, listeningPorts } from './linked-processes.ts';
 
@@ -58,7 +58,7 @@ function linksOf(account: KeyPair | undefined) {
 const nowSeconds = (): number => Math.floor(Date.now() / 1000);
 
 before(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'millrace-operator-links-'));
+  directory = temporaryDirectory('operator-links');
   const trusting = (type: string): Promise<string> =>
     operator.config({}, { resolver: `{ type: ${type}, dir: "${join(directory, type)}", timeout: "20s" }` });
   const listener = 'leafnodes { listen: "127.0.0.1:-1", authorization { timeout: 30 } }';
@@ -71,7 +71,6 @@ before(async () => {
 
 after(async () => {
   await Promise.all([hub.stop('SIGKILL'), spoke.stop('SIGKILL')]);
-  await rm(directory, { recursive: true, force: true });
 });
 
 test('a link ends when its user is revoked, its signing key is removed, or its account expires', async () => {

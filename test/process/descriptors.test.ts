@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { connect as connectSocket, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { PATIENT } from '../harness/patience.ts';
 import { MILLRACE, startServers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const MAX_OPEN_FILES = 150;
@@ -86,7 +86,7 @@ async function store(connection: NatsConnection): Promise<void> {
 }
 
 test('if more clients connect than files may be open, streams still work, and new clients are accepted when others leave', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-descriptors-'));
+  const directory = temporaryDirectory('descriptors');
   const binary = join(directory, 'millrace');
   writeFileSync(binary, `#!/bin/sh\nulimit -n ${MAX_OPEN_FILES}\nexec "${MILLRACE}" "$@"\n`);
   chmodSync(binary, 0o755);
@@ -113,6 +113,5 @@ test('if more clients connect than files may be open, streams still work, and ne
   } finally {
     for (const visitor of visitors) visitor.stop();
     await servers.stop();
-    rmSync(directory, { recursive: true });
   }
 });

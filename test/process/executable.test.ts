@@ -6,17 +6,15 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 /** Replaces the server: prints its program name, and its number of threads once the pool is in use. */
 const MAIN = `
@@ -38,24 +36,20 @@ interface Report {
 
 /** Runs the executable through a link named nats-server. */
 function run(threadPoolSize: string | undefined): Report {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-bin-'));
-  try {
-    cpSync(join(import.meta.dirname, '..', '..', 'bin'), join(directory, 'bin'), { recursive: true });
-    mkdirSync(join(directory, 'dist', 'server'), { recursive: true });
-    writeFileSync(join(directory, 'package.json'), '{ "type": "commonjs" }');
-    writeFileSync(join(directory, 'dist', 'server', 'main.js'), MAIN);
-    const link = join(directory, 'nats-server');
-    symlinkSync(join(directory, 'bin', 'millrace'), link);
-    const env = {
-      ...process.env,
-      UV_THREADPOOL_SIZE: threadPoolSize,
-      TMPDIR: directory,
-      MILLRACE_MEMORY_LIMIT: `${2 ** 28}`,
-    };
-    return JSON.parse(execFileSync(link, { env, encoding: 'utf8' })) as Report;
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  const directory = temporaryDirectory('bin');
+  cpSync(join(import.meta.dirname, '..', '..', 'bin'), join(directory, 'bin'), { recursive: true });
+  mkdirSync(join(directory, 'dist', 'server'), { recursive: true });
+  writeFileSync(join(directory, 'package.json'), '{ "type": "commonjs" }');
+  writeFileSync(join(directory, 'dist', 'server', 'main.js'), MAIN);
+  const link = join(directory, 'nats-server');
+  symlinkSync(join(directory, 'bin', 'millrace'), link);
+  const env = {
+    ...process.env,
+    UV_THREADPOOL_SIZE: threadPoolSize,
+    TMPDIR: directory,
+    MILLRACE_MEMORY_LIMIT: `${2 ** 28}`,
+  };
+  return JSON.parse(execFileSync(link, { env, encoding: 'utf8' })) as Report;
 }
 
 const MIB = 2 ** 20;
@@ -65,24 +59,20 @@ const MIB = 2 ** 20;
  * below /sys/fs/cgroup. Returns the limit that it tells the server, and its options for Node.js.
  */
 function launch(own: string, files: Record<string, string | number>, variables: Record<string, string> = {}): string {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-bin-'));
-  try {
-    for (const [path, content] of Object.entries(files)) {
-      mkdirSync(dirname(join(directory, 'cgroup', path)), { recursive: true });
-      writeFileSync(join(directory, 'cgroup', path), `${content}\n`);
-    }
-    writeFileSync(join(directory, 'own'), `${own}\n`);
-    const program = readFileSync(join(import.meta.dirname, '..', '..', 'bin', 'millrace'), 'utf8')
-      .replaceAll('/sys/fs/cgroup', join(directory, 'cgroup'))
-      .replaceAll('/proc/self/cgroup', join(directory, 'own'));
-    const executable = join(directory, 'millrace');
-    writeFileSync(executable, program, { mode: 0o755 });
-    writeFileSync(join(directory, 'node'), '#!/bin/sh\necho "${MILLRACE_MEMORY_LIMIT:-none} $*"\n', { mode: 0o755 });
-    const env = { PATH: `${directory}:${process.env['PATH']}`, ...variables };
-    return execFileSync(executable, [], { env, encoding: 'utf8' }).replace(executable, '').trim();
-  } finally {
-    rmSync(directory, { recursive: true });
+  const directory = temporaryDirectory('bin');
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, 'cgroup', path)), { recursive: true });
+    writeFileSync(join(directory, 'cgroup', path), `${content}\n`);
   }
+  writeFileSync(join(directory, 'own'), `${own}\n`);
+  const program = readFileSync(join(import.meta.dirname, '..', '..', 'bin', 'millrace'), 'utf8')
+    .replaceAll('/sys/fs/cgroup', join(directory, 'cgroup'))
+    .replaceAll('/proc/self/cgroup', join(directory, 'own'));
+  const executable = join(directory, 'millrace');
+  writeFileSync(executable, program, { mode: 0o755 });
+  writeFileSync(join(directory, 'node'), '#!/bin/sh\necho "${MILLRACE_MEMORY_LIMIT:-none} $*"\n', { mode: 0o755 });
+  const env = { PATH: `${directory}:${process.env['PATH']}`, ...variables };
+  return execFileSync(executable, [], { env, encoding: 'utf8' }).replace(executable, '').trim();
 }
 
 test("the heap may use half of a container's memory by default, and a small one gets a small young generation", () => {
@@ -142,7 +132,7 @@ interface Installation {
 }
 
 function withInstallation(use: (installation: Installation) => void): void {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-bin-'));
+  const directory = temporaryDirectory('bin');
   const start = (source: string): string => {
     const main = join(directory, 'dist', 'server', 'main.js');
     writeFileSync(main, source);
@@ -151,14 +141,10 @@ function withInstallation(use: (installation: Installation) => void): void {
     const env = { ...process.env, TMPDIR: directory };
     return execFileSync(join(directory, 'bin', 'millrace'), [], { env, encoding: 'utf8' }).trim();
   };
-  try {
-    cpSync(join(import.meta.dirname, '..', '..', 'bin'), join(directory, 'bin'), { recursive: true });
-    mkdirSync(join(directory, 'dist', 'server'), { recursive: true });
-    writeFileSync(join(directory, 'package.json'), '{ "type": "commonjs" }');
-    use({ directory, kept: join(directory, `millrace-code-${process.getuid?.()}`), start });
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  cpSync(join(import.meta.dirname, '..', '..', 'bin'), join(directory, 'bin'), { recursive: true });
+  mkdirSync(join(directory, 'dist', 'server'), { recursive: true });
+  writeFileSync(join(directory, 'package.json'), '{ "type": "commonjs" }');
+  use({ directory, kept: join(directory, `millrace-code-${process.getuid?.()}`), start });
 }
 
 const printing = (text: string): string => `console.log('${text}');`;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { LogOptions } from '../../src/server/config/index.ts';
 import { createLogger, type ServerLog } from '../../src/server/logging/log.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const OPTIONS: LogOptions = {
   file: undefined,
@@ -21,14 +21,13 @@ const OPTIONS: LogOptions = {
 
 /** Runs `body` with a log in its own file. */
 function withLog(options: Partial<LogOptions>, body: (log: ServerLog, file: string, directory: string) => void): void {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-log-'));
+  const directory = temporaryDirectory('log');
   const file = join(directory, 'server.log');
   const log = createLogger({ ...OPTIONS, file, ...options });
   try {
     body(log, file, directory);
   } finally {
     log.close();
-    rmSync(directory, { recursive: true });
   }
 }
 

@@ -1,10 +1,9 @@
 /** How changes of accounts by an operator affect connected clients, and the directory of claims. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import {
@@ -20,6 +19,7 @@ import { encodeClaims } from '../../src/base/nats-jwt.ts';
 import { createTestUser, TestOperator, type TestUser } from '../harness/operator.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const operator = new TestOperator();
@@ -28,7 +28,7 @@ let servers: Servers;
 let system: NatsConnection;
 
 before(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'millrace-claims-'));
+  directory = temporaryDirectory('claims');
   const resolver = `{ type: full, dir: "${directory}", allow_delete: true }`;
   servers = await startServers({ nodes: 1, config: await operator.config({}, { resolver }) });
   system = await login(await createTestUser(operator.system));
@@ -37,7 +37,6 @@ before(async () => {
 after(async () => {
   await system.close();
   await servers.stop();
-  await rm(directory, { recursive: true, force: true });
 });
 
 function login({ jwt, key }: TestUser, to = servers): Promise<NatsConnection> {

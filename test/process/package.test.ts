@@ -1,25 +1,17 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { sourceStack } from '../../src/base/platform/source-stack.ts';
 import { startServers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 
 interface PackageFile {
   readonly dependencies: Readonly<Record<string, string>>;
-}
-
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-package-'));
-  t.after(() => {
-    rmSync(directory, { recursive: true });
-  });
-  return directory;
 }
 
 /** Installs the result of `npm pack` with only its own dependencies. Returns the link to its executable. */
@@ -41,8 +33,8 @@ function install(directory: string): string {
   return link;
 }
 
-test('the packed package runs a cluster and the commands, with only its own dependencies', async (t) => {
-  const directory = temporaryDirectory(t);
+test('the packed package runs a cluster and the commands, with only its own dependencies', async () => {
+  const directory = temporaryDirectory('package');
   const binary = install(directory);
   assert.ok(readdirSync(join(directory, 'package')).includes('NOTICE'));
   // Compiled code is kept there.
@@ -80,8 +72,8 @@ test('every bundled package is a dependency for production, where audits and ima
   );
 });
 
-test('the version is printed without Node.js', (t) => {
-  const directory = temporaryDirectory(t);
+test('the version is printed without Node.js', () => {
+  const directory = temporaryDirectory('package');
   for (const program of ['millrace', 'nats-server']) {
     const link = join(directory, program);
     symlinkSync(join(ROOT, 'bin', 'millrace'), link);
@@ -98,8 +90,8 @@ test('the version is printed without Node.js', (t) => {
   }
 });
 
-test('an old version of Node.js gets an error that names the required one', (t) => {
-  const disguise = join(temporaryDirectory(t), 'old-node.cjs');
+test('an old version of Node.js gets an error that names the required one', () => {
+  const disguise = join(temporaryDirectory('package'), 'old-node.cjs');
   writeFileSync(disguise, `Object.defineProperty(process, 'versions', { value: { node: '18.20.0' } });`);
   const { status, stderr } = spawnSync('node', ['--require', disguise, join(ROOT, 'bin', 'millrace'), 'help'], {
     encoding: 'utf8',
@@ -108,8 +100,8 @@ test('an old version of Node.js gets an error that names the required one', (t) 
   assert.match(stderr, /^millrace: needs Node\.js 20\.19 or later, .*\n$/);
 });
 
-test('a package that was never built explains what to do', (t) => {
-  const directory = temporaryDirectory(t);
+test('a package that was never built explains what to do', () => {
+  const directory = temporaryDirectory('package');
   cpSync(join(ROOT, 'bin'), join(directory, 'bin'), { recursive: true });
   const run = () => spawnSync(join(directory, 'bin', 'millrace'), ['help'], { encoding: 'utf8' });
   assert.match(run().stderr, /^millrace: not built yet; install it again with .*\n$/);

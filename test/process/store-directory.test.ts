@@ -1,21 +1,13 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { test } from 'node:test';
 import { MILLRACE } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const FLAGS = ['-a', '127.0.0.1', '-p', '-1', '-js'];
-
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-store-'));
-  t.after(() => {
-    rmSync(directory, { recursive: true });
-  });
-  return directory;
-}
 
 /** Starts a server without a store directory in its flags, waits until it is ready, and returns its log. */
 async function logOfStart(env: NodeJS.ProcessEnv): Promise<string> {
@@ -30,23 +22,23 @@ async function logOfStart(env: NodeJS.ProcessEnv): Promise<string> {
   return log;
 }
 
-test('a server that stores data in a temporary directory logs a warning', async (t) => {
-  const directory = temporaryDirectory(t);
+test('a server that stores data in a temporary directory logs a warning', async () => {
+  const directory = temporaryDirectory('store');
   const log = await logOfStart({ TMPDIR: directory, MILLRACE_STORE_DIR: undefined });
   assert.match(log, /\[WRN\] Streams are stored in a temporary directory/);
   assert.ok(existsSync(join(directory, 'millrace', 'jetstream', 'identity.json')));
 });
 
-test('a server without a configured store directory uses that from its environment, as in a container', async (t) => {
-  const directory = temporaryDirectory(t);
+test('a server without a configured store directory uses that from its environment, as in a container', async () => {
+  const directory = temporaryDirectory('store');
   const log = await logOfStart({ MILLRACE_STORE_DIR: directory });
   assert.doesNotMatch(log, /\[WRN\]/);
   assert.ok(existsSync(join(directory, 'jetstream', 'identity.json')));
 });
 
-test('data of nats-server is recognised and left unchanged', (t) => {
+test('data of nats-server is recognised and left unchanged', () => {
   for (const layout of [['$G/streams/ORDERS', '$G/streams/EVENTS', 'A/streams/X'], ['$SYS/_js_/_meta_']]) {
-    const directory = temporaryDirectory(t);
+    const directory = temporaryDirectory('store');
     for (const path of layout) {
       mkdirSync(join(directory, 'jetstream', path), { recursive: true });
       writeFileSync(join(directory, 'jetstream', path, 'meta.inf'), '{}');

@@ -1,16 +1,16 @@
 /** The router of the last release and the present one, as two nodes that exchange interest and frames. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { before, describe, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import type { NodeId } from '../../src/base/brand.ts';
 import * as present from '../../src/server/router/index.ts';
 import type { ReceivedMessage } from '../../src/server/router/types.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { ManualRuntime } from '../protocol/manual-runtime.ts';
 
 const RELEASE = 'b0fa0f0';
@@ -35,7 +35,7 @@ describe('nodes of the last release and of this version', { skip }, () => {
   let directory: string;
   let released: typeof present;
   before(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'millrace-router-'));
+    directory = temporaryDirectory('router');
     const input = execFileSync('git', ['archive', RELEASE, 'src/base', 'src/server/protocol', 'src/server/router'], {
       cwd: ROOT,
       maxBuffer: 2 ** 26,
@@ -52,9 +52,6 @@ describe('nodes of the last release and of this version', { skip }, () => {
       packages: 'external',
     });
     released = (await import(pathToFileURL(outfile).href)) as typeof present;
-  });
-  after(() => {
-    rmSync(directory, { recursive: true, force: true });
   });
 
   for (const senderIsOld of [true, false]) {

@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import test from 'node:test';
 import { DirectoryFiles } from '../../src/raft/storage/log/segment-files.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 test('a sync does not count if the file system was shut down meanwhile, even if it reported success', async (t) => {
-  const directory = await mkdtemp(join(tmpdir(), 'millrace-segments-'));
+  const directory = temporaryDirectory('segments');
   const file = await new DirectoryFiles(directory).create(1);
   const page = [Buffer.alloc(4096)];
   try {
@@ -24,6 +22,5 @@ test('a sync does not count if the file system was shut down meanwhile, even if 
     t.mock.restoreAll();
     syncBuiltinESMExports();
     await file.close();
-    await rm(directory, { recursive: true });
   }
 });

@@ -1,9 +1,9 @@
 /** Tests the line of advice after an error, and that commands leave nothing behind. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { commandLine, shellWords, type RunOptions } from './command-line.ts';
 
@@ -17,10 +17,7 @@ const READER = '--user reader --password reader';
 
 const millrace = commandLine({ config: USERS });
 const skip = process.env['TARGET'] !== undefined && 'needs its own server';
-const directory = mkdtempSync(join(tmpdir(), 'millrace-advice-'));
-after(() => {
-  rmSync(directory, { recursive: true });
-});
+const directory = temporaryDirectory('advice');
 
 const run = (line: string, options?: RunOptions): Promise<string> => millrace.output(shellWords(line), options);
 

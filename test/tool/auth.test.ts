@@ -1,17 +1,14 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { compare } from 'bcryptjs';
 import { startServers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { CommandLine } from './command-line.ts';
 
 describe('auth', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-auth-'));
-  after(() => {
-    rmSync(directory, { recursive: true });
-  });
+  const directory = temporaryDirectory('auth');
   const millrace = new CommandLine('nats://127.0.0.1:1');
 
   test('password prints a valid hash, also of a password from stdin', async () => {

@@ -1,19 +1,16 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { commandLine, uniqueName, type Outcome } from './command-line.ts';
 
 type Document = Readonly<Record<string, unknown>>;
 
 const millrace = commandLine();
-const directory = mkdtempSync(join(tmpdir(), 'millrace-tool-'));
-after(() => {
-  rmSync(directory, { recursive: true });
-});
+const directory = temporaryDirectory('tool');
 
 function failed({ code, stderr }: Outcome, message: string): void {
   assert.deepEqual([code, stderr], [1, `millrace: ${message}\n`]);

@@ -2,13 +2,13 @@
  * Tests the commands for clusters and operators with three real nodes. At the end, two of them are lost permanently.
  */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { balancingMoves } from '../../src/tool/streams/balance.ts';
 import { startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { CommandLine, shellWords } from './command-line.ts';
 
@@ -39,13 +39,12 @@ function commandsIn(path: string, heading: string): readonly string[] {
 describe('a cluster', { skip: process.env['TARGET'] !== undefined && 'needs its own nodes' }, () => {
   let servers: Servers;
   const millrace = new CommandLine();
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-tool-'));
+  const directory = temporaryDirectory('tool');
   before(async () => {
     servers = await startServers({ nodes: 3, config: ACCOUNTS });
     millrace.url = servers.urls.join(',');
   });
   after(async () => {
-    rmSync(directory, { recursive: true });
     await servers.stop('SIGKILL');
   });
   const stream = (...words: string[]): Promise<string> => millrace.output(['stream', ...words]);

@@ -1,11 +1,9 @@
 /** Dead letters from end to end: the options that set them up, the copies that the server makes, and `redrive`. */
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, test } from 'node:test';
 import { connect, type NatsConnection, type StoredMsg } from 'nats';
 import { PATIENT } from '../harness/patience.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { commandLine, shellWords } from './command-line.ts';
 
@@ -17,13 +15,9 @@ interface Info {
 
 const millrace = commandLine();
 let connection: Promise<NatsConnection> | undefined;
-let directory = '';
-before(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'millrace-dead-'));
-});
+const directory = temporaryDirectory('dead');
 after(async () => {
   await (await connection)?.close();
-  await rm(directory, { recursive: true });
 });
 
 const client = (): Promise<NatsConnection> => (connection ??= connect({ servers: millrace.url }));

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { MILLRACE, startServers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { CommandLine } from './command-line.ts';
 
@@ -12,7 +12,7 @@ test(
   'a signal for the server, found by its name, does not take a command for one',
   { skip: !existsSync('/proc/self/task') },
   async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'millrace-bin-'));
+    const directory = temporaryDirectory('bin');
     const link = join(directory, `millrace-${process.pid}`);
     symlinkSync(MILLRACE, link);
     const servers = await startServers({ nodes: 1, binary: link });
@@ -29,7 +29,6 @@ test(
       assert.equal((await listener.ended).code, 0);
     } finally {
       await servers.stop();
-      rmSync(directory, { recursive: true });
     }
   },
 );

@@ -3,9 +3,7 @@
  * of a whole move under traffic are in test/migration/.
  */
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { jetstream, jetstreamManager, type ConsumerInfo, type StreamConfig } from '@nats-io/jetstream';
 import { Kvm } from '@nats-io/kv';
@@ -15,6 +13,7 @@ import { withoutOrigin } from '../../src/tool/streams/archives.ts';
 import { openConfig } from '../../src/tool/streams/closed-stream.ts';
 import { microseconds } from '../../src/tool/import/single-messages.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { PEER } from '../leafnode/linked-processes.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { wholeBatch } from '../harness/whole-batch.ts';
@@ -215,25 +214,21 @@ describe('import', () => {
   });
 
   test('a backup is a source as well, of some streams or all', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'millrace-import-'));
-    try {
-      await add({ name: 'SAVED', subjects: ['saved.>'] });
-      await publish('saved.a', 10);
-      const [, url] = from;
-      const words = ['account', 'backup', directory, '--server', url!, '--user', 'app', '--password', 'p&ss w'];
-      await millrace.output(words);
-      assert.match(
-        await millrace.output(['import', '--from', directory, 'SAVED', '--dry-run']),
-        /SAVED +10 +would come over/,
-      );
-      assert.match(
-        await millrace.output(['import', '--from', directory, 'SAVED', '--compare-all']),
-        /SAVED +10 +0 +10 +open here/,
-      );
-      assert.match(await millrace.output(['import', '--from', directory, 'SAVED']), /SAVED +10 +there already/);
-    } finally {
-      await rm(directory, { recursive: true });
-    }
+    const directory = temporaryDirectory('import');
+    await add({ name: 'SAVED', subjects: ['saved.>'] });
+    await publish('saved.a', 10);
+    const [, url] = from;
+    const words = ['account', 'backup', directory, '--server', url!, '--user', 'app', '--password', 'p&ss w'];
+    await millrace.output(words);
+    assert.match(
+      await millrace.output(['import', '--from', directory, 'SAVED', '--dry-run']),
+      /SAVED +10 +would come over/,
+    );
+    assert.match(
+      await millrace.output(['import', '--from', directory, 'SAVED', '--compare-all']),
+      /SAVED +10 +0 +10 +open here/,
+    );
+    assert.match(await millrace.output(['import', '--from', directory, 'SAVED']), /SAVED +10 +there already/);
   });
 
   test('what stands in the way is said before anything changes', async () => {

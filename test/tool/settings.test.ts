@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -12,6 +11,7 @@ import {
 } from '../../src/tool/connection/index.ts';
 import { ToolError, UsageError } from '../../src/tool/failure.ts';
 import { parse } from '../../src/tool/parse.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { CommandLine } from './command-line.ts';
 
 /** Hides the saved contexts of the user who runs the tests. */
@@ -75,49 +75,41 @@ test('the error for an invalid timeout names its origin', () => {
 });
 
 test('options win over a saved context; the selected context is used only without a server', () => {
-  const home = mkdtempSync(join(tmpdir(), 'millrace-contexts-'));
-  try {
-    const env = { XDG_CONFIG_HOME: home };
-    const contexts = new SavedContexts(env);
-    contexts.write('prod', { url: 'tls://p:1,p:2', user: 'u', password: 'p', jetstream_domain: 'hub' });
-    const named = settings(['--context', 'prod', '--user', 'other'], { ...env, NATS_USER: 'env' });
-    assert.deepEqual([named.servers, named.user, named.password], [['p:1', 'p:2'], 'other', 'p']);
-    assert.deepEqual([named.apiPrefix, named.tls?.rejectUnauthorized], ['$JS.hub.API', true]);
-    assert.deepEqual(settings([], env).servers, ['127.0.0.1:4222']);
-    contexts.select('prod');
-    assert.deepEqual(settings([], env).servers, ['p:1', 'p:2']);
-    assert.deepEqual(settings([], { ...env, NATS_CONTEXT: 'prod', NATS_URL: 'x:1' }).servers, ['p:1', 'p:2']);
-    for (const elsewhere of [settings(['-s', 'x:1'], env), settings([], { ...env, NATS_URL: 'x:1' })]) {
-      assert.deepEqual([elsewhere.servers, elsewhere.user], [['x:1'], undefined]);
-    }
-    assert.throws(() => settings(['--context', 'nope'], env), ToolError);
-    contexts.remove('prod');
-    assert.deepEqual([contexts.names(), contexts.selected()], [[], undefined]);
-  } finally {
-    rmSync(home, { recursive: true });
+  const home = temporaryDirectory('contexts');
+  const env = { XDG_CONFIG_HOME: home };
+  const contexts = new SavedContexts(env);
+  contexts.write('prod', { url: 'tls://p:1,p:2', user: 'u', password: 'p', jetstream_domain: 'hub' });
+  const named = settings(['--context', 'prod', '--user', 'other'], { ...env, NATS_USER: 'env' });
+  assert.deepEqual([named.servers, named.user, named.password], [['p:1', 'p:2'], 'other', 'p']);
+  assert.deepEqual([named.apiPrefix, named.tls?.rejectUnauthorized], ['$JS.hub.API', true]);
+  assert.deepEqual(settings([], env).servers, ['127.0.0.1:4222']);
+  contexts.select('prod');
+  assert.deepEqual(settings([], env).servers, ['p:1', 'p:2']);
+  assert.deepEqual(settings([], { ...env, NATS_CONTEXT: 'prod', NATS_URL: 'x:1' }).servers, ['p:1', 'p:2']);
+  for (const elsewhere of [settings(['-s', 'x:1'], env), settings([], { ...env, NATS_URL: 'x:1' })]) {
+    assert.deepEqual([elsewhere.servers, elsewhere.user], [['x:1'], undefined]);
   }
+  assert.throws(() => settings(['--context', 'nope'], env), ToolError);
+  contexts.remove('prod');
+  assert.deepEqual([contexts.names(), contexts.selected()], [[], undefined]);
 });
 
 test('copy, edit, select, previous and unselect work on contexts', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-contexts-'));
+  const directory = temporaryDirectory('contexts');
   const millrace = new CommandLine('');
   const context = (...words: string[]): ReturnType<typeof millrace.run> =>
     millrace.run(['context', ...words], { env: { XDG_CONFIG_HOME: directory, EDITOR: undefined } });
   const selected = (): string | undefined => new SavedContexts({ XDG_CONFIG_HOME: directory }).selected();
-  try {
-    await context('save', 'prod', '--server', 'nats://a:1', '--user', 'anna', '--select');
-    assert.match((await context('copy', 'prod', 'test', '--server', 'nats://b:2')).stdout, /url: +nats:\/\/b:2\n/);
-    assert.match((await context('copy', 'prod', 'test')).stderr, /test exists already/);
-    assert.match((await context('edit', 'test', '--description', 'For tests')).stdout, /description: +For tests\n/);
-    assert.match((await context('edit', 'test')).stderr, /nothing to change/);
-    await context('select', 'test');
-    assert.equal(selected(), 'test');
-    assert.equal((await context('previous')).stdout, 'prod is selected.\n');
-    await context('unselect');
-    assert.equal(selected(), undefined);
-    await context('previous');
-    assert.equal(selected(), 'prod');
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  await context('save', 'prod', '--server', 'nats://a:1', '--user', 'anna', '--select');
+  assert.match((await context('copy', 'prod', 'test', '--server', 'nats://b:2')).stdout, /url: +nats:\/\/b:2\n/);
+  assert.match((await context('copy', 'prod', 'test')).stderr, /test exists already/);
+  assert.match((await context('edit', 'test', '--description', 'For tests')).stdout, /description: +For tests\n/);
+  assert.match((await context('edit', 'test')).stderr, /nothing to change/);
+  await context('select', 'test');
+  assert.equal(selected(), 'test');
+  assert.equal((await context('previous')).stdout, 'prod is selected.\n');
+  await context('unselect');
+  assert.equal(selected(), undefined);
+  await context('previous');
+  assert.equal(selected(), 'prod');
 });

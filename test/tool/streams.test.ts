@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { commandLine, uniqueName } from './command-line.ts';
 
 interface Info {
@@ -13,10 +13,7 @@ interface Info {
 const millrace = commandLine();
 
 describe('streams', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-tool-'));
-  after(() => {
-    rmSync(directory, { recursive: true });
-  });
+  const directory = temporaryDirectory('tool');
   async function withStream(words: readonly string[], work: (stream: string) => Promise<void>): Promise<void> {
     const stream = uniqueName('S');
     await millrace.output(['stream', 'add', stream, '--subjects', `${stream}.>`, ...words]);
