@@ -1,4 +1,5 @@
 /** Owns changes to a header block before it is sent: `NATS/1.0`, one line per header, and a blank line. */
+import { startsWith } from './bytes/starts-with.ts';
 
 const LF = 0x0a;
 const FORM_FEED = 0x0c;
@@ -50,9 +51,7 @@ export class AddedHeaders {
   }
 
   #isAdded(buffer: Buffer, start: number, end: number): boolean {
-    return this.#names.some((name) => {
-      return end - start >= name.length && buffer.compare(name, 0, name.length, start, start + name.length) === 0;
-    });
+    return this.#names.some((name) => startsWith(buffer, start, end, name));
   }
 }
 

@@ -2,14 +2,27 @@
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
+export function isObject(value: unknown): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** Returns undefined if `json` is not a JSON object. Bytes are read as UTF-8. */
+export function parseObject(json: Buffer | string): JsonObject | undefined {
+  try {
+    const value: unknown = JSON.parse(json.toString());
+    return isObject(value) ? value : undefined;
+  } catch {
+    return undefined; // Text that is not JSON is no object either.
+  }
+}
+
 export function objectIn(from: JsonObject, name: string): JsonObject {
-  return asObject(from[name]) ?? {};
+  const value = from[name];
+  return isObject(value) ? value : {};
 }
 
 export function objectsIn(from: JsonObject, name: string): readonly JsonObject[] {
-  return listIn(from, name)
-    .map(asObject)
-    .filter((item) => item !== undefined);
+  return listIn(from, name).filter(isObject);
 }
 
 export function listIn(from: JsonObject, name: string): readonly unknown[] {
@@ -33,8 +46,4 @@ export function numberIn(from: JsonObject, name: string, absent = 0): number {
 
 export function flagIn(from: JsonObject, name: string): boolean {
   return from[name] === true;
-}
-
-function asObject(value: unknown): JsonObject | undefined {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as JsonObject) : undefined;
 }

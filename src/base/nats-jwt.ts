@@ -4,6 +4,7 @@
  *
  * The official library supports this as well, but needs ten milliseconds to verify a signature; see nkey.ts.
  */
+import { parseObject, type JsonObject } from './json-fields.ts';
 import { decodeSignature, isSignedBy, type NkeyKind } from './nkey.ts';
 
 const MAX_BYTES = 1024 * 1024;
@@ -83,16 +84,8 @@ function refused(reason: string): DecodedClaims {
   return { ok: false, reason };
 }
 
-function parse(chunk: string): Record<string, unknown> | undefined {
-  if (!/^[\w-]+$/.test(chunk)) return undefined;
-  try {
-    const value: unknown = JSON.parse(Buffer.from(chunk, 'base64url').toString('utf8'));
-    return typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? (value as Record<string, unknown>)
-      : undefined;
-  } catch {
-    return undefined; // The chunk is not JSON: the caller reports it.
-  }
+function parse(chunk: string): JsonObject | undefined {
+  return /^[\w-]+$/.test(chunk) ? parseObject(Buffer.from(chunk, 'base64url')) : undefined;
 }
 
 function read(members: Readonly<Record<string, unknown>>, hasOldAlgorithm: boolean): Claims | undefined {

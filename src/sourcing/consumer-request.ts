@@ -4,6 +4,7 @@
  */
 import { apiError, type ApiError } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
+import { parseObject } from '../base/json-fields.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
 import type { StreamSource } from '../stream/index.ts';
 import { headerText } from './header-lines.ts';
@@ -140,7 +141,7 @@ interface AnswerJson {
 
 /** Undefined if the answer is malformed. */
 export function readAnswer(answer: { readonly headers: Buffer; readonly payload: Buffer }): ConsumerAnswer | undefined {
-  const json = parseObject(answer.payload);
+  const json: AnswerJson | undefined = parseObject(answer.payload);
   if (json === undefined) return undefined;
   const { error, name, num_pending: pending, delivered, config } = json;
   // Messages that the consumer has already delivered are on their way, and no gap.
@@ -158,14 +159,4 @@ export function readAnswer(answer: { readonly headers: Buffer; readonly payload:
     behind: Number.isSafeInteger(behind) ? (behind as number) : 0,
     acksByFlowControl: config?.ack_policy === 'flow_control',
   };
-}
-
-function parseObject(payload: Buffer): AnswerJson | undefined {
-  try {
-    const value: unknown = JSON.parse(payload.toString());
-    return typeof value === 'object' && value !== null ? value : undefined;
-  } catch {
-    // The answer doesn't come from a JetStream server, and is treated like a missing one.
-    return undefined;
-  }
 }

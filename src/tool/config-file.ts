@@ -1,5 +1,6 @@
 /** Owns configurations as JSON documents: reading them from files, writing them, and comparing two of them. */
 import { readFile, writeFile } from 'node:fs/promises';
+import { isObject } from '../base/json-fields.ts';
 import { decodeText, EncodingError, FOREIGN_BYTES } from '../base/text-encoding.ts';
 import type { Context } from './context.ts';
 import { ToolError } from './failure.ts';
@@ -31,10 +32,10 @@ export async function readJsonFile(path: string): Promise<unknown> {
 /** Reads a configuration, or takes it out of a document that `info --json` printed. @throws {ToolError} */
 export async function readConfigFile<T extends object>(path: string): Promise<T> {
   const document = await readJsonFile(path);
-  if (typeof document !== 'object' || document === null || Array.isArray(document)) {
+  if (!isObject(document)) {
     throw new ToolError(`${path}: not a JSON object`);
   }
-  return 'config' in document ? (document.config as T) : (document as T);
+  return 'config' in document ? (document['config'] as T) : (document as T);
 }
 
 /** Writes a file that `--config` can read. */

@@ -9,16 +9,17 @@ import type { MetaGroup } from '../../src/cluster/meta/formation-protocol.ts';
 import type { Description } from '../../src/cluster/links.ts';
 import { EMPTY_NODE_STATE, type NodeState } from '../../src/cluster/node-state.ts';
 import type { RequestHandler } from '../../src/cluster/types.ts';
+import { Random } from '../sim/random.ts';
 import { describe, nodeId } from './link-harness.ts';
 
 /** A clock and random numbers determined by a seed. Tasks run in the order of their time. */
 class SeededRuntime implements Runtime {
   #nowMs = 0;
-  #state: number;
+  readonly #random: Random;
   readonly #tasks: { readonly atMs: number; readonly run: () => void }[] = [];
 
   constructor(seed: number) {
-    this.#state = seed;
+    this.#random = new Random(seed);
   }
 
   monotonicMs(): number {
@@ -43,12 +44,8 @@ class SeededRuntime implements Runtime {
     return { cancel: () => this.#tasks.includes(task) && this.#tasks.splice(this.#tasks.indexOf(task), 1) };
   }
 
-  /** the mulberry32 algorithm */
   random(): number {
-    this.#state = (this.#state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(this.#state ^ (this.#state >>> 15), 1 | this.#state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
+    return this.#random.next();
   }
 
   /** Runs until `untilMs`, or until no tasks are left. */

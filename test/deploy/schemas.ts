@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** As schemas/generate.ts writes them. */
-type Shape =
+/** A primitive, one of several texts, a list, a map, the name of a type, or several of these. */
+export type Shape =
   | 'text'
   | 'number'
   | 'boolean'

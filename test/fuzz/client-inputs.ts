@@ -1,4 +1,5 @@
 /** Owns the fuzzer's inputs for clients: random bytes and damaged sessions, determined by the seed. */
+import { Random } from '../sim/random.ts';
 
 const CONNECT = 'CONNECT {"verbose":true,"headers":true,"no_responders":true,"protocol":1}\r\n';
 const OPERATIONS = [
@@ -41,15 +42,10 @@ const MAX_RANDOM_BYTES = 48;
 const MAX_OPERATIONS = 6;
 const MAX_MUTATIONS = 4;
 
-/** Returns a function for random whole numbers below `limit`, determined by the seed (Mulberry32). */
+/** Returns a function for random whole numbers below `limit`, determined by the seed. */
 export function randomNumbers(seed: number): (limit: number) => number {
-  let state = seed;
-  return (limit) => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % limit;
-  };
+  const random = new Random(seed);
+  return (limit) => (random.next() * 2 ** 32) % limit;
 }
 
 export function clientInput(below: (limit: number) => number): Buffer {

@@ -1,13 +1,14 @@
 /** Owns test servers with leaf links over pipes, without ports or clocks. */
 import { type Duplex, duplexPair } from 'node:stream';
 import type { NodeId } from '../../src/base/brand.ts';
+import { parseObject } from '../../src/base/json-fields.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { ClusterNode, NodeInfo, RequestHandler } from '../../src/cluster/index.ts';
 import { AccountRegistry } from '../../src/server/accounts/index.ts';
 import { createFrontEnd, type FrontEnd, type LoneFrontEndOptions } from '../../src/server/client/front-end.ts';
 import { ConfiguredAuthenticator } from '../../src/server/client/login/configured-authenticator.ts';
 import type { LeafUrl, ServerOptions } from '../../src/server/config/index.ts';
-import { parseFields, readInfo } from '../../src/server/leafnode/far-server.ts';
+import { readInfo } from '../../src/server/leafnode/far-server.ts';
 import { LeafNodes, type LinkWatcher } from '../../src/server/leafnode/leaf-nodes.ts';
 import { load } from '../config/fixture.ts';
 import { SERVER_INFO, TestClient, until } from '../protocol/harness.ts';
@@ -140,7 +141,7 @@ export function startLinked(
     ...(watcher !== undefined && { watcher: watcher(frontEnd, options) }),
     dial: async (url) => {
       const transport = reach(url, pipe);
-      return { transport, info: readInfo(parseFields(await firstLine(transport))!) };
+      return { transport, info: readInfo(parseObject(await firstLine(transport))!) };
     },
   });
   const server: LinkedServer = {

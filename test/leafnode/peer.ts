@@ -1,6 +1,6 @@
 /** Owns a minimal server for tests of leaf links, which sends and receives operations as text. */
 import type { Duplex } from 'node:stream';
-import { parseFields } from '../../src/server/leafnode/far-server.ts';
+import { parseObject } from '../../src/base/json-fields.ts';
 import { until } from '../protocol/harness.ts';
 import { reach, startLinked, type LinkedServer } from './harness.ts';
 
@@ -49,7 +49,7 @@ export class Peer {
   async info(nth: number): Promise<Record<string, unknown>> {
     await until(`INFO ${nth}`, () => this.received.split('INFO ').length - 1 >= nth);
     const line = this.received.split('INFO ')[nth]!.split('\r\n')[0]!;
-    return parseFields(Buffer.from(line)) as Record<string, unknown>;
+    return parseObject(Buffer.from(line)) as Record<string, unknown>;
   }
 
   async refused(error: string): Promise<void> {

@@ -1,6 +1,7 @@
 /** Owns a runtime whose clock only moves when a test advances it. Deferred work runs in the event loop as usual. */
 import type { TimestampUs } from '../../src/base/brand.ts';
 import type { Runtime, Timer } from '../../src/base/runtime.ts';
+import { Random } from '../sim/random.ts';
 
 interface PendingTimer {
   readonly dueMs: number;
@@ -9,11 +10,11 @@ interface PendingTimer {
 
 export class ManualRuntime implements Runtime {
   #nowMs = 1_000;
-  #seed: number;
+  readonly #random: Random;
   readonly #timers = new Set<PendingTimer>();
 
   constructor(seed = 1) {
-    this.#seed = seed;
+    this.#random = new Random(seed);
   }
 
   monotonicMs(): number {
@@ -42,12 +43,9 @@ export class ManualRuntime implements Runtime {
     };
   }
 
-  /** Mulberry32. The numbers are always the same, so a failing test fails again. */
+  /** The numbers are always the same, so a failing test fails again. */
   random(): number {
-    this.#seed = (this.#seed + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(this.#seed ^ (this.#seed >>> 15), this.#seed | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
+    return this.#random.next();
   }
 
   /** Advances the clock, and runs everything that becomes due, in order. */

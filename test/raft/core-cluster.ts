@@ -263,3 +263,13 @@ export class CoreCluster {
     this.restart(id);
   }
 }
+
+/** A group of `nodes` members with leader n1, and nothing left to do. */
+export function ledByFirst(
+  nodes = 3,
+  options: Partial<ConstructorParameters<typeof CoreCluster>[0]> = {},
+): CoreCluster {
+  const cluster = new CoreCluster({ nodes, ...options });
+  cluster.elect('n1');
+  return cluster;
+}

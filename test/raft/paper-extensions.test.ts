@@ -6,15 +6,9 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { encodeMembership, decodeMembership, makeMembership } from '../../src/raft/core/membership.ts';
 import type { PeerMessage } from '../../src/raft/messages.ts';
-import { CoreCluster } from './core-cluster.ts';
+import { CoreCluster, ledByFirst } from './core-cluster.ts';
 
 const kind = (wanted: PeerMessage['kind']) => (message: PeerMessage) => message.kind === wanted;
-
-function ledByFirst(nodes = 3, options: Partial<ConstructorParameters<typeof CoreCluster>[0]> = {}): CoreCluster {
-  const cluster = new CoreCluster({ nodes, ...options });
-  cluster.elect('n1');
-  return cluster;
-}
 
 describe('reads', () => {
   test('a leader answers a read after a quorum has confirmed that it still leads (thesis §6.4)', () => {

@@ -5,17 +5,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { PeerMessage } from '../../src/raft/messages.ts';
-import { CoreCluster } from './core-cluster.ts';
+import { CoreCluster, ledByFirst } from './core-cluster.ts';
 
 const to = (id: string) => (message: PeerMessage) => message.to === id;
 const kind = (wanted: PeerMessage['kind']) => (message: PeerMessage) => message.kind === wanted;
-
-/** A group of `nodes` members with leader n1, and nothing left to do. */
-function ledByFirst(nodes = 3, options: Partial<ConstructorParameters<typeof CoreCluster>[0]> = {}): CoreCluster {
-  const cluster = new CoreCluster({ nodes, ...options });
-  cluster.elect('n1');
-  return cluster;
-}
 
 describe('elections', () => {
   test('a member that hears from no leader campaigns, and leads if a majority votes for it (§5.2)', () => {

@@ -3,6 +3,7 @@
  * byte by byte, without creating strings.
  */
 import { enlarged } from '../bytes/byte-writing.ts';
+import { startsWith } from '../bytes/starts-with.ts';
 import { isValidSubject } from '../subjects.ts';
 import { compileDestination, MappingError, type CutKind, type Piece } from './transform-destination.ts';
 
@@ -264,8 +265,4 @@ function fnv1a(seed: number, buffer: Buffer, start: number, end: number): number
 /** True if a new UTF-8 character starts at `at`, after the one at `partStart`. */
 function beginsCharacter(buffer: Buffer, at: number, partStart: number): boolean {
   return at > partStart && (buffer[at]! & 0xc0) !== 0x80;
-}
-
-function startsWith(buffer: Buffer, at: number, end: number, prefix: Buffer): boolean {
-  return at + prefix.length <= end && buffer.compare(prefix, 0, prefix.length, at, at + prefix.length) === 0;
 }

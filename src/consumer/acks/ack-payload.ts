@@ -1,4 +1,5 @@
 /** Owns what the payload of an ack means: `+ACK`, `-NAK`, `+WPI`, `+NXT`, `+TERM`, and a node's receipt. */
+import { startsWith } from '../../base/bytes/starts-with.ts';
 import { parseDurationNs } from '../../base/time/go-duration.ts';
 import { isInt64, parsePlainJson } from '../../base/json.ts';
 import { RECEIPT_PREFIX } from '../../base/worker-receipt.ts';
@@ -60,10 +61,4 @@ function jsonDelayNs(text: string): number | undefined {
 
 function argumentOf(payload: Buffer, start: number, end: number): string {
   return payload.toString('utf8', start, end).trim();
-}
-
-function startsWith(payload: Buffer, start: number, end: number, word: Buffer): boolean {
-  if (end - start < word.length) return false;
-  for (let at = 0; at < word.length; at++) if (payload[start + at] !== word[at]) return false;
-  return true;
 }

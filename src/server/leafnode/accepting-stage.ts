@@ -1,8 +1,9 @@
 /** Owns the handshake of a leaf link that another server opens: who the server is, and whether it may connect. */
+import { parseObject } from '../../base/json-fields.ts';
 import type { AuthenticationAttempt, Authenticator, Identity } from '../client/login/connection-auth.ts';
 import { type CloseReason, ERR, parseConnectOptions } from '../protocol/index.ts';
 import { quoted } from '../logging/printable.ts';
-import { isOlder, parseFields, readConnect, type LeafConnect } from './far-server.ts';
+import { isOlder, readConnect, type LeafConnect } from './far-server.ts';
 import type { LinkAddress, LinkConnection } from './link-connection.ts';
 import { LinkRights } from './link-rights.ts';
 import { HandshakeStage } from './link-stage.ts';
@@ -63,7 +64,7 @@ export class AcceptingStage extends HandshakeStage {
 
   override onConnect(json: Buffer): void {
     if (this.#login !== undefined) return;
-    const fields = parseFields(json);
+    const fields = parseObject(json);
     const options = fields && parseConnectOptions(json);
     if (fields === undefined || options === undefined) {
       this.unexpected();

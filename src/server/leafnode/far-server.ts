@@ -60,16 +60,6 @@ export interface LeafConnect extends FarServer {
   readonly gateway: string;
 }
 
-/** Returns undefined if the data is not a JSON object. */
-export function parseFields(json: Buffer): JsonObject | undefined {
-  try {
-    const value: unknown = JSON.parse(json.toString('utf8'));
-    return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as JsonObject) : undefined;
-  } catch {
-    return undefined; // the caller closes the connection with a reason
-  }
-}
-
 export function readInfo(fields: JsonObject): LeafInfo {
   const name = textIn(fields, 'server_name') || textIn(fields, 'server_id');
   return {

@@ -1,8 +1,7 @@
 /** Owns reading the first line of a stream, and leaving the rest for the next reader. */
 import type { Duplex } from 'node:stream';
-import type { JsonObject } from '../../base/json-fields.ts';
+import { type JsonObject, parseObject } from '../../base/json-fields.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { parseFields } from './far-server.ts';
 
 /** Longer than the INFO of any server. */
 const MAX_LINE_BYTES = 64 * 1024;
@@ -34,7 +33,7 @@ export function readFirstInfo(stream: Duplex, runtime: Runtime, timeoutMs: numbe
       const mayBeInfo = 'INFO'.startsWith(start) && received.length < MAX_LINE_BYTES;
       if (end === 0 && mayBeInfo) return;
       finish();
-      const fields = mayBeInfo ? parseFields(received.subarray('INFO'.length, end)) : undefined;
+      const fields = mayBeInfo ? parseObject(received.subarray('INFO'.length, end)) : undefined;
       const rest = fields === undefined ? received : received.subarray(end);
       if (rest.length > 0) stream.unshift(rest);
       resolve(fields);

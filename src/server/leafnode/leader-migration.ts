@@ -4,11 +4,10 @@
  * the hub nor answer it. If no node is linked, leaders stay where they are.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { textsIn } from '../../base/json-fields.ts';
+import { textsIn, parseObject } from '../../base/json-fields.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP, type GroupHandle } from '../../raft/index.ts';
-import { parseFields } from './far-server.ts';
 import type { Remote } from './remote.ts';
 
 const SERVICE = 'leaf.accounts';
@@ -86,7 +85,7 @@ export class LeaderMigration {
     const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node);
     const answers = others.map(async ({ node }) => {
       const answer = await cluster.request(node, SERVICE, NO_BODY, ANSWER_TIMEOUT_MS);
-      linked.set(node, textsIn(parseFields(answer) ?? {}, 'linked'));
+      linked.set(node, textsIn(parseObject(answer) ?? {}, 'linked'));
     });
     await Promise.allSettled(answers);
     return linked;

@@ -2,9 +2,8 @@
  * Owns ending the old link of a server that has linked again, at any node of this cluster. The old link may have broken
  * without a sign on this side. Until it ends, it takes its share of the messages for queue groups, and loses them.
  */
-import { numberIn, textIn } from '../../base/json-fields.ts';
+import { numberIn, textIn, parseObject } from '../../base/json-fields.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
-import { parseFields } from './far-server.ts';
 import type { OpenLink } from './open-link.ts';
 
 const SERVICE = 'leaf.linked';
@@ -30,7 +29,7 @@ export class LinkReplacement {
     this.#links = links;
     this.#cluster = cluster;
     cluster?.serve(SERVICE, (_from, body) => {
-      const fields = parseFields(body) ?? {};
+      const fields = parseObject(body) ?? {};
       this.#linkedElsewhere({
         route: textIn(fields, 'route'),
         remote: textIn(fields, 'remote'),

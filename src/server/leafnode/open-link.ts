@@ -3,6 +3,7 @@
  * one of the other server.
  */
 import type { TimestampUs } from '../../base/brand.ts';
+import { parseObject } from '../../base/json-fields.ts';
 import { AllowedAnswers } from '../client/login/allowed-answers.ts';
 import { classifySubject, type Message, NO_BYTES, publishViolation } from '../protocol/index.ts';
 import {
@@ -14,7 +15,7 @@ import {
   type SubjectRouter,
 } from '../router/index.ts';
 import type { Publisher } from '../router/types.ts';
-import { type LeafInfo, parseFields, readInfo } from './far-server.ts';
+import { type LeafInfo, readInfo } from './far-server.ts';
 import type { LinkConnection } from './link-connection.ts';
 import { LinkStage } from './link-stage.ts';
 import { commonRules, ownDomainRules, type LinkTerms, type SharedAccount } from './link-terms.ts';
@@ -262,7 +263,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   }
 
   override onInfo(json: Buffer): void {
-    const fields = parseFields(json);
+    const fields = parseObject(json);
     if (fields !== undefined) this.#parts.onInfo(readInfo(fields));
   }
 

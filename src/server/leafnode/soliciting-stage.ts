@@ -1,7 +1,7 @@
 /** Owns handling the handshake of a leaf connection that this server opened, after the other side's first INFO. */
-import type { JsonObject } from '../../base/json-fields.ts';
+import { type JsonObject, parseObject } from '../../base/json-fields.ts';
 import type { LeafRemoteOptions } from '../config/index.ts';
-import { parseFields, readInfo, type LeafInfo } from './far-server.ts';
+import { readInfo, type LeafInfo } from './far-server.ts';
 import type { LinkConnection } from './link-connection.ts';
 import { LinkRights } from './link-rights.ts';
 import { HandshakeStage } from './link-stage.ts';
@@ -48,7 +48,7 @@ export class SolicitingStage extends HandshakeStage {
   }
 
   override onInfo(json: Buffer): void {
-    const fields = parseFields(json);
+    const fields = parseObject(json);
     if (fields === undefined) {
       this.unexpected();
       return;

@@ -1,4 +1,5 @@
 /** Owns the rules for subjects: which are valid, which have wildcards, and which only servers may use. */
+import { startsWith } from '../../base/bytes/starts-with.ts';
 import { CR, DOT, FF, GREATER, LF, SPACE, STAR, TAB } from './bytes.ts';
 
 export type SubjectKind = 'literal' | 'wildcard' | 'invalid';
@@ -64,10 +65,4 @@ function startsWithAny(buffer: Buffer, start: number, end: number, prefixes: rea
   const first = buffer[start];
   if (first !== DOLLAR && first !== UNDERSCORE) return false;
   return prefixes.some((prefix) => startsWith(buffer, start, end, prefix));
-}
-
-function startsWith(buffer: Buffer, start: number, end: number, prefix: Buffer): boolean {
-  if (end - start < prefix.length) return false;
-  for (let i = 0; i < prefix.length; i++) if (buffer[start + i] !== prefix[i]) return false;
-  return true;
 }

@@ -2,6 +2,7 @@
  * Owns the arithmetic of counters, and their form in messages. A total is a number while that is exact, and a BigInt
  * beyond that.
  */
+import { parseObject } from '../../base/json-fields.ts';
 
 export type Count = number | bigint;
 
@@ -46,7 +47,7 @@ export function subtractCounts(a: Count, b: Count): Count {
  * counter.
  */
 export function readCounter(payload: Buffer, sources: string | undefined): Counter | undefined {
-  const body = parseObject(payload.toString());
+  const body = parseObject(payload);
   if (body === undefined) return undefined;
   const value = body['val'] ?? '0';
   const total = typeof value === 'string' ? parseCount(value) : undefined;
@@ -95,17 +96,6 @@ function jsonText(text: string): string {
 function exact(count: bigint): Count {
   const number = Number(count);
   return Number.isSafeInteger(number) ? number : count;
-}
-
-function parseObject(text: string): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? (value as Record<string, unknown>)
-      : undefined;
-  } catch {
-    return undefined; // The payload is no JSON, so it is not a counter.
-  }
 }
 
 function isSources(value: Record<string, unknown> | undefined): value is Record<string, Record<string, string>> {

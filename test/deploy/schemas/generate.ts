@@ -5,6 +5,7 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import type { Shape } from '../schemas.ts';
 import ts from 'typescript';
 
 const MODULES = [
@@ -16,18 +17,6 @@ const MODULES = [
   ['@kubernetes-models/cert-manager/cert-manager.io/v1', ['Certificate', 'Issuer']],
   ['@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1', ['PodMonitor', 'PrometheusRule']],
 ] as const;
-
-/** A primitive, one of several texts, a list, a map, the name of a type, or several of these. */
-type Shape =
-  | 'text'
-  | 'number'
-  | 'boolean'
-  | 'any'
-  | { readonly oneOf: readonly string[] }
-  | { readonly listOf: Shape }
-  | { readonly mapOf: Shape }
-  | { readonly type: string }
-  | { readonly either: readonly Shape[] };
 
 const directory = resolve(process.argv[2] ?? '.');
 const modules = join(directory, 'node_modules');

@@ -19,7 +19,7 @@ import { failure } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
 import { assignedConfig } from './stream-info-json.ts';
 import { checkRoom, configLimits, needsRoom } from './stream-limits.ts';
-import { answerWithInfo, checkSubjectName, plainConfig, readStreamRequest } from './stream-request.ts';
+import { answerWithInfo, checkSubjectName, readStreamRequest, creation } from './stream-request.ts';
 
 type Created = { readonly assignment: StreamAssignment; readonly isNew: boolean } | { readonly refusal: Answer };
 
@@ -70,16 +70,7 @@ async function create(call: Call, wanted: StreamConfig): Promise<Created> {
     return { refusal: failure(isOverlapping ? SUBJECTS_OVERLAP : noRoom) };
   }
 
-  const result = await backend.change({
-    kind: 'createStream',
-    account,
-    name: config.name,
-    config: plainConfig(config),
-    storage: config.storage,
-    replicas: config.numReplicas,
-    maxBytes: config.maxBytes,
-    placement: config.placement,
-  });
+  const result = await backend.change(creation(account, config));
   switch (result.kind) {
     case 'applied':
       return { assignment: result.assignment, isNew: true };

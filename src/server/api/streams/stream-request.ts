@@ -4,7 +4,7 @@
  */
 import { JETSTREAM_UNAVAILABLE, STREAM_NAME_HAS_SEPARATORS, STREAM_NAME_MISMATCH } from '../../../base/api-errors.ts';
 import type { ApiError } from '../../../base/api-errors.ts';
-import type { StreamAssignment } from '../../../cluster/index.ts';
+import type { StreamAssignment, CatalogueChange } from '../../../cluster/index.ts';
 import type { StreamConfig, StreamConfigRequest } from '../../../stream/index.ts';
 import { decodeBody, failure, success } from '../call.ts';
 import type { Answer, Call } from '../call.ts';
@@ -35,6 +35,20 @@ export function checkSubjectName(call: Call, request: StreamConfigRequest): ApiE
 /** The configuration in the form in which the catalogue stores it. */
 export function plainConfig(config: StreamConfig): Readonly<Record<string, unknown>> {
   return { ...config };
+}
+
+/** The change of the catalogue that creates the stream. */
+export function creation(account: string, config: StreamConfig): CatalogueChange {
+  return {
+    kind: 'createStream',
+    account,
+    name: config.name,
+    config: plainConfig(config),
+    storage: config.storage,
+    replicas: config.numReplicas,
+    maxBytes: config.maxBytes,
+    placement: config.placement,
+  };
 }
 
 /** Answers a successful change with the stream's info, as its leader gives it. */

@@ -28,7 +28,7 @@ import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
 import { assignedConfig } from './stream-info-json.ts';
 import { checkRoom, configLimits } from './stream-limits.ts';
-import { answerWithInfo, plainConfig } from './stream-request.ts';
+import { answerWithInfo, plainConfig, creation } from './stream-request.ts';
 import { STREAM_CONFIG_REQUEST, toStreamConfigRequest } from './stream-wire.ts';
 
 /** The stream's state in the request is only checked. The state in the backup itself is used. */
@@ -111,16 +111,7 @@ async function begin(call: Call, config: StreamConfig): Promise<Begun> {
   if (backend.catalogue.stream(account, config.name) !== undefined) return { refusal: failure(RESTORE_NAME_IN_USE) };
   const noRoom = checkRoom(backend, account, config);
   if (noRoom !== undefined) return { refusal: failure(noRoom) };
-  const result = await backend.change({
-    kind: 'createStream',
-    account,
-    name: config.name,
-    config: plainConfig({ ...config, restoring: true }),
-    storage: config.storage,
-    replicas: config.numReplicas,
-    maxBytes: config.maxBytes,
-    placement: config.placement,
-  });
+  const result = await backend.change(creation(account, { ...config, restoring: true }));
   switch (result.kind) {
     case 'applied':
       return { assignment: result.assignment };

@@ -3,6 +3,7 @@
  * sequence. They are parsed without copying, and answered without waiting if the replica has the message in memory.
  */
 import type { Seq } from '../../../base/brand.ts';
+import { startsWith } from '../../../base/bytes/starts-with.ts';
 import { NOT_FOUND, ReplyWriter } from '../../../kv/index.ts';
 import { emptyStoredMessage, type StreamReader } from '../../../stream/index.ts';
 import type { Publication } from '../../router/types.ts';
@@ -98,10 +99,4 @@ function namesOneSubject({ buffer, subjectEnd, payloadStart, payloadEnd }: GetRe
     before = byte;
   }
   return before !== DOT;
-}
-
-function startsWith(buffer: Buffer, start: number, end: number, prefix: Buffer): boolean {
-  if (end - start < prefix.length) return false;
-  for (let i = 0; i < prefix.length; i++) if (buffer[start + i] !== prefix[i]) return false;
-  return true;
 }

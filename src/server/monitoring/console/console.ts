@@ -1,5 +1,6 @@
 /** Owns the console's part of the monitoring server: the page, its data, and the actions of logged-in users. */
 import type { IncomingHttpHeaders } from 'node:http';
+import { parseObject } from '../../../base/json-fields.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { ConsoleOptions } from '../../config/index.ts';
 import type { EndpointAnswer } from '../endpoints.ts';
@@ -10,7 +11,6 @@ import { ACTIONS, withoutContent, type ActionInput } from './actions/index.ts';
 import { findAsset, PAGE_HEADERS } from './assets.ts';
 import { ConsoleError } from './console-error.ts';
 import { Gathering, type ConsolePeers } from './gathering.ts';
-import { parseObject } from './json-object.ts';
 import { UserSession, type SessionParts } from './user-session.ts';
 import { viewRequest } from './view-request.ts';
 import { Views } from './views.ts';

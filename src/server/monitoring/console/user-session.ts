@@ -3,13 +3,13 @@
  * messages and API requests in the user's account, within the user's permissions.
  */
 import { byteString } from '../../../base/byte-string.ts';
+import { parseObject } from '../../../base/json-fields.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { randomToken } from '../../../base/random-token.ts';
 import type { Authenticator, Identity } from '../../client/login/connection-auth.ts';
 import { DEFAULT_OPTIONS, type Credentials } from '../../protocol/index.ts';
 import type { Router } from '../../router/types.ts';
 import { ConsoleError } from './console-error.ts';
-import { parseObject } from './json-object.ts';
 
 /** Longer than the API's own time limit. */
 const ANSWER_TIMEOUT_MS = 8_000;

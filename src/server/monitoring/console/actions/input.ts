@@ -1,7 +1,7 @@
 /** Owns reading the members of an action's input. Each function throws a `ConsoleError` that names a bad member. */
+import { isObject } from '../../../../base/json-fields.ts';
 import { isValidSubject } from '../../../../base/subjects.ts';
 import { ConsoleError } from '../console-error.ts';
-import { isObject } from '../json-object.ts';
 
 export type ActionInput = Readonly<Record<string, unknown>>;
 
