@@ -9,6 +9,7 @@ import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
 
+/** Smallest slice. If few consumers wait, they share the whole turn: each turn costs a write to the socket. */
 const SLICE_MESSAGES = 256;
 const SLICE_BYTES = 256 * 1024;
 /** Limits per turn of the event loop, so that sockets and timers get their share. */
@@ -134,16 +135,17 @@ export class DeliveryTurns {
     const budget = this.#budget;
     let messages = TURN_MESSAGES;
     let bytes = TURN_BYTES;
+    const sliceMessages = Math.max(SLICE_MESSAGES, Math.floor(TURN_MESSAGES / Math.max(1, ring.length)));
     let at = 0;
     while (at < ring.length && messages > 0 && bytes > 0) {
       const consumer = ring[at++]!;
       // The consumer was closed or deleted while it waited.
       if (!consumer.awake) continue;
       consumer.awake = false;
-      budget.messages = SLICE_MESSAGES;
+      budget.messages = sliceMessages;
       budget.bytes = SLICE_BYTES;
       const more = consumer.deliver(budget);
-      messages -= SLICE_MESSAGES - budget.messages;
+      messages -= sliceMessages - budget.messages;
       bytes -= SLICE_BYTES - budget.bytes;
       if (more) this.#again(consumer);
     }

@@ -51,9 +51,12 @@ export class ReplicatedConsumer implements ConsumerIdentity {
    * if the filter was not changed since this node started. Not part of checkpoints.
    */
   formerFilters: readonly string[] | undefined;
-  /** Times of the latest entries that recorded a delivery, and an ack; 0 if there was none. */
-  lastDeliveryUs = 0 as TimestampUs;
-  lastAckUs = 0 as TimestampUs;
+  /**
+   * Times of the latest entries that recorded a delivery, and an ack; 0 if there was none. Set in the constructor: a
+   * field that V8 first sees with a small integer changes the layout with the first time, which discards compiled code.
+   */
+  lastDeliveryUs: TimestampUs;
+  lastAckUs: TimestampUs;
   pending = new AckPending();
   /** The pinned client; an empty id if none. */
   pin: { readonly id: string; readonly sinceUs: TimestampUs } = NO_PIN;
@@ -74,6 +77,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     this.deliveredStreamSeq = startSeq - 1;
     this.floorStreamSeq = startSeq - 1;
     this.passedOverBelow = startSeq;
+    this.lastDeliveryUs = this.lastAckUs = 0 as TimestampUs;
   }
 
   get numRedelivered(): number {

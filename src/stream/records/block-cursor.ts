@@ -2,6 +2,7 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { LogIndex } from '../../raft/index.ts';
+import { asInteger } from '../store/block-columns.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import { MatchScan } from './match-scan.ts';
 import { ReadAhead } from './read-ahead.ts';
@@ -126,7 +127,7 @@ export class BlockCursor implements StreamCursor {
   #read(): CursorStep {
     const { position: seq, slot } = this.#scan;
     const { entries, positions, times } = this.#scan.block!.columns;
-    const index = entries[slot]! as LogIndex;
+    const index = asInteger(entries[slot]!) as LogIndex;
     if (this.#recordIndex !== index) {
       this.#release();
       const step = this.#loader.find(index, this.#walker.body, this.#onReady);

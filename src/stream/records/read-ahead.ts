@@ -5,6 +5,7 @@
  */
 import type { Runtime } from '../../base/runtime.ts';
 import type { LogIndex } from '../../raft/index.ts';
+import { asInteger } from '../store/block-columns.ts';
 import type { MessageStore } from '../store/message-store.ts';
 import type { SubjectFilter } from '../types.ts';
 import { MatchScan, MAX_SCAN } from './match-scan.ts';
@@ -99,7 +100,7 @@ export class ReadAhead implements AheadReader {
       // The scan stays near the reader, so that it takes no more of a turn than the reader's own.
       if (scan.position - from >= MAX_SCAN || scan.find() !== 'match') return;
       const block = scan.block!;
-      const index = block.columns.entries[scan.slot]! as LogIndex;
+      const index = asInteger(block.columns.entries[scan.slot]!) as LogIndex;
       if (index > this.#loadedThrough) {
         const pack = loader.packOf(index);
         const bytes = pack?.bytes ?? block.entryBytes(index);

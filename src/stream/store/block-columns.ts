@@ -32,14 +32,22 @@ const COLUMN_OVERHEAD_BYTES = 200;
 /** Pages are encoded here and then copied, because their length is only known afterwards. */
 const scratch = Buffer.allocUnsafeSlow(256 * 1024);
 
+/**
+ * Returns the same whole number, as a small integer of V8 where possible. Code that is not optimised yet reads a float as
+ * a boxed number, which makes slow array indexes and changes the layout of every object that it is stored in.
+ */
+export function asInteger(value: number): number {
+  return Math.trunc(value);
+}
+
 /** Undefined if the page is cut short. */
 export function readBlockHeader(page: Buffer): BlockHeader | undefined {
   if (page.length < AT_COLUMNS || page.readUInt32BE(AT_COLUMNS - 4) !== page.length) return undefined;
   const field = (number: number): number => page.readDoubleBE(4 + number * 8);
   return {
     slots: page.readUInt32BE(0),
-    firstSeq: field(0),
-    lastSeq: field(1),
+    firstSeq: asInteger(field(0)),
+    lastSeq: asInteger(field(1)),
     earliestUs: field(2),
     latestUs: field(3),
     dueUs: field(4),
