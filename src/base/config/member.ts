@@ -11,7 +11,7 @@ import { formatAsSent } from '../time/go-time.ts';
 import { formatRfc3339 } from '../time/rfc3339.ts';
 
 /** A member that is a `Json` in requests, and a `Value` in this server's units. */
-export interface Member<Name extends string = string, Json = unknown, Value = unknown> {
+export interface ConfigMember<Name extends string = string, Json = unknown, Value = unknown> {
   readonly name: Name;
   readonly shape: Shape<Json>;
   /** Only for an enumeration: its values. */
@@ -23,9 +23,9 @@ export interface Member<Name extends string = string, Json = unknown, Value = un
 }
 
 /** Members by their names in the configuration, in the order in which the reference server writes them. */
-export type Members = Readonly<Record<string, Member>>;
-export type ConfigOf<M extends Members> = { readonly [K in keyof M]: ReturnType<M[K]['read']> };
-export type FieldsOf<M extends Members> = { readonly [K in keyof M as M[K]['name']]: M[K]['shape'] };
+export type MemberTable = Readonly<Record<string, ConfigMember>>;
+export type ConfigOf<M extends MemberTable> = { readonly [K in keyof M]: ReturnType<M[K]['read']> };
+export type FieldsOf<M extends MemberTable> = { readonly [K in keyof M as M[K]['name']]: M[K]['shape'] };
 
 /** `always`: answers show the member even with its zero value. */
 type Shown = 'always' | 'unlessZero';
@@ -34,8 +34,8 @@ export function member<Name extends string, Json, Value>(
   name: Name,
   shape: Shape<Json>,
   read: (json: Json | undefined) => Value,
-  write: Member<Name, Json, Value>['write'],
-): Member<Name, Json, Value> {
+  write: ConfigMember<Name, Json, Value>['write'],
+): ConfigMember<Name, Json, Value> {
   return { name, shape, read, write };
 }
 
@@ -79,7 +79,7 @@ export function finerTimes(...times: readonly (SentTime | undefined)[]): string[
 }
 
 /** A list whose elements are read and written like `item`, whose name is the list's. Answers omit an empty list. */
-export function listOf<Name extends string, Json, Value>(item: Member<Name, Json, Value>) {
+export function listOf<Name extends string, Json, Value>(item: ConfigMember<Name, Json, Value>) {
   return member(
     item.name,
     shapes.list(item.shape),
@@ -106,13 +106,13 @@ export function choice<Name extends string, const T extends string>(
   choices: readonly T[],
   zero: NoInfer<T>,
   { shown = 'always', aliases, refusal, ignoreCase }: ChoiceRules<NoInfer<T>> = {},
-): Member<Name, T, T> {
+): ConfigMember<Name, T, T> {
   const values = { ...Object.fromEntries(choices.map((each) => [each, each])), ...aliases };
   return { ...plain(shapes.choice<T>(values, refusal, ignoreCase), zero)(name, shown), choices };
 }
 
 /** An object with the given members. `typeName` is its name in the reference server's error texts. */
-export function struct<Name extends string, M extends Members>(name: Name, typeName: string, members: M) {
+export function struct<Name extends string, M extends MemberTable>(name: Name, typeName: string, members: M) {
   return member(
     name,
     shapes.struct(typeName, fieldsOf(members)),
@@ -122,7 +122,7 @@ export function struct<Name extends string, M extends Members>(name: Name, typeN
 }
 
 /** Makes a member undefined, instead of zero, if the client leaves it out. */
-export function optional<Name extends string, Json, Value>(given: Member<Name, Json, Value>) {
+export function optional<Name extends string, Json, Value>(given: ConfigMember<Name, Json, Value>) {
   return member(
     given.name,
     given.shape,
@@ -139,19 +139,19 @@ export const METADATA = member(
 );
 
 /** Returns the schema by which requests are decoded. */
-export function fieldsOf<M extends Members>(members: M): FieldsOf<M> {
+export function fieldsOf<M extends MemberTable>(members: M): FieldsOf<M> {
   return Object.fromEntries(Object.values(members).map(({ name, shape }) => [name, shape])) as FieldsOf<M>;
 }
 
 /** Converts a decoded request. A member that the client left out gets its zero value. */
-export function readMembers<M extends Members>(members: M, json: Decoded<FieldsOf<M>>): ConfigOf<M> {
+export function readMembers<M extends MemberTable>(members: M, json: Decoded<FieldsOf<M>>): ConfigOf<M> {
   const given: Readonly<Record<string, unknown>> = json;
   const values = Object.entries(members).map(([key, row]) => [key, row.read(given[row.name])]);
   return Object.fromEntries(values) as ConfigOf<M>;
 }
 
 /** Converts a configuration to the JSON of answers. */
-export function writeMembers<M extends Members>(
+export function writeMembers<M extends MemberTable>(
   members: M,
   config: ConfigOf<M>,
   sentTimes?: readonly string[],

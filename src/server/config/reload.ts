@@ -2,7 +2,7 @@
 import { goDurationText } from '../../base/time/go-duration.ts';
 import { GLOBAL_ACCOUNT } from './options.ts';
 import { type ServerOptions, CLUSTER, JETSTREAM, LIMITS, LOG, SERVER } from './server-options.ts';
-import { firstName, type Table, type ValuesOf } from './table.ts';
+import { firstName, type OptionTable, type ValuesOf } from './table.ts';
 import { describeDialingTls, describeTls } from './tls.ts';
 
 /** One accepted change for the log: `Reloaded: max_payload = 5242880`. `value` undefined: the value is secret. */
@@ -60,7 +60,7 @@ function growing(name: string, limit: (options: ServerOptions) => unknown): Relo
 }
 
 /** Returns the rules of a table's options. `valuesIn` returns undefined if the configuration lacks the block. */
-function rulesOf<T extends Table>(
+function rulesOf<T extends OptionTable>(
   table: T,
   valuesIn: (options: ServerOptions) => ValuesOf<T> | undefined,
   prefix = '',

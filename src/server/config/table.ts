@@ -26,9 +26,9 @@ interface OptionRules<T> {
   show?(value: T): unknown;
 }
 
-export type Table = Readonly<Record<string, Option<unknown>>>;
-export type ValuesOf<T extends Table> = { readonly [K in keyof T]: T[K]['byDefault'] };
-export type DraftOf<T extends Table> = Draft<ValuesOf<T>>;
+export type OptionTable = Readonly<Record<string, Option<unknown>>>;
+export type ValuesOf<T extends OptionTable> = { readonly [K in keyof T]: T[K]['byDefault'] };
+export type DraftOf<T extends OptionTable> = Draft<ValuesOf<T>>;
 
 export function option<T>(
   names: string,
@@ -53,7 +53,9 @@ export function firstName(names: string): string {
 }
 
 /** Returns the rows of a section that reads the table's options. */
-export function rowsOf<T extends Table>(table: T): (readonly [names: string, handler: OptionHandler<DraftOf<T>>])[] {
+export function rowsOf<T extends OptionTable>(
+  table: T,
+): (readonly [names: string, handler: OptionHandler<DraftOf<T>>])[] {
   return Object.entries(table).map(([key, { names, read }]) => [
     names,
     set<Record<string, unknown>, string>(key, read as Reader<object>),
@@ -61,7 +63,7 @@ export function rowsOf<T extends Table>(table: T): (readonly [names: string, han
 }
 
 /** Returns the table's options in the table's order, with defaults for those that the draft lacks. */
-export function valuesOf<T extends Table>(table: T, draft: DraftOf<T>): ValuesOf<T> {
+export function valuesOf<T extends OptionTable>(table: T, draft: DraftOf<T>): ValuesOf<T> {
   const values = Object.entries(table).map(([key, row]) => {
     const value = draft[key] ?? row.byDefault;
     return [key, row.settle === undefined ? value : row.settle(value)];

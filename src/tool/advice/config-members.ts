@@ -3,14 +3,14 @@
  * members and values that a newer server knows still pass.
  */
 import { CONSUMER_MEMBERS } from '../../base/config/consumer-members.ts';
-import type { Member } from '../../base/config/member.ts';
+import type { ConfigMember } from '../../base/config/member.ts';
 import { STREAM_MEMBERS } from '../../base/config/stream-members.ts';
 import { didYouMean } from '../suggestion.ts';
 import type { Advice, Failure } from './adviser.ts';
 
-const STREAM_ROWS: readonly Member[] = Object.values(STREAM_MEMBERS);
+const STREAM_ROWS: readonly ConfigMember[] = Object.values(STREAM_MEMBERS);
 /** Only servers set `direct` and `sourcing`, so these are never suggested. */
-const CONSUMER_ROWS: readonly Member[] = Object.values(CONSUMER_MEMBERS).filter(
+const CONSUMER_ROWS: readonly ConfigMember[] = Object.values(CONSUMER_MEMBERS).filter(
   ({ name }) => name !== 'direct' && name !== 'sourcing',
 );
 
