@@ -55,6 +55,19 @@ test('a watcher of many keys starts at the moment of its creation, counts right,
   assert.equal(listPages(), 0);
 });
 
+test('a purge takes smaller steps where many messages match its filter', async () => {
+  const leader = new Leader();
+  leader.publish(keys(0, 10_000));
+  const purge = async (filter: string): Promise<{ steps: number; left: number }> => {
+    const { instance } = leader.stream;
+    const before = instance.appliedIndex;
+    await leader.settled(instance.execute({ op: 'purge', filter, seq: undefined, keep: undefined }));
+    return { steps: instance.appliedIndex - before, left: instance.state().messages };
+  };
+  assert.deepEqual(await purge('k.7'), { steps: 1, left: 9999 });
+  assert.deepEqual(await purge('k.*'), { steps: 3, left: 0 });
+});
+
 test('with many consumers, a purge takes smaller steps, and each consumer hears of the messages that concern it', async () => {
   const leader = new Leader();
   const names = Array.from({ length: 200 }, (_, i) => `c${i}`);

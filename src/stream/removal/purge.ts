@@ -21,8 +21,8 @@ const MANY_SUBJECTS = 250_000;
 const SUBJECT_COST = 4;
 /** Most notifications of consumers that one step causes. */
 const NOTIFICATIONS_PER_STEP = 32_768;
-/** Finding the consumers of a message takes about as long as notifying all of them, within these limits. */
-const LOOKUP_COST = { least: 8, most: 64 };
+/** Removing a message and finding its consumers takes as long as one notification for each consumer, within these limits. */
+const REMOVAL_COST = { least: 8, most: 64 };
 
 export type Purge = Extract<StreamOperation, { readonly op: 'purge' }>;
 
@@ -129,19 +129,23 @@ export async function carryOut({ filter, next, end }: PurgeRange, context: Purge
   }
 }
 
-/** Consumers hear of each message that a filter removes. With many of them, a step ends after fewer matches. */
+/**
+ * Removing a message costs more than passing over it, so a step ends early if many messages match. Consumers hear of
+ * each of them: with many consumers, it ends after fewer matches still.
+ */
 function shortened(
   step: { readonly filter: string; readonly from: number; readonly below: number },
-  context: PurgeContext,
+  { store, consumers }: PurgeContext,
 ): number {
-  const { store, consumers, messagesPerStep } = context;
-  if (consumers.consumerCount() * messagesPerStep <= NOTIFICATIONS_PER_STEP) return step.below;
+  const count = consumers.consumerCount();
+  const removalCost = Math.min(Math.max(count, REMOVAL_COST.least), REMOVAL_COST.most);
+  const most = Math.ceil(NOTIFICATIONS_PER_STEP / removalCost);
+  const seqs = collectMatching(store, requestedFilter([step.filter]), { ...step, limit: most + 1 });
+  if (count <= REMOVAL_COST.least) return seqs[most] ?? step.below;
   let left = NOTIFICATIONS_PER_STEP;
-  const lookupCost = Math.min(Math.max(consumers.consumerCount(), LOOKUP_COST.least), LOOKUP_COST.most);
-  const limit = Math.ceil(NOTIFICATIONS_PER_STEP / lookupCost) + 1;
-  for (const seq of collectMatching(store, requestedFilter([step.filter]), { ...step, limit })) {
+  for (const seq of seqs) {
     if (left <= 0) return seq;
-    left -= lookupCost + (consumers.concernedBy?.(store.subjects.bytesOf(store.subjectOf(seq))) ?? 0);
+    left -= removalCost + (consumers.concernedBy?.(store.subjects.bytesOf(store.subjectOf(seq))) ?? 0);
   }
   return step.below;
 }
