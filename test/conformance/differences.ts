@@ -684,6 +684,16 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
+    what: 'With `ack_policy: all`, a late ack of a message that is out of attempts counts as any other ack.',
+    why: 'The reference server may release the earlier messages, but keep this one in the stream and count it as redelivered.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'A purge leaves the ack floor of a consumer that waits for no ack at its last ack.',
+    why: 'The reference server raises `ack_floor.consumer_seq` to the last delivery, also if that was a repeated one.',
+  },
+  {
+    topic: 'Consumers',
     what: 'A consumer that starts beyond the end of its stream keeps that start after a restart or a restore.',
     why: 'The reference server moves it back to the end, and then delivers messages below its start.',
   },
@@ -704,7 +714,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
-    what: 'Consumers without acks release messages also if they are older than the change of their stream to `interest` retention.',
+    what: 'Consumers without acks release messages also if their stream was changed to `interest` retention.',
     why: 'The reference server keeps the messages that such a consumer has delivered.',
   },
   {

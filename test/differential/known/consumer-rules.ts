@@ -109,6 +109,28 @@ export const CONSUMER_RULES: readonly KnownDifference[] = [
     },
   },
   {
+    row: 'A purge leaves the ack floor of a consumer that waits for no ack',
+    diverges: true,
+    explains: (mismatch, evidence) => {
+      const former = evidence.before.consumers[consumerAt(mismatch, evidence, /^ack_floor\.consumer_seq$/)?.name ?? ''];
+      if (evidence.step.kind !== 'purge' || former?.num_ack_pending !== 0) return false;
+      return mismatch.ours === former.ack_floor.consumer_seq && mismatch.theirs === former.delivered.consumer_seq;
+    },
+  },
+  {
+    row: 'With `ack_policy: all`, a late ack of a message that is out of attempts',
+    diverges: true,
+    explains: (mismatch, evidence) => {
+      const { step, answer, after } = evidence;
+      if (step.kind !== 'ack' || step.as !== 'ack') return false;
+      const consumer = after.consumers[step.name];
+      const seq = Number(memberOf(answer, 'acked'));
+      if (consumer?.config.ack_policy !== 'all' || consumer.ack_floor.stream_seq < seq) return false;
+      const isAboutAck = consumerAt(mismatch, evidence, ACK_STATE) === consumer || isAboutContents(mismatch, evidence);
+      return isAboutAck && ranOutOfAttempts(consumer, seq, evidence);
+    },
+  },
+  {
     row: 'When a message that waits for its ack is removed, the ack floor rises',
     diverges: true,
     explains: (mismatch, evidence) => {
@@ -192,6 +214,18 @@ function gainsPassedMessages(consumer: ConsumerView, evidence: Evidence): boolea
     ({ seq, subject }) =>
       seq > delivered.stream_seq && seq <= through && matches(consumer, subject) && !matches(former, subject),
   );
+}
+
+/** True if the consumer limits its attempts, and did not deliver message `seq` again after a negative ack. */
+function ranOutOfAttempts({ name, config }: ConsumerView, seq: number, evidence: Evidence): boolean {
+  const wasRefused = done(evidence, 'ack').some(
+    ({ step, answer }) =>
+      step.name === name &&
+      step.as === 'again' &&
+      memberOf(answer, 'acked') === seq &&
+      memberOf(answer, 'pulled.0.seq') !== seq,
+  );
+  return Number(config['max_deliver']) > 0 && wasRefused;
 }
 
 function memberOf(value: unknown, path: string): unknown {

@@ -36,17 +36,10 @@ export const RETENTION_RULES: readonly KnownDifference[] = [
     row: 'Consumers without acks release messages also if',
     diverges: true,
     explains: (mismatch, evidence) => {
-      const wasCreatedEarlier = done(evidence, 'stream').some(
-        ({ before }) =>
-          before.stream?.config.retention === 'limits' &&
-          Object.values(before.consumers).some(({ config }) => config.ack_policy === 'none'),
-      );
-      return (
-        isInterest(evidence) &&
-        evidence.step.kind === 'pull' &&
-        isAboutContents(mismatch, evidence) &&
-        wasCreatedEarlier
-      );
+      const { step, after } = evidence;
+      const isUnacked = step.kind === 'pull' && after.consumers[step.name]?.config.ack_policy === 'none';
+      const wasChanged = done(evidence, 'stream').some(({ before }) => before.stream?.config.retention === 'limits');
+      return isInterest(evidence) && isUnacked && wasChanged && isAboutContents(mismatch, evidence);
     },
   },
   {
