@@ -60,6 +60,7 @@ test('two of three nodes form a cluster, and the third gets all earlier changes 
     const late = await cluster.start(3);
     await until('it has the stream', () => late.catalogue.stream('A', 'EARLY') !== undefined);
     await cluster.untilVoters(['n1', 'n2', 'n3']);
+    await until('it has applied its own joining', () => late.catalogue.nodes().includes(nodeId('n3')));
     assert.deepEqual(late.catalogue.nodes(), ['n1', 'n2', 'n3']);
   }));
 
