@@ -1,6 +1,5 @@
 /** Owns running a cluster with real Raft hosts, disks and gRPC links, all in this process. */
 import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NodeId } from '../../src/base/brand.ts';
 import { type Logger, silentLogger } from '../../src/base/logger.ts';
@@ -15,6 +14,7 @@ import {
   type ClusterNode,
 } from '../../src/cluster/index.ts';
 import { createRaftHost, openNodeStorage } from '../../src/raft/index.ts';
+import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { nodeId, until } from './link-harness.ts';
 
@@ -35,7 +35,7 @@ export class RealCluster {
   }
 
   static async run(size: number, body: (cluster: RealCluster) => Promise<void>): Promise<void> {
-    const directory = await mkdtemp(join(tmpdir(), 'millrace-cluster-'));
+    const directory = await mkdtemp(join(fastTemporaryFolder(), 'millrace-cluster-'));
     const cluster = new RealCluster(directory, await freePorts(size));
     try {
       await body(cluster);

@@ -23,7 +23,7 @@ async function acknowledge(consumer: Consumer, count: number): Promise<readonly 
 
 describe('durability with killed server processes', () => {
   test("killing a stream's leader while messages are published neither loses nor duplicates any", () =>
-    withNodes(3, async (running) => {
+    withNodes({ nodes: 3, onDisk: true }, async (running) => {
       const { connection, jsm } = running;
       await jsm.streams.add({ name: 'KEPT', subjects: ['kept'], num_replicas: 3 });
       let killed = Promise.resolve();
@@ -38,7 +38,7 @@ describe('durability with killed server processes', () => {
     }));
 
   test('after all three nodes were killed at once, every acknowledged message and ack is still there', () =>
-    withNodes(3, async ({ servers, connection, jsm }) => {
+    withNodes({ nodes: 3, onDisk: true }, async ({ servers, connection, jsm }) => {
       await jsm.streams.add({ name: 'ALL', subjects: ['all'], num_replicas: 3 });
       await jsm.consumers.add('ALL', { durable_name: 'D', ack_policy: AckPolicy.Explicit });
       const js = connection.jetstream(PATIENT);
@@ -57,7 +57,7 @@ describe('durability with killed server processes', () => {
     }));
 
   test('a single node that is killed keeps every acknowledged message', () =>
-    withNodes(1, async ({ servers, connection, jsm, asking }) => {
+    withNodes({ nodes: 1, onDisk: true }, async ({ servers, connection, jsm, asking }) => {
       await jsm.streams.add({ name: 'ONE', subjects: ['one'] });
       for (let i = 0; i < 20; i++) await publishUntilAcked(connection, 'one', i);
       await servers.first.kill('SIGKILL');

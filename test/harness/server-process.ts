@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { freePorts } from './free-ports.ts';
 import { exceptionsInLog, failOnExceptions } from './logged-exceptions.ts';
+import { addSparseReserve, fastTemporaryFolder, isTestRun } from './store-folders.ts';
 import { waitFor } from './wait-for.ts';
 
 /** Path of the executable. MILLRACE can name another build. */
@@ -39,6 +40,8 @@ export interface ServerOptions {
   readonly env?: NodeJS.ProcessEnv;
   /** Directory for the data, if it must not be next to the logs. */
   readonly storeRoot?: string;
+  /** Keeps the data on a disk, with its slow syncs, and lets the servers create their whole stores. */
+  readonly onDisk?: boolean;
   /**
    * Runs all nodes in one process, where they share compiled code and need much less processor time. They still talk
    * gRPC, but can't be stopped one by one. Ignored for other executables than this build.
@@ -259,7 +262,8 @@ class ServersInOneProcess extends Servers {
 
 /** Starts the nodes, and resolves once all of them are healthy. */
 export async function startServers(options: ServerOptions): Promise<Servers> {
-  const directory = await mkdtemp(join(tmpdir(), 'millrace-'));
+  const isOnDisk = options.onDisk === true || options.storeRoot !== undefined || !isTestRun;
+  const directory = await mkdtemp(join(isOnDisk ? tmpdir() : fastTemporaryFolder(), 'millrace-'));
   const ports = await freePorts(options.nodes * 3);
   const nameOf = (i: number): string => `${options.name ?? 'n'}${i + 1}`;
   const clusterPorts = ports.filter((_, i) => i % 3 === 2);
@@ -275,11 +279,13 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
       options.nodes === 1
         ? ''
         : `cluster { name: ${options.name ?? 'bench'}, listen: "127.0.0.1:${clusterPort}", ${advertise}routes: [${routes.map((r) => `"${r}"`).join(', ')}]\n${options.cluster ?? ''}\n}`;
+    const hasJetStream = i < options.nodes - (options.withoutJetStream ?? 0);
+    if (hasJetStream && !isOnDisk && binary === MILLRACE) await addSparseReserve(join(directory, name));
     const config = [
       `server_name: ${name}`,
       `listen: "127.0.0.1:${port}"`,
       `http: "127.0.0.1:${monitorPort}"`,
-      i < options.nodes - (options.withoutJetStream ?? 0)
+      hasJetStream
         ? `jetstream { store_dir: "${join(options.storeRoot ?? directory, name)}"\n${options.jetstream ?? ''}\n}`
         : '',
       cluster,

@@ -6,12 +6,12 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { emptyOverrides, type LoadedOptions, loadOptions } from '../../src/server/config/index.ts';
 import { createLogger } from '../../src/server/logging/log.ts';
 import { Server } from '../../src/server/server.ts';
+import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { RawClient } from '../conformance/raw-client.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { ServerProcess } from '../harness/server-process.ts';
@@ -55,7 +55,7 @@ export class RealFleet implements Fleet {
   }
 
   async start(): Promise<void> {
-    this.#directory = await mkdtemp(join(tmpdir(), 'millrace-routing-'));
+    this.#directory = await mkdtemp(join(fastTemporaryFolder(), 'millrace-routing-'));
     for (const site of this.#sites) {
       for (let node = 0; node < site.nodes; node++) {
         const [client, monitor, route, leaf] = (await freePorts(4)) as [number, number, number, number];

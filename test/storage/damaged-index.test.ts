@@ -3,9 +3,9 @@
  */
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
+import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { judge, makeDirectory } from './flips.ts';
 
 const ONLY_SMALL = 0;
@@ -14,7 +14,7 @@ async function withStore(
   largeBytes: number | undefined,
   body: (store: { copy: () => Promise<string>; expected: readonly string[] }) => Promise<void>,
 ): Promise<void> {
-  const root = await mkdtemp(join(tmpdir(), 'millrace-damage-'));
+  const root = await mkdtemp(join(fastTemporaryFolder(), 'millrace-damage-'));
   const original = join(root, 'original');
   let copies = 0;
   const copy = async (): Promise<string> => {

@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { cp, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
@@ -24,6 +23,7 @@ import { entryKey, hardStateKey, holdsRecords } from '../../src/raft/storage/key
 import { LoggedDisk } from '../../src/raft/storage/log/logged-disk.ts';
 import { newStoreKey } from '../../src/raft/storage/encryption/store-lock.ts';
 import { ValueCipher } from '../../src/raft/storage/encryption/value-cipher.ts';
+import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { storedTexts } from '../harness/stored-text.ts';
 import { Random } from '../sim/random.ts';
 import { FaultyDatabase, FaultyFiles } from './faulty-files.ts';
@@ -61,7 +61,7 @@ async function assertHolds(storage: NodeStorage, from: number): Promise<void> {
 }
 
 async function withDirectory(body: (directory: string) => Promise<void>): Promise<void> {
-  const parent = await mkdtemp(join(tmpdir(), 'millrace-encryption-'));
+  const parent = await mkdtemp(join(fastTemporaryFolder(), 'millrace-encryption-'));
   try {
     await body(join(parent, 'data'));
   } finally {

@@ -4,9 +4,10 @@
  * data unchanged.
  */
 import { fork, type ChildProcess } from 'node:child_process';
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
@@ -18,6 +19,7 @@ import {
   type LogIndex,
   type RaftHost,
 } from '../../src/raft/index.ts';
+import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { CountingMachine, recordOf } from './counting-machine.ts';
 
 const NODE = 'n1' as NodeId;
@@ -52,24 +54,23 @@ export async function flipBytes(
   choose: (file: string, offset: number) => boolean,
   encryption?: EncryptionOptions,
 ): Promise<FlipOutcome[]> {
-  const root = await mkdtemp(join(tmpdir(), 'millrace-flips-'));
+  const root = await mkdtemp(join(fastTemporaryFolder(), 'millrace-flips-'));
   const judges = new Judges(encryption);
   try {
     const original = join(root, 'original');
     const expected = await makeDirectory(original, LARGE_MESSAGE_BYTES, encryption);
     const outcomes: FlipOutcome[] = [];
-    for (const file of await filesIn(original)) {
-      const content = await readFile(join(original, file));
+    const files = await filesIn(original);
+    for (const [file, content] of files) {
       let tried = 0;
       for (let offset = 0; offset < content.length; offset++) {
         if (isPadding(content, offset) || !choose(file, tried++)) continue;
         const copy = join(root, 'copy');
-        await cp(original, copy, { recursive: true });
         const bytes = Buffer.from(content);
         bytes[offset]! ^= 1 << (offset % 8);
-        await writeFile(join(copy, file), bytes);
+        writeFiles(copy, new Map(files).set(file, bytes));
         outcomes.push({ file, offset, result: await judges.judge(copy, expected) });
-        await rm(copy, { recursive: true });
+        rmSync(copy, { recursive: true });
       }
     }
     return outcomes;
@@ -206,13 +207,24 @@ export async function judge(
 }
 
 async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setImmediate(resolve));
+  while (!condition()) await delay(1);
 }
 
-async function filesIn(directory: string): Promise<string[]> {
-  const names = await readdir(directory, { recursive: true, withFileTypes: true });
-  return names
+/** Returns the content of the files with stored data, by their paths within `directory`. */
+async function filesIn(directory: string): Promise<Map<string, Buffer>> {
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
+  const paths = entries
     .filter((entry) => entry.isFile() && !HARMLESS_FILES.includes(entry.name))
-    .map((entry) => join(entry.parentPath, entry.name).slice(directory.length + 1))
-    .sort();
+    .map((entry) => join(entry.parentPath, entry.name));
+  const files = new Map<string, Buffer>();
+  for (const path of paths.sort()) files.set(path.slice(directory.length + 1), await readFile(path));
+  return files;
+}
+
+function writeFiles(directory: string, files: ReadonlyMap<string, Buffer>): void {
+  for (const [file, content] of files) {
+    const path = join(directory, file);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, content);
+  }
 }

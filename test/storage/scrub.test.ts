@@ -1,7 +1,6 @@
 /** Tests that the files of a real store lose what was erased. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
@@ -9,6 +8,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { IndexRanges, openNodeStorage, type GroupId, type LogIndex, type NodeStorage } from '../../src/raft/index.ts';
 import { entryKey } from '../../src/raft/storage/keys.ts';
+import { fastTemporaryFolder } from '../harness/store-folders.ts';
 
 const GROUP = 5 as GroupId;
 const SMALL = Buffer.from('a small secret, which the index holds');
@@ -54,7 +54,7 @@ class Store {
 
 for (const restarts of [0, 1, 2]) {
   test(`no file has an erased value, and all other values stay (restarts in between: ${restarts})`, async () => {
-    const store = new Store(await mkdtemp(join(tmpdir(), 'millrace-scrub-')));
+    const store = new Store(await mkdtemp(join(fastTemporaryFolder(), 'millrace-scrub-')));
     const restart = async (): Promise<void> => {
       await store.storage.close();
       await store.open();

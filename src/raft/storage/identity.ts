@@ -19,7 +19,7 @@ const COPY = 'identity.copy.json';
  * Exists without the identity file while a new directory is being created. Other files in it then contain no promises
  * yet. The copy is written last, so a directory with a copy is complete.
  */
-const UNFINISHED_FILE = 'identity.json.new';
+export const UNFINISHED_FILE = 'identity.json.new';
 const CLOSED_FILE = 'closed';
 export const DATABASE_DIRECTORY = 'db';
 export const LOG_DIRECTORY = 'log';
