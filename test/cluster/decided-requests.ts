@@ -3,7 +3,7 @@
  * and new replicas must reach the same state, whichever node leads.
  */
 import { AckPolicy, DeliverPolicy, headers, RetentionPolicy, type NatsConnection, type StreamConfig } from 'nats';
-import { PATIENT } from '../harness/patience.ts';
+import { PATIENT, REPEATED } from '../harness/patience.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const STREAMS = {
@@ -26,11 +26,12 @@ export async function addDecidedStreams(connection: NatsConnection): Promise<voi
 /** Repeats a request until a leader answers. Even an error counts as an answer. */
 async function ask(connection: NatsConnection, subject: string, request: object): Promise<void> {
   await waitFor(`an answer to ${subject}`, async () => {
-    const reply = await connection.request(`$JS.API.${subject}`, JSON.stringify(request), PATIENT);
+    const reply = await connection.request(`$JS.API.${subject}`, JSON.stringify(request), REPEATED);
     return reply.json<{ readonly error?: { readonly code: number } }>().error?.code !== 503;
   });
 }
 
+/** Repeats the publish until it is answered: one that is in flight while the leader changes may be lost. */
 async function publish(
   connection: NatsConnection,
   subject: string,
@@ -38,7 +39,10 @@ async function publish(
 ): Promise<void> {
   const marked = headers();
   for (const [name, value] of Object.entries(values)) marked.set(name, value);
-  await connection.request(subject, 'Nats-Incr' in values ? '' : subject, { ...PATIENT, headers: marked });
+  const payload = 'Nats-Incr' in values ? '' : subject;
+  await waitFor(`an answer to ${subject}`, () =>
+    connection.request(subject, payload, { ...REPEATED, headers: marked }),
+  );
 }
 
 async function publishMuch(connection: NatsConnection, run: string): Promise<void> {
