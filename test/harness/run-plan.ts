@@ -4,22 +4,69 @@
  * Folders whose files run in one process. They test the same code, which is then loaded and optimised once. Their tests
  * must leave the process as they found it.
  */
-const SHARED_FOLDERS = ['api', 'base', 'config', 'consumer', 'protocol', 'raft', 'stream'];
+const SHARED_FOLDERS = [
+  'api',
+  'base',
+  'cluster-unit',
+  'config',
+  'consumer',
+  'jetstream',
+  'leafnode',
+  'monitoring',
+  'protocol',
+  'raft',
+  'sim',
+  'storage',
+  'stream',
+];
 
-/** Beginnings of the names that take longest, longest first. Started late, they would leave the other cores idle. */
+/** Files of those folders that keep a process of their own: they start others, measure memory, or use computing-test.ts. */
+const ALONE = [
+  'jetstream/advisories',
+  'leafnode/cluster-processes',
+  'leafnode/credentials',
+  'leafnode/operator',
+  'leafnode/processes',
+  'leafnode/transports',
+  'monitoring/alert-faults',
+  'monitoring/cluster-documents',
+  'monitoring/console-browser',
+  'monitoring/exporter',
+  'storage/denied-access',
+  'storage/disk-full',
+  'storage/flips',
+  'storage/host-chaos',
+  'storage/host-traffic',
+  'storage/record-cache',
+].map((name) => `${name}.test.ts`);
+
+/**
+ * Beginnings of the names that take longest, in the order of their starts. Started late, they would leave the other
+ * cores idle. Processes that only compute alternate with those that mostly wait for their servers.
+ */
 const LONGEST = [
+  'sim',
+  'cluster/upgrade',
   'conformance/cluster',
-  'sim/',
   'cluster/client-failover',
   'conformance/conformance',
-  'storage/flips',
-  'cluster/',
-  'leafnode/cluster-processes',
-  'tool/',
   'stream',
-  'conformance/',
-  'storage/',
+  'cluster/sourcing',
+  'cluster/restart',
+  'cluster-unit',
+  'cluster/planned-stop',
+  'cluster/durability',
+  'storage',
+  'cluster/membership',
+  'leafnode/cluster-processes',
+  'consumer',
+  'cluster/',
   'fuzz/',
+  'tool/',
+  'raft',
+  'leafnode',
+  'monitoring',
+  'conformance/',
   'process/',
 ];
 
@@ -33,7 +80,8 @@ export interface TestProcess {
 export function planRun(files: readonly string[]): TestProcess[] {
   const byName = new Map<string, string[]>();
   for (const file of files.toSorted()) {
-    const name = SHARED_FOLDERS.find((folder) => file.startsWith(`${folder}/`)) ?? file;
+    const shared = ALONE.includes(file) ? undefined : SHARED_FOLDERS.find((folder) => file.startsWith(`${folder}/`));
+    const name = shared ?? file;
     byName.set(name, [...(byName.get(name) ?? []), file]);
   }
   return Array.from(byName, ([name, files]) => ({ name, files })).sort((a, b) => rank(a.name) - rank(b.name));
