@@ -178,6 +178,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   },
   {
     what: 'a vote that is not stored',
+    seed: 2,
     interference: () => {
       const known = new Map<string, Set<string>>();
       return {

@@ -176,7 +176,8 @@ export class SimulatedRuntime implements Runtime {
   }
 
   soon(task: () => void): void {
-    queueMicrotask(() => {
+    // Cheaper than queueMicrotask, and runs at the same moment.
+    void Promise.resolve().then(() => {
       if (this.#alive) task();
     });
   }

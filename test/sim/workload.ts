@@ -335,7 +335,7 @@ export class Workload {
   }
 
   open(): OpenStream[] {
-    return this.#surroundings.nodes.flatMap((node) => node.streams.get(this.group) ?? []);
+    return this.#surroundings.nodes.map((node) => node.streams.get(this.group)).filter((open) => open !== undefined);
   }
 
   get #takesPublishes(): boolean {
