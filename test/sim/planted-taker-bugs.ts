@@ -78,7 +78,7 @@ export const PLANTED_TAKER_BUGS: readonly PlantedBug[] = [
   },
   {
     what: 'a source that begins anew one message too far',
-    seed: 2,
+    seed: 3,
     interference: () => ({ taker: hastySource }),
     change: (plan) => plan,
   },

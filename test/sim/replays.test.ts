@@ -25,7 +25,7 @@ const BUGS = [
   },
   {
     what: 'a leader that ignores the reservation of the previous one',
-    seed: 5,
+    seed: 6,
     faulty: faulty(ReplicatedConsumer, {
       clone() {
         return Object.assign(clone.call(this), { reservedThrough: 0 });
