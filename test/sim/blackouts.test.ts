@@ -5,7 +5,7 @@ import { assertFound } from './bug-search.ts';
 import { PLANTED_MEMORY_BUGS } from './planted-memory-bugs.ts';
 import { simulate } from './simulation.ts';
 
-const SEEDS = 12;
+const SEEDS = 25;
 /** Seeds that once revealed a defect. */
 const REGRESSIONS: readonly number[] = [48, 76, 88];
 /** Seeds in which surviving nodes must drop their data. */

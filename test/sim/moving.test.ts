@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from '../harness/computing-test.ts';
 import { simulate } from './simulation.ts';
 
-const SEEDS = 10;
+const SEEDS = 20;
 /** Seeds that once revealed a defect. */
 const REGRESSIONS: readonly number[] = [65, 362, 483, 1112, 1238];
 const SHOWN_EVENTS = 40;

@@ -5,7 +5,7 @@ import { assertFound } from './bug-search.ts';
 import { PLANTED_BUGS } from './planted-bugs.ts';
 import { simulate, type SimulationResult } from './simulation.ts';
 
-const SEEDS = 15;
+const SEEDS = 30;
 /** Seeds for runs with drifting clocks. The last one once revealed a defect. */
 const DRIFTING_SEEDS: readonly number[] = [1, 2, 3, 4, 5, 6, 119];
 const TIMING_SEEDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];

@@ -4,7 +4,7 @@ import test from 'node:test';
 import { flipBytes, type FlipOutcome } from './flips.ts';
 
 /** Odd, so that the sample contains every part of the records. */
-const EVERY = 397;
+const EVERY = 199;
 const EVERY_ENCRYPTED = 4001;
 
 function assertNoticed(outcomes: readonly FlipOutcome[], atLeast: number): void {
