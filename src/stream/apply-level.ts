@@ -9,15 +9,17 @@
  *    sequence on a subject with wildcards applies to all matches; the message of a schedule cancels no schedule on its
  *    target; copied messages keep their time to live; deleting a consumer releases the messages below its start;
  *    consumers follow the stream's number of replicas; a full stream accepts a message that no consumer needs;
- *    streams and consumers may have settings in their metadata (base/setting-keys.ts); consumers without acks may
- *    reserve messages.
+ *    streams and consumers may have settings in their metadata (base/setting-keys.ts).
+ * 4: consumers without acks may reserve messages.
  *
- * Up to level 2, an entry names a rule by its kind or by a member. From level 3 on, the header of every entry has the
- * level (entry-format.ts), and code that applies it asks `ReplicatedState.entryLevel`.
+ * The rules of level 3 change what existing kinds of entries do. So the header of every entry says whether they apply
+ * (entry-format.ts), and code that applies it asks `ReplicatedState.entryLevel`. An entry names a rule of another level
+ * by its kind or by a member.
  */
 export const LEVEL_2 = 2;
 export const LEVEL_3 = 3;
+export const LEVEL_4 = 4;
 /** The newest level that this version knows. */
-export const APPLY_LEVEL = LEVEL_3;
+export const APPLY_LEVEL = LEVEL_4;
 /** The level in the header of entries that all versions can apply. */
 export const FIRST_LEVEL = 1;

@@ -173,7 +173,7 @@ export class FakeNode implements ApiBackend, ApiReplicas {
     return true;
   }
 
-  knowsNewestRules(): boolean {
+  knowsSettings(): boolean {
     return true;
   }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MAX_RESERVED } from '../../src/consumer/delivery/reservation.ts';
-import { LEVEL_3, type StreamConfig } from '../../src/stream/index.ts';
+import { LEVEL_4, type StreamConfig } from '../../src/stream/index.ts';
 import type { FakeGroup } from './fake-group.ts';
 import { groupWith, place } from './scenario.ts';
 
@@ -89,7 +89,7 @@ test('a node that is about to stop reserves nothing, however busy its clients st
 
 test('nothing is reserved while a replica knows only earlier rules', async () => {
   const group = await unackedGroup();
-  group.leader.stream.knownLevel = LEVEL_3 - 1;
+  group.leader.stream.knownLevel = LEVEL_4 - 1;
   await fetch(group, ROUNDS);
   assert.equal(await nextAfterFailover(group), FETCHED + 1);
 });

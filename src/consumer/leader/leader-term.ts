@@ -9,7 +9,7 @@ import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import { runInSlices, type Sliced } from '../../base/slices.ts';
 import type { Term } from '../../raft/index.ts';
-import { emptyStoredMessage, LEVEL_3, type ConsumerHost } from '../../stream/index.ts';
+import { emptyStoredMessage, LEVEL_4, type ConsumerHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
 import type { RegistryChange, ConsumerRegistry } from '../consumer-registry.ts';
@@ -91,7 +91,7 @@ export class LeaderTerm {
         replies: services.replies,
         congested: (target) => outlet.congested(target),
         watchWorker: (worker, onChange) => outlet.watchWorker(worker, onChange),
-        mayReserve: () => !this.#leaving && !this.#stopping && host.rulesAreKnown(LEVEL_3),
+        mayReserve: () => !this.#leaving && !this.#stopping && host.rulesAreKnown(LEVEL_4),
         terminationsHeard: (consumer) => advisories.terminationsHeard(consumer),
       },
       outlet,

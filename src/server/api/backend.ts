@@ -186,8 +186,8 @@ export interface ApiBackend {
   isUp(node: NodeId): boolean;
   /** All known nodes, including this one. */
   nodes(): readonly Pick<NodeInfo, 'node' | 'up' | 'tags' | 'lastContactMs' | 'limits' | 'jetstream'>[];
-  /** True if every member of the cluster is known to have the newest rules for applying entries. */
-  knowsNewestRules(): boolean;
+  /** True if every member of the cluster is known to apply the settings in the metadata of streams and consumers. */
+  knowsSettings(): boolean;
   /** See `ClusterNode.place`. */
   place(wish: PlacementWish): PlacementResult;
   /** See `ClusterNode.removeNode`. Also publishes an advisory. @throws {UnavailableError} */

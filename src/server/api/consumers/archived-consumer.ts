@@ -93,7 +93,7 @@ export function readArchivedConsumer(
   const normalised = withJobSettings(plain.config, {
     stream: at.stream.config,
     held: heldInBackup(config.metadata),
-    rulesAreKnown: () => at.backend.knowsNewestRules(),
+    rulesAreKnown: () => at.backend.knowsSettings(),
   });
   if (!normalised.ok) return { ok: false, problem: `consumer ${name}: ${normalised.error.description}` };
   const conflict = checkSharing(normalised.config, surroundings);

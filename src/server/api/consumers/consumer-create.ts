@@ -145,7 +145,7 @@ async function create(call: StreamCall): Promise<Answer> {
   const normalised = withJobSettings(plain.config, {
     stream: call.stream.config,
     held: existing === undefined ? NOTHING_HELD : jobSettingsOf(existing.config),
-    rulesAreKnown: () => call.backend.knowsNewestRules(),
+    rulesAreKnown: () => call.backend.knowsSettings(),
   });
   if (!normalised.ok) return failure(normalised.error);
 

@@ -93,7 +93,7 @@ function prepare(call: Call): Prepared {
   const request = toStreamConfigRequest({ ...json, name });
   const plain = normaliseStreamConfig(request, configLimits(call.backend, call.account, request.numReplicas), false);
   if (!plain.ok) return plain;
-  return withStreamSettings(plain.config, heldInBackup(json.metadata), () => call.backend.knowsNewestRules());
+  return withStreamSettings(plain.config, heldInBackup(json.metadata), () => call.backend.knowsSettings());
 }
 
 async function findMirror({ backend, account, args }: Call): Promise<Begun> {

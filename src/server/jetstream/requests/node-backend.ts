@@ -28,6 +28,7 @@ import {
   type StreamAction,
   Api,
 } from '../../api/index.ts';
+import { LEVEL_3 } from '../../../stream/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import type { ClusterUsage } from '../upkeep/cluster-usage.ts';
@@ -168,8 +169,8 @@ export class NodeBackend implements ApiBackend {
     return this.#cluster.nodes();
   }
 
-  knowsNewestRules(): boolean {
-    return !this.clustered || newestRulesAreKnown(this.catalogue.nodes(), this.#cluster.nodes());
+  knowsSettings(): boolean {
+    return !this.clustered || newestRulesAreKnown(this.catalogue.nodes(), this.#cluster.nodes(), LEVEL_3);
   }
 
   place(wish: PlacementWish): PlacementResult {
