@@ -6,6 +6,7 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import {
   createCluster,
   createLinks,
+  type CatalogueChange,
   type ClusterNode,
   type DurableState,
   type PeerOptions,
@@ -136,4 +137,8 @@ export function upNodes(node: TestNode): NodeId[] {
     .nodes()
     .filter(({ up }) => up)
     .map((info) => info.node);
+}
+
+export function streamCreation(name: string, replicas: number): CatalogueChange {
+  return { kind: 'createStream', account: 'A', name, config: { name }, storage: 'file', replicas };
 }

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
 import { silentLogger, type Logger } from '../../src/base/logger.ts';
-import { TRAFFIC, type CatalogueChange, type ClusterNode } from '../../src/cluster/index.ts';
+import { TRAFFIC, type ClusterNode } from '../../src/cluster/index.ts';
 import { META_GROUP, type GroupId, type GroupStatus } from '../../src/raft/index.ts';
-import { TestCluster, upNodes } from './cluster-harness.ts';
+import { streamCreation, TestCluster, upNodes } from './cluster-harness.ts';
 import { nodeId, until } from './link-harness.ts';
 
 const n1 = nodeId('n1');
@@ -24,15 +24,6 @@ async function startThree(cluster: TestCluster): Promise<void> {
   await Promise.all([1, 2, 3].map((number) => cluster.start(number)));
   await cluster.untilFormed(['n1', 'n2', 'n3']);
 }
-
-const create = (name: string, replicas: number): CatalogueChange => ({
-  kind: 'createStream',
-  account: 'A',
-  name,
-  config: { name },
-  storage: 'file',
-  replicas,
-});
 
 test('three nodes with routes to all of them form one meta group at once, led by the proposer', () =>
   TestCluster.run(3, async (cluster) => {
@@ -54,7 +45,7 @@ test('a catalogue change is seen on every node, and a stream with three replicas
   TestCluster.run(3, async (cluster) => {
     await startThree(cluster);
     const leader = cluster.node(cluster.raft.groups.get(META_GROUP)!.leader!).cluster;
-    const result = await leader.change(create('ORDERS', 3));
+    const result = await leader.change(streamCreation('ORDERS', 3));
     assert.equal(result.kind, 'applied');
     const assignment = leader.catalogue.stream('A', 'ORDERS');
     assert.deepEqual(assignment?.members, ['n1', 'n2', 'n3']);
@@ -65,7 +56,7 @@ test('a catalogue change is seen on every node, and a stream with three replicas
       assert.deepEqual(catalogue.streamOfGroup(assignment.group), assignment);
     }
     const follower = ['n1', 'n2', 'n3'].find((name) => name !== leader.node)!;
-    await assert.rejects(cluster.node(follower).cluster.change(create('B', 1)), UnavailableError);
+    await assert.rejects(cluster.node(follower).cluster.change(streamCreation('B', 1)), UnavailableError);
   }));
 
 test('two of three nodes form the meta group after a delay; the third joins as a learner, then becomes a voter', () =>
@@ -324,8 +315,8 @@ test('a node without JetStream learns of leaders and streams, but does not vote 
     const group = cluster.raft.groups.get(META_GROUP)!;
     assert.deepEqual([[...group.voters].sort(), group.learners], [[n1, n2], [n3]]);
     const leader = cluster.node(cluster.raft.groups.get(META_GROUP)!.leader!).cluster;
-    assert.equal((await leader.change(create('S', 3))).kind, 'noPeers');
-    assert.equal((await leader.change(create('S', 2))).kind, 'applied');
+    assert.equal((await leader.change(streamCreation('S', 3))).kind, 'noPeers');
+    assert.equal((await leader.change(streamCreation('S', 2))).kind, 'applied');
     await until('n3 hears of the stream', () => third.catalogue.stream('A', 'S') !== undefined);
     assert.deepEqual([leader.catalogue.nodes(), group.learners], [[n1, n2], [n3]]);
     await cluster.stop('n3');

@@ -1,24 +1,14 @@
 /** A cluster with real Raft hosts, disks and gRPC links, all in this process. */
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import { createCluster, type CatalogueChange, type ClusterNode } from '../../src/cluster/index.ts';
+import { createCluster, type ClusterNode } from '../../src/cluster/index.ts';
 import { createRaftHost, META_GROUP, openNodeStorage } from '../../src/raft/index.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
+import { streamCreation } from './cluster-harness.ts';
 import { nodeId, until } from './link-harness.ts';
 import { RealCluster } from './real-cluster.ts';
-
-const create = (name: string): CatalogueChange => ({
-  kind: 'createStream',
-  account: 'A',
-  name,
-  config: { name },
-  storage: 'file',
-  replicas: 3,
-});
 
 test('a cluster keeps its catalogue through restarts and a change of leaders, and restores a node that lost its data', () =>
   RealCluster.run(3, async (cluster) => {
@@ -31,13 +21,13 @@ test('a cluster keeps its catalogue through restarts and a change of leaders, an
       [...cluster.nodes.values()].every((node) => node.metaStatus()?.current === true),
     );
     await cluster.untilVoters(['n1', 'n2', 'n3']);
-    const results = await Promise.all(Array.from({ length: 100 }, (_, i) => first.change(create(`S${i}`))));
+    const results = await Promise.all(Array.from({ length: 100 }, (_, i) => first.change(streamCreation(`S${i}`, 3))));
     assert.ok(results.every(({ kind }) => kind === 'applied'));
 
     await cluster.stop(first.node);
     const second = await cluster.untilLeader();
     assert.equal(second.catalogue.streams('A').length, 100);
-    assert.equal((await second.change(create('AFTER'))).kind, 'applied');
+    assert.equal((await second.change(streamCreation('AFTER', 3))).kind, 'applied');
 
     const restarted = await cluster.start(Number(first.node.slice(1)));
     await until('it caught up', () => restarted.catalogue.stream('A', 'AFTER') !== undefined);
@@ -56,7 +46,7 @@ test('two of three nodes form a cluster, and the third gets all earlier changes 
   RealCluster.run(3, async (cluster) => {
     await Promise.all([1, 2].map((number) => cluster.start(number)));
     const leader = await cluster.untilLeader();
-    assert.equal((await leader.change({ ...create('EARLY'), replicas: 1 } as CatalogueChange)).kind, 'applied');
+    assert.equal((await leader.change(streamCreation('EARLY', 1))).kind, 'applied');
     const late = await cluster.start(3);
     await until('it has the stream', () => late.catalogue.stream('A', 'EARLY') !== undefined);
     await cluster.untilVoters(['n1', 'n2', 'n3']);
@@ -65,7 +55,7 @@ test('two of three nodes form a cluster, and the third gets all earlier changes 
   }));
 
 test('a standalone node leads its own meta group at once, and keeps its catalogue after a restart', async () => {
-  const directory = await mkdtemp(join(tmpdir(), 'millrace-standalone-'));
+  const directory = temporaryDirectory('standalone');
   const start = async (): Promise<ClusterNode> => {
     const parts = { node: nodeId('solo'), clusterName: '', runtime: new SystemRuntime(), logger: silentLogger };
     const storage = await openNodeStorage({ ...parts, directory, bootstrap: true });
@@ -75,16 +65,12 @@ test('a standalone node leads its own meta group at once, and keeps its catalogu
     await node.start();
     return node;
   };
-  try {
-    const node = await start();
-    assert.equal((await node.change({ ...create('S'), replicas: 1 } as CatalogueChange)).kind, 'applied');
-    assert.equal((await node.change(create('TRIPLE'))).kind, 'noPeers');
-    assert.deepEqual([node.clustered, node.leaderOf(META_GROUP), node.catalogue.nodes()], [false, 'solo', ['solo']]);
-    await node.stop();
-    const again = await start();
-    assert.deepEqual(again.catalogue.stream('A', 'S')?.members, ['solo']);
-    await again.stop();
-  } finally {
-    await rm(directory, { recursive: true });
-  }
+  const node = await start();
+  assert.equal((await node.change(streamCreation('S', 1))).kind, 'applied');
+  assert.equal((await node.change(streamCreation('TRIPLE', 3))).kind, 'noPeers');
+  assert.deepEqual([node.clustered, node.leaderOf(META_GROUP), node.catalogue.nodes()], [false, 'solo', ['solo']]);
+  await node.stop();
+  const again = await start();
+  assert.deepEqual(again.catalogue.stream('A', 'S')?.members, ['solo']);
+  await again.stop();
 });

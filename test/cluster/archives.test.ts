@@ -94,11 +94,8 @@ async function restore(connection: NatsConnection, chunks: readonly Uint8Array[]
 
 async function metaLeader(servers: Servers): Promise<string> {
   return waitFor('a meta leader', async () => {
-    const response = await fetch(`http://127.0.0.1:${servers.first.monitorPort}/jsz`);
-    return (
-      ((await response.json()) as { readonly meta_cluster: { readonly leader?: string } }).meta_cluster.leader ||
-      undefined
-    );
+    const jsz = await servers.first.document<{ readonly meta_cluster: { readonly leader?: string } }>('/jsz');
+    return jsz.meta_cluster.leader || undefined;
   });
 }
 

@@ -3,6 +3,7 @@
  * and new replicas must reach the same state, whichever node leads.
  */
 import { AckPolicy, DeliverPolicy, headers, RetentionPolicy, type NatsConnection, type StreamConfig } from 'nats';
+import { callApi } from '../harness/api-call.ts';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
@@ -26,8 +27,8 @@ export async function addDecidedStreams(connection: NatsConnection): Promise<voi
 /** Repeats a request until a leader answers. Even an error counts as an answer. */
 async function ask(connection: NatsConnection, subject: string, request: object): Promise<void> {
   await waitFor(`an answer to ${subject}`, async () => {
-    const reply = await connection.request(`$JS.API.${subject}`, JSON.stringify(request), REPEATED);
-    return reply.json<{ readonly error?: { readonly code: number } }>().error?.code !== 503;
+    const { error } = await callApi<{ error?: { code: number } }>(connection, subject, request, REPEATED);
+    return error?.code !== 503;
   });
 }
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect, headers, type Msg, type NatsConnection } from 'nats';
 import { PATIENT } from '../harness/patience.ts';
-import { MILLRACE, startServers, type ServerProcess } from '../harness/server-process.ts';
+import { MILLRACE, withServers, type ServerProcess } from '../harness/server-process.ts';
 import { storedTexts } from '../harness/stored-text.ts';
 
 const LARGE = 'large-payload-of-a-user '.repeat(1000);
@@ -57,8 +57,7 @@ test(
   'one of three nodes turns on encryption of its store, and later changes the key',
   { timeout: 180_000 },
   async () => {
-    const servers = await startServers({ nodes: 3 });
-    try {
+    await withServers({ nodes: 3 }, async (servers) => {
       const [, other, node] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
       const connection = await connect({ servers: servers.first.url });
       const manager = await connection.jetstreamManager(PATIENT);
@@ -93,8 +92,6 @@ test(
         assert.ok(!shown.includes(KEY) && !shown.includes(NEXT_KEY), shown);
       }
       await connection.close();
-    } finally {
-      await servers.stop();
-    }
+    });
   },
 );

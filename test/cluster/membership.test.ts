@@ -5,8 +5,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { AckPolicy, connect, type JetStreamManager, type NatsConnection, type StreamInfo } from 'nats';
+import { callApi } from '../harness/api-call.ts';
 import { nextBeat } from '../harness/pace.ts';
-import { PATIENT, REPEATED } from '../harness/patience.ts';
+import { REPEATED } from '../harness/patience.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { withNodes } from './real-nodes.ts';
 
@@ -77,16 +78,6 @@ async function settled(asking: JetStreamManager, stream: string, replicas: numbe
   });
 }
 
-async function call(
-  connection: NatsConnection,
-  subject: string,
-  body: object,
-  patience = PATIENT,
-): Promise<Record<string, unknown>> {
-  const answer = await connection.request(`$JS.API.${subject}`, JSON.stringify(body), patience);
-  return answer.json<Record<string, unknown>>();
-}
-
 async function assertAllThere(asking: JetStreamManager, stream: string, acked: number): Promise<void> {
   const { state } = await waitFor(`the state of ${stream}`, () => asking.streams.info(stream));
   assert.deepEqual([state.messages, state.last_seq], [acked, acked]);
@@ -117,7 +108,7 @@ describe('streams whose replicas change', () => {
       const dead = members[1]!;
       await servers.byName(dead).kill('SIGKILL');
       const removed = await waitFor('the call to be taken', async () => {
-        const answer = await call(connection, 'STREAM.PEER.REMOVE.HEALS', { peer: dead }, REPEATED);
+        const answer = await callApi(connection, 'STREAM.PEER.REMOVE.HEALS', { peer: dead }, REPEATED);
         return answer['error'] === undefined && answer;
       });
       assert.equal(removed['success'], true);
@@ -148,7 +139,7 @@ describe('streams whose replicas change', () => {
       const load = new Load(connection, 'moves');
       await load.further(200);
       const [before] = await settled(asking, 'MOVES', 1);
-      const moved = await call(connection, 'ACCOUNT.STREAM.MOVE.$G.MOVES', { server: before });
+      const moved = await callApi(connection, 'ACCOUNT.STREAM.MOVE.$G.MOVES', { server: before });
       assert.equal(moved['error'], undefined);
       await waitFor('the stream being elsewhere', async () => (await settled(asking, 'MOVES', 1))[0] !== before);
       await load.further(200);

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, type NatsConnection } from 'nats';
 import { PATIENT } from '../harness/patience.ts';
-import { startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
+import { withServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const MESSAGES = 4_000;
@@ -75,8 +75,7 @@ async function restart(servers: Servers, nodes: readonly ServerProcess[]): Promi
 }
 
 test('a node that restarts, alone or with all others, never reports an acknowledged message as missing', async () => {
-  const servers = await startServers({ nodes: 3, jetstream: 'sync_interval: 10s' });
-  try {
+  await withServers({ nodes: 3, jetstream: 'sync_interval: 10s' }, async (servers) => {
     const connection = await connect({ servers: servers.first.url });
     const manager = await connection.jetstreamManager(PATIENT);
     await manager.streams.add({ name: 'S', subjects: ['s.*'], num_replicas: 3, allow_direct: true });
@@ -85,7 +84,5 @@ test('a node that restarts, alone or with all others, never reports an acknowled
     await connection.close();
     await restart(servers, [servers.nodes[1]!]);
     await restart(servers, servers.nodes);
-  } finally {
-    await servers.stop();
-  }
+  });
 });

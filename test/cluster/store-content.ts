@@ -3,7 +3,7 @@
  * versions.
  */
 import type { ConsumerInfo, NatsConnection, StreamInfo } from 'nats';
-import { PATIENT } from '../harness/patience.ts';
+import { callApi } from '../harness/api-call.ts';
 
 interface ApiAnswer {
   readonly error?: { readonly err_code: number };
@@ -22,17 +22,12 @@ export interface StreamContent {
   readonly consumers: readonly object[];
 }
 
-async function ask<T>(connection: NatsConnection, call: string, request: object = {}): Promise<T> {
-  const reply = await connection.request(`$JS.API.${call}`, JSON.stringify(request), PATIENT);
-  return reply.json<T>();
-}
-
 async function messageAt(
   connection: NatsConnection,
   stream: string,
   seq: number,
 ): Promise<object | number | undefined> {
-  const { message, error } = await ask<ApiAnswer>(connection, `STREAM.MSG.GET.${stream}`, { seq });
+  const { message, error } = await callApi<ApiAnswer>(connection, `STREAM.MSG.GET.${stream}`, { seq });
   return message ?? error?.err_code;
 }
 
@@ -43,12 +38,12 @@ function positionOf(info: ConsumerInfo): object {
 }
 
 export async function contentOf(connection: NatsConnection, stream: string): Promise<StreamContent> {
-  const { config, created, state } = await ask<StreamInfo>(connection, `STREAM.INFO.${stream}`, {
+  const { config, created, state } = await callApi<StreamInfo>(connection, `STREAM.INFO.${stream}`, {
     subjects_filter: '>',
     deleted_details: true,
   });
   const seqs = Array.from({ length: state.last_seq - state.first_seq + 1 }, (_, at) => state.first_seq + at);
   const messages = await Promise.all(seqs.map((seq) => messageAt(connection, stream, seq)));
-  const list = await ask<{ consumers: ConsumerInfo[] }>(connection, `CONSUMER.LIST.${stream}`);
+  const list = await callApi<{ consumers: ConsumerInfo[] }>(connection, `CONSUMER.LIST.${stream}`);
   return { config, created, state, messages, consumers: list.consumers.map(positionOf) };
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { startServers, type Servers } from '../harness/server-process.ts';
+import { startServers, withServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { RawClient } from './raw-client.ts';
 import { LineClient, nameAndPassword } from './session-scenarios.ts';
@@ -106,12 +106,9 @@ const binary = process.env['PEER'];
 
 for (const { title, differs, ...reload } of RELOADS) {
   test(title, { skip: binary !== undefined && differs !== undefined }, async () => {
-    const servers = await startServers({ nodes: 1, config: reload.before, ...(binary !== undefined && { binary }) });
-    try {
+    await withServers({ nodes: 1, config: reload.before, ...(binary !== undefined && { binary }) }, async (servers) => {
       await play(servers, reload);
-    } finally {
-      await servers.stop();
-    }
+    });
   });
 }
 

@@ -307,10 +307,6 @@ runOver(
 
 describe('monitoring shows the TLS connections of clients', { skip }, () => {
   let servers: Servers;
-  const documentOf = async (path: string): Promise<Record<string, unknown>> => {
-    const response = await fetch(`http://127.0.0.1:${servers.first.monitorPort}${path}`);
-    return (await response.json()) as Record<string, unknown>;
-  };
   before(async () => {
     const { certFile, keyFile } = authority!.issue();
     const config = `tls { cert_file: "${certFile}", key_file: "${keyFile}", ca_file: "${authority!.caFile}"
@@ -330,7 +326,7 @@ describe('monitoring shows the TLS connections of clients', { skip }, () => {
         tls,
         options,
         meanwhile: async () => {
-          const { connections } = await documentOf('/connz?auth=true');
+          const { connections } = await servers.first.document('/connz?auth=true');
           shown = (connections as Record<string, unknown>[]).at(-1)!;
         },
       });
@@ -355,7 +351,7 @@ describe('monitoring shows the TLS connections of clients', { skip }, () => {
   }
 
   test('/varz shows the TLS settings, and when the certificate expires', async () => {
-    const shown = await documentOf('/varz');
+    const shown = await servers.first.document('/varz');
     assert.deepEqual([shown['tls_required'], shown['tls_verify'], shown['tls_timeout']], [true, true, 7]);
     assert.match(String(shown['tls_cert_not_after']), /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
   });

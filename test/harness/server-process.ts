@@ -119,6 +119,11 @@ export class ServerProcess {
     return readFile(this.logFile, 'utf8').catch(() => '');
   }
 
+  /** Returns the JSON document at `path` of the monitoring port. */
+  async document<T = Record<string, unknown>>(path: string): Promise<T> {
+    return (await (await fetch(`http://127.0.0.1:${this.monitorPort}${path}`)).json()) as T;
+  }
+
   /** Resident memory in bytes, from the kernel. */
   async residentBytes(): Promise<number> {
     const status = await readFile(`/proc/${this.pid}/status`, 'utf8');
@@ -308,4 +313,14 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
     throw error;
   }
   return servers;
+}
+
+/** Calls `use` with started servers, and stops them afterwards. */
+export async function withServers(options: ServerOptions, use: (servers: Servers) => Promise<void>): Promise<void> {
+  const servers = await startServers(options);
+  try {
+    await use(servers);
+  } finally {
+    await servers.stop();
+  }
 }

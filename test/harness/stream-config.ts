@@ -1,7 +1,7 @@
-/** Owns a minimal stream configuration, for tests that do not depend on its settings. */
+/** Owns minimal configurations of a stream and a source, for tests that do not depend on their settings. */
 import { readMembers } from '../../src/base/config/member.ts';
 import { STREAM_MEMBERS } from '../../src/base/config/stream-members.ts';
-import type { StreamConfig } from '../../src/stream/index.ts';
+import type { StreamConfig, StreamSource } from '../../src/stream/index.ts';
 
 export function plainStreamConfig(changes: Partial<StreamConfig> = {}): StreamConfig {
   return {
@@ -15,5 +15,17 @@ export function plainStreamConfig(changes: Partial<StreamConfig> = {}): StreamCo
     maxMsgSize: -1,
     numReplicas: 1,
     ...changes,
+  };
+}
+
+export function plainSource(name: string): StreamSource {
+  return {
+    name,
+    optStartSeq: 0,
+    optStartTimeUs: undefined,
+    filterSubject: '',
+    subjectTransforms: [],
+    external: undefined,
+    consumer: undefined,
   };
 }

@@ -51,8 +51,7 @@ async function growsLittle(count: number, act: (stranger: Stranger) => void): Pr
     await user.close();
     await waitFor('the server having closed all strangers', async () => {
       most = Math.max(most, await servers.first.residentBytes());
-      const response = await fetch(`http://127.0.0.1:${servers.first.monitorPort}/varz`);
-      return ((await response.json()) as { readonly connections: number }).connections === 0;
+      return (await servers.first.document('/varz'))['connections'] === 0;
     });
     for (const { socket } of strangers) socket.resume();
     await waitFor('all strangers noticing it', () => strangers.every(({ closed }) => closed));

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createUser } from '@nats-io/nkeys';
 import { connect } from '@nats-io/transport-node';
-import { startServers, type Servers } from '../harness/server-process.ts';
+import { withServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 /** Part of every secret, also of those that clients send by mistake. */
@@ -89,8 +89,7 @@ test(
       SYS { users: [{ user: sys, password: "sys-${MARK}" }] }
     }
     system_account: SYS`;
-    const servers = await startServers({ nodes: 1, config: config(`app-${MARK}`) });
-    try {
+    await withServers({ nodes: 1, config: config(`app-${MARK}`) }, async (servers) => {
       const { first } = servers;
       const watcher = await connect({ servers: first.url, user: 'sys', pass: `sys-${MARK}` });
       const events: string[] = [];
@@ -116,9 +115,7 @@ test(
       await waitFor('the log saying what became of the reload', async () => /reload/i.test(await first.log()));
       assertSilent([...answers, ...events, ...(await documents(servers)), await first.log()]);
       await watcher.close();
-    } finally {
-      await servers.stop();
-    }
+    });
   },
 );
 
@@ -126,18 +123,13 @@ test(
   'a token never appears in logs or monitoring, even if an old client sends it as the user name',
   { timeout: 120_000 },
   async () => {
-    const servers = await startServers({
-      nodes: 1,
-      config: `debug: true, trace: true, authorization { token: "token-${MARK}" }`,
-    });
-    try {
+    const config = `debug: true, trace: true, authorization { token: "token-${MARK}" }`;
+    await withServers({ nodes: 1, config }, async (servers) => {
       const answers = [await answer(servers, login({ auth_token: `token-${MARK}` }))];
       assert.match(answers[0]!, /PONG/);
       for (const failure of [...FAILURES, login({ user: `wrong-${MARK}` })])
         answers.push(await answer(servers, failure));
       assertSilent([...answers, ...(await documents(servers)), await servers.first.log()]);
-    } finally {
-      await servers.stop();
-    }
+    });
   },
 );

@@ -7,7 +7,7 @@ import { hashSync } from 'bcryptjs';
 import { silentLogger } from '../../src/base/logger.ts';
 import { BcryptThreads } from '../../src/server/client/login/bcrypt-threads.ts';
 import { RawClient } from '../conformance/raw-client.ts';
-import { startServers } from '../harness/server-process.ts';
+import { withServers } from '../harness/server-process.ts';
 
 const USERS = Array.from({ length: 8 }, (_, at) => `user${at}`);
 
@@ -17,11 +17,8 @@ test(
   async () => {
     const password = hashSync('secret', 12);
     const users = USERS.map((user) => `{ user: ${user}, password: "${password}" }`);
-    const servers = await startServers({
-      nodes: 1,
-      config: `authorization { timeout: 0.5, users: [${users.join(', ')}] }`,
-    });
-    try {
+    const config = `authorization { timeout: 0.5, users: [${users.join(', ')}] }`;
+    await withServers({ nodes: 1, config }, async (servers) => {
       const clients = await Promise.all(
         USERS.map((user) => RawClient.connect(servers.first.url.replace('://', `://${user}:secret@`))),
       );
@@ -31,9 +28,7 @@ test(
         USERS.map(() => 1),
       );
       for (const client of clients) client.close();
-    } finally {
-      await servers.stop();
-    }
+    });
   },
 );
 

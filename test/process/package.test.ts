@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { sourceStack } from '../../src/base/platform/source-stack.ts';
-import { startServers } from '../harness/server-process.ts';
+import { withServers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -39,8 +39,7 @@ test('the packed package runs a cluster and the commands, with only its own depe
   assert.ok(readdirSync(join(directory, 'package')).includes('NOTICE'));
   // Compiled code is kept there.
   const env = { ...process.env, TMPDIR: directory };
-  const servers = await startServers({ nodes: 2, binary, env });
-  try {
+  await withServers({ nodes: 2, binary, env }, async (servers) => {
     const run = (...words: readonly string[]): string =>
       execFileSync(binary, [...words, '--server', servers.first.url], { env, encoding: 'utf8' });
     run('stream', 'add', 'S', '--subjects', 's', '--replicas', '2');
@@ -48,9 +47,7 @@ test('the packed package runs a cluster and the commands, with only its own depe
     assert.match(run('stream', 'get', 'S', '1'), /text/);
     const metrics = await fetch(`http://127.0.0.1:${servers.first.monitorPort}/metrics`);
     assert.equal(metrics.status, 200);
-  } finally {
-    await servers.stop();
-  }
+  });
 });
 
 test('every bundled package is a dependency for production, where audits and image scanners look', () => {

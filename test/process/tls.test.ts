@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { connect } from 'nats';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
-import { startServers, type ServerProcess } from '../harness/server-process.ts';
+import { withServers, type ServerProcess } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const skip = needsOpenssl;
@@ -29,8 +29,7 @@ async function reload(server: ServerProcess, logged: string): Promise<void> {
 }
 
 async function notAfter(server: ServerProcess): Promise<unknown> {
-  const response = await fetch(`http://127.0.0.1:${server.monitorPort}/varz`);
-  return ((await response.json()) as Record<string, unknown>)['tls_cert_not_after'];
+  return (await server.document('/varz'))['tls_cert_not_after'];
 }
 
 test(
@@ -39,8 +38,7 @@ test(
   async () => {
     renew();
     const config = `tls { cert_file: "${certFile()}", key_file: "${keyFile()}" }`;
-    const servers = await startServers({ nodes: 1, config });
-    try {
+    await withServers({ nodes: 1, config }, async (servers) => {
       const tls = { ca: authority!.ca };
       const first = await connect({ servers: servers.first.url, tls, reconnect: false });
       const before = await notAfter(servers.first);
@@ -58,9 +56,7 @@ test(
       for await (const message of subscription) assert.equal(message.string(), 'still here');
       assert.doesNotMatch(await servers.first.log(), /PRIVATE KEY/);
       await Promise.all([first.close(), second.close()]);
-    } finally {
-      await servers.stop();
-    }
+    });
   },
 );
 
@@ -70,14 +66,11 @@ test('nodes with certificates for the names of a StatefulSet form a cluster', { 
     names: 'DNS:*.nats-headless,DNS:*.nats-headless.default.svc.cluster.local,IP:127.0.0.1',
   });
   const cluster = `tls { cert_file: "${cert}", key_file: "${key}", ca_file: "${authority!.caFile}" }`;
-  const servers = await startServers({ nodes: 3, cluster });
-  try {
+  await withServers({ nodes: 3, cluster }, async (servers) => {
     const client = await connect({ servers: servers.first.url });
     const manager = await client.jetstreamManager();
     await manager.streams.add({ name: 'S', subjects: ['s'], num_replicas: 3 });
     assert.equal((await client.jetstream().publish('s')).seq, 1);
     await client.close();
-  } finally {
-    await servers.stop();
-  }
+  });
 });

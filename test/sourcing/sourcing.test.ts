@@ -4,19 +4,12 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { StreamSourcing } from '../../src/sourcing/index.ts';
 import type { Seq } from '../../src/base/brand.ts';
 import type { StreamConfig, StreamSource } from '../../src/stream/index.ts';
+import { plainSource } from '../harness/stream-config.ts';
 import { openFixture, readAll, type Fixture } from '../stream/stream-fixture.ts';
 import { Random } from '../sim/random.ts';
 import { FakeUpstream } from './fake-upstream.ts';
 
-const ORIGIN: StreamSource = {
-  name: 'UP',
-  optStartSeq: 0,
-  optStartTimeUs: undefined,
-  filterSubject: '',
-  subjectTransforms: [],
-  external: undefined,
-  consumer: undefined,
-};
+const ORIGIN = plainSource('UP');
 
 const FAR_ORIGIN: StreamSource = { ...ORIGIN, external: { api: '$JS.hub.API', deliver: '' } };
 

@@ -32,6 +32,13 @@ export interface TestNode {
   readonly events: string[];
 }
 
+interface HostClusterOptions {
+  readonly nodes: number;
+  readonly seed?: number;
+  readonly storage?: 'file' | 'memory';
+  readonly checkpoints?: Partial<CheckpointPolicy>;
+}
+
 export class HostCluster {
   readonly time = new VirtualTime();
   readonly network: SimulatedNetwork;
@@ -40,12 +47,7 @@ export class HostCluster {
   readonly #storage: 'file' | 'memory';
   readonly #checkpoints: Partial<CheckpointPolicy>;
 
-  constructor(options: {
-    readonly nodes: number;
-    readonly seed?: number;
-    readonly storage?: 'file' | 'memory';
-    readonly checkpoints?: Partial<CheckpointPolicy>;
-  }) {
+  constructor(options: HostClusterOptions) {
     this.#checkpoints = options.checkpoints ?? {};
     this.#random = new Random(options.seed ?? 1);
     this.network = new SimulatedNetwork(this.time, this.#random.fork());
@@ -64,6 +66,13 @@ export class HostCluster {
         events: [],
       });
     }
+  }
+
+  /** Returns a new cluster whose nodes are all running. */
+  static async started(options: HostClusterOptions): Promise<HostCluster> {
+    const cluster = new HostCluster(options);
+    await cluster.startAll();
+    return cluster;
   }
 
   get voters(): NodeId[] {

@@ -12,16 +12,14 @@ import { GROUP, HostCluster, type TestNode } from './host-cluster.ts';
 const EAGER = { afterEntries: 10, trailingEntries: 2 };
 
 test('an entry proposed on the leader is applied on every replica', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a', 'b', 'c');
   await cluster.untilEqual();
   for (const node of cluster.nodes) assert.deepEqual(node.machine!.bodies, ['a', 'b', 'c'], node.id);
 });
 
 test('a new leader takes over within a second, and no acknowledged entry is lost', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('kept');
   const old = await cluster.untilLeader();
   cluster.crash(old);
@@ -34,8 +32,7 @@ test('a new leader takes over within a second, and no acknowledged entry is lost
 });
 
 test('a leader can read a committed entry while its own disk is still busy with an earlier write', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('before');
   const leader = await cluster.untilLeader();
   leader.disk.faults.delay = () =>
@@ -52,8 +49,7 @@ test('a leader can read a committed entry while its own disk is still busy with 
 });
 
 test('after a power failure of all nodes, the group continues with every acknowledged entry', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a', 'b');
   for (const node of cluster.nodes) cluster.crash(node, 'lose');
   await cluster.startAll();
@@ -66,8 +62,7 @@ test('after a power failure of all nodes, the group continues with every acknowl
 });
 
 test('a follower that needs entries which the leader has dropped gets the checkpoint, then the rest of the log', async () => {
-  const cluster = new HostCluster({ nodes: 3, checkpoints: EAGER });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3, checkpoints: EAGER });
   await cluster.publish('before');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -88,8 +83,7 @@ test('a follower that needs entries which the leader has dropped gets the checkp
 });
 
 test('an idle group sends no messages, and works again at once when an entry is proposed', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   await cluster.time.run(3000);
   const before = cluster.network.framesDelivered;
@@ -101,8 +95,7 @@ test('an idle group sends no messages, and works again at once when an entry is 
 });
 
 test('a node that lost its disk gets its replica of an idle group back without new entries', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a', 'b');
   await cluster.time.run(3000);
   const leader = await cluster.untilLeader();
@@ -119,8 +112,7 @@ test('a node that lost its disk gets its replica of an idle group back without n
 });
 
 test('if the leader of an idle group fails, the others notice that its node is down, and elect another', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   await cluster.time.run(3000);
   const old = await cluster.untilLeader();
@@ -131,8 +123,7 @@ test('if the leader of an idle group fails, the others notice that its node is d
 });
 
 test('the leader of an idle group steps down when its followers are gone', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   await cluster.time.run(3000);
   const leader = await cluster.untilLeader();
@@ -141,8 +132,7 @@ test('the leader of an idle group steps down when its followers are gone', async
 });
 
 test('a follower that restarts finds the leader of an idle group, which continues to lead', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   await cluster.time.run(3000);
   const leader = await cluster.untilLeader();
@@ -157,8 +147,7 @@ test('a follower that restarts finds the leader of an idle group, which continue
 });
 
 test('a restarted replica counts as current only after it has applied everything committed before', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   const texts = Array.from({ length: 30 }, (_, at) => `m${at}`);
   await cluster.publish(...texts);
   await cluster.untilEqual();
@@ -183,8 +172,7 @@ test('a restarted replica counts as current only after it has applied everything
 });
 
 test('a replica that was isolated does not count as current until it has caught up', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('before');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -213,8 +201,7 @@ test('a replica that was isolated does not count as current until it has caught 
 });
 
 test('a slow follower counts as keeping up while entries are added, but not after it has failed', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   const leader = await cluster.untilLeader();
   const slow = cluster.nodes.find((node) => node !== leader)!;
   slow.disk.faults.delay = () =>
@@ -237,8 +224,7 @@ test('a slow follower counts as keeping up while entries are added, but not afte
 });
 
 test('a killed node has to apply only a limited number of log entries again, even if they are small', async () => {
-  const cluster = new HostCluster({ nodes: 1 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 1 });
   const [node] = cluster.nodes;
   const texts = Array.from({ length: 9000 }, (_, at) => `m${at}`);
   for (let at = 0; at < texts.length; at += 100) {
@@ -256,8 +242,7 @@ test('a killed node has to apply only a limited number of log entries again, eve
 });
 
 test('after a planned stop, a node applies no log entry again', async () => {
-  const cluster = new HostCluster({ nodes: 1 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 1 });
   await cluster.publish('a', 'b', 'c');
   const [node] = cluster.nodes;
   await cluster.settle('the stop', node!.host!.shutdown({ transferLeaderships: false }));
@@ -267,8 +252,7 @@ test('after a planned stop, a node applies no log entry again', async () => {
 });
 
 test('a replica whose state differs from the leader’s leaves the quorum and is rebuilt', async () => {
-  const cluster = new HostCluster({ nodes: 3, checkpoints: EAGER });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3, checkpoints: EAGER });
   await cluster.publish(...Array.from({ length: 15 }, (_, at) => `m${at}`));
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -282,8 +266,7 @@ test('a replica whose state differs from the leader’s leaves the quorum and is
 });
 
 test('a replica that is rebuilt for longer than its idle group stays active wakes the leader to become a member again', async () => {
-  const cluster = new HostCluster({ nodes: 3, checkpoints: EAGER });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3, checkpoints: EAGER });
   await cluster.publish(...Array.from({ length: 15 }, (_, at) => `m${at}`));
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -301,8 +284,7 @@ test('a replica that is rebuilt for longer than its idle group stays active wake
 });
 
 test('a leader whose state differs from the majority’s is rebuilt, and another node leads', async () => {
-  const cluster = new HostCluster({ nodes: 3, checkpoints: EAGER });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3, checkpoints: EAGER });
   await cluster.publish(...Array.from({ length: 15 }, (_, at) => `m${at}`));
   await cluster.untilEqual();
   const wrong = await cluster.untilLeader();
@@ -318,8 +300,7 @@ test('a leader whose state differs from the majority’s is rebuilt, and another
 });
 
 test('a replica with a different state is not rebuilt until a majority can decide which state is right', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -338,8 +319,7 @@ test('a replica with a different state is not rebuilt until a majority can decid
 });
 
 test('a group whose replicas all have different states stops, and reports that', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   await cluster.untilEqual();
   for (const [at, node] of cluster.nodes.entries()) node.machine!.corrupt(at + 1);
@@ -349,8 +329,7 @@ test('a group whose replicas all have different states stops, and reports that',
 });
 
 test('a node that lost synced data does not vote or count until a leader has repaired it', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a', 'b', 'c');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -365,8 +344,7 @@ test('a node that lost synced data does not vote or count until a leader has rep
 });
 
 test('if a batch is missing in the middle of the journal, all groups of the node are repaired', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a', 'b', 'c', 'd');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -381,8 +359,7 @@ test('if a batch is missing in the middle of the journal, all groups of the node
 });
 
 test('a damaged log entry is replaced by the copy of another replica', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a', 'b', 'c');
   await cluster.untilEqual();
   const hurt = cluster.nodes[0]!;
@@ -401,8 +378,7 @@ test('a damaged log entry is replaced by the copy of another replica', async () 
 });
 
 test('after a failed write, the host stops permanently and reports the error once', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   const leader = await cluster.untilLeader();
   leader.disk.faults.failNextWrite = 'lost';
@@ -418,8 +394,7 @@ test('after a failed write, the host stops permanently and reports the error onc
 });
 
 test('a read barrier opens only on a leader, after everything committed before has been applied', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   const leader = await cluster.untilLeader();
   await cluster.settle('the barrier opens', leader.group!.readBarrier());
@@ -428,8 +403,7 @@ test('a read barrier opens only on a leader, after everything committed before h
 });
 
 test('leadership is transferred on request, and before a planned stop', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -461,8 +435,7 @@ test('a group continues to work while members are added', async () => {
 });
 
 test('a restarted replica in memory gets the data from the others before it counts', async () => {
-  const cluster = new HostCluster({ nodes: 3, storage: 'memory', checkpoints: EAGER });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3, storage: 'memory', checkpoints: EAGER });
   const texts = Array.from({ length: 25 }, (_, at) => `m${at}`);
   await cluster.publish(...texts);
   const leader = await cluster.untilLeader();
@@ -498,8 +471,7 @@ test('a replica in memory that restarts while it receives a checkpoint gets all 
 });
 
 test('a memory group starts again empty if all its replicas have restarted', async () => {
-  const cluster = new HostCluster({ nodes: 3, storage: 'memory' });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3, storage: 'memory' });
   await cluster.publish('gone');
   for (const node of cluster.nodes) cluster.crash(node, 'keep');
   const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
@@ -515,8 +487,7 @@ test('a memory group starts again empty if all its replicas have restarted', asy
 
 for (const nodes of [1, 3]) {
   test(`the lasting data of a memory group survives the loss of all memory, and its log continues (${nodes} nodes)`, async () => {
-    const cluster = new HostCluster({ nodes, storage: 'memory', checkpoints: EAGER });
-    await cluster.startAll();
+    const cluster = await HostCluster.started({ nodes, storage: 'memory', checkpoints: EAGER });
     for (const life of [1, 2, 3]) {
       await cluster.publish(`${LASTING} ${life}`, 'gone');
       await cluster.untilEqual();
@@ -535,8 +506,7 @@ for (const nodes of [1, 3]) {
 }
 
 test('after the loss of all memory, every member continues with the latest lasting data of any of them', async () => {
-  const cluster = new HostCluster({ nodes: 3, storage: 'memory' });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3, storage: 'memory' });
   await cluster.publish(`${LASTING} old`);
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -603,8 +573,7 @@ test('unneeded entries are deleted once a checkpoint covers them and no follower
 });
 
 test('a replica whose stored description was damaged is repaired once, not at every start', async () => {
-  const cluster = new HostCluster({ nodes: 3 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a', 'b');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -621,8 +590,7 @@ test('a replica whose stored description was damaged is repaired once, not at ev
 });
 
 test('if the checkpoint of one replica is damaged, it gets the leader’s', async () => {
-  const cluster = new HostCluster({ nodes: 3, checkpoints: EAGER });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 3, checkpoints: EAGER });
   await cluster.publish(...Array.from({ length: 25 }, (_, at) => `m${at}`));
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
@@ -681,8 +649,7 @@ function flipLastBit(value: Buffer): Buffer {
 }
 
 test('a leader hands over only after its entries are committed, so that it can answer for them', async () => {
-  const cluster = new HostCluster({ nodes: 5 });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes: 5 });
   await cluster.publish('before');
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();

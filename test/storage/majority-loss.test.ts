@@ -17,8 +17,7 @@ interface Loss {
 
 /** A group with some entries, and the way its nodes are divided: `survivors` of them live on. */
 async function filledCluster(nodes: number, survivors: number, keep: 'leader' | 'followers'): Promise<Loss> {
-  const cluster = new HostCluster({ nodes, storage: 'memory', checkpoints: EAGER });
-  await cluster.startAll();
+  const cluster = await HostCluster.started({ nodes, storage: 'memory', checkpoints: EAGER });
   await cluster.publish(`${LASTING} old`, ...Array.from({ length: 25 }, (_, at) => `old ${at}`));
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();

@@ -38,6 +38,11 @@ export async function openStorage(disk: KeyValueDisk, bootstrap: boolean): Promi
   });
 }
 
+async function reopen(storage: NodeStorage, place: Place): Promise<NodeStorage> {
+  await storage.close();
+  return openStorage(await place.open(), false);
+}
+
 /** Makes one entry per text, all in the same term, chained after `previousChecksum`. */
 export function entriesOf(texts: readonly string[], from = 1, previousChecksum = 0, term = 1): Entry[] {
   let checksum = previousChecksum;
@@ -127,8 +132,7 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
   on('the term, the vote and the log are read back as they were stored', async (place) => {
     let storage = await openStorage(await place.open(), true);
     await store(storage, await create(storage), entriesOf(['a', 'b', 'c']));
-    await storage.close();
-    storage = await openStorage(await place.open(), false);
+    storage = await reopen(storage, place);
     const found = (await recover(storage))!;
     assert.deepEqual(found.state.hardState, { term: 1, votedFor: 'n1', voteFloor: 0 });
     assert.deepEqual(
@@ -146,8 +150,7 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
     const first = entriesOf(['a', 'b', 'c', 'd']);
     await store(storage, group, first);
     await store(storage, group, entriesOf(['B'], 2, chainChecksum(first[0]!.record), 2));
-    await storage.close();
-    storage = await openStorage(await place.open(), false);
+    storage = await reopen(storage, place);
     const found = (await recover(storage))!;
     assert.deepEqual(
       found.state.log.map(({ index, term }) => [index, term]),
@@ -164,8 +167,7 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
     const group = await create(storage, THREE);
     const entries = entriesOf(['a', 'b', 'c']);
     await store(storage, group, [entries[0]!, entries[2]!]);
-    await storage.close();
-    storage = await openStorage(await place.open(), false);
+    storage = await reopen(storage, place);
     const found = (await recover(storage))!;
     assert.equal(found.repairing, true);
     assert.equal(found.state.log.length, 1);
@@ -176,8 +178,7 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
     let storage = await openStorage(await place.open(), true);
     const group = await create(storage, THREE);
     await store(storage, group, [...entriesOf(['a']), ...entriesOf(['b'], 2, 12345)]);
-    await storage.close();
-    storage = await openStorage(await place.open(), false);
+    storage = await reopen(storage, place);
     assert.equal((await recover(storage))!.repairing, true);
     await storage.close();
   });
@@ -189,8 +190,7 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
       const group = await create(storage, THREE);
       if (!isFirst) await checkpoint(storage, group, { a: '1' });
       await checkpoint(storage, group, { a: '2', b: '2' }, { complete: false });
-      await storage.close();
-      storage = await openStorage(await place.open(), false);
+      storage = await reopen(storage, place);
       const again = groupOn(storage);
       if ((await recoverGroup(again, { bootstrap: THREE, logger: silentLogger }))!.hasCheckpoint) await pagesOf(again);
       await checkpoint(storage, again, { a: '3' });
@@ -207,15 +207,13 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
     await checkpoint(storage, group, { a: '1', b: '1', c: '1' });
     await checkpoint(storage, group, { a: '2', c: undefined, 'd\0': '2' });
     await checkpoint(storage, group, { a: '3', b: undefined }, { complete: false });
-    await storage.close();
-    storage = await openStorage(await place.open(), false);
+    storage = await reopen(storage, place);
     const again = groupOn(storage);
     await again.checkpoints.readRoot();
     assert.deepEqual(await pagesOf(again), { a: '2', b: '1', 'd\0': '2' });
     // Pages of an incomplete checkpoint must not appear in the next one.
     await checkpoint(storage, again, { e: '4' });
-    await storage.close();
-    storage = await openStorage(await place.open(), false);
+    storage = await reopen(storage, place);
     const third = groupOn(storage);
     await third.checkpoints.readRoot();
     assert.deepEqual(await pagesOf(third), { a: '2', b: '1', 'd\0': '2', e: '4' });
@@ -252,8 +250,7 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
       await compact(entries[0]!);
       assert.equal((await recover(storage))!.state.log.length, 2);
       await compact(entries[1]!);
-      await storage.close();
-      storage = await openStorage(await place.open(), false);
+      storage = await reopen(storage, place);
       await assert.rejects(recover(storage), /entry 2 was compacted/);
       const record = await groupOn(storage).readRecord(1 as LogIndex);
       const entry = openRecord(record, { group: GROUP, index: 1 as LogIndex });
@@ -267,8 +264,7 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
     storage.notePeerCounter('n2' as NodeId, 41);
     storage.notePeerCounter('n2' as NodeId, 40);
     await storage.commit(storage.begin());
-    await storage.close();
-    storage = await openStorage(await place.open(), false);
+    storage = await reopen(storage, place);
     assert.equal(storage.peerCounter('n2' as NodeId), 41);
     await storage.close();
   });
@@ -276,12 +272,10 @@ export function storageSuite(name: string, makePlace: () => Promise<Place>): voi
   on('a loss of data marks all groups for repair, and raises batch numbers above all known ones', async (place) => {
     let storage = await openStorage(await place.open(), true);
     await create(storage, THREE);
-    await storage.close();
-    storage = await openStorage(await place.open(), false);
+    storage = await reopen(storage, place);
     await storage.markAmnesia(1000);
     assert.ok(storage.durableCounter > 1000);
-    await storage.close();
-    storage = await openStorage(await place.open(), false);
+    storage = await reopen(storage, place);
     assert.deepEqual(storage.gaps, []);
     assert.equal((await recover(storage))!.repairing, true);
     await storage.close();

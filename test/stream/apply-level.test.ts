@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
-import { PlacedBatchWriter, type StreamSource } from '../../src/stream/index.ts';
+import { PlacedBatchWriter } from '../../src/stream/index.ts';
+import { plainSource } from '../harness/stream-config.ts';
 import {
   baseConfig,
   encodeHeaders,
@@ -14,15 +15,7 @@ import {
 } from './stream-fixture.ts';
 import { pass } from './timed.ts';
 
-const ORIGIN: StreamSource = {
-  name: 'O',
-  optStartSeq: 0,
-  optStartTimeUs: undefined,
-  filterSubject: '',
-  subjectTransforms: [],
-  external: undefined,
-  consumer: undefined,
-};
+const ORIGIN = plainSource('O');
 
 /** A stream whose members know the rules up to `members.level`. */
 function withMembers(members: { readonly level: number }): Fixture {

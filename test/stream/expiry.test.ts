@@ -1,22 +1,11 @@
 /** Tests when messages expire, and which delete markers replace them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Seq } from '../../src/base/brand.ts';
 import { parseMessageTtl } from '../../src/stream/expiry/message-ttl.ts';
-import { emptyStoredMessage } from '../../src/stream/index.ts';
-import { checkpoint, openFixture, readAll, sortedPages, type Fixture } from './stream-fixture.ts';
+import { checkpoint, headersOf, openFixture, readAll, sortedPages } from './stream-fixture.ts';
 import { pass } from './timed.ts';
 
 const ttl = (value: string): Record<string, string> => ({ 'Nats-TTL': value });
-
-function headersOf({ stream }: Fixture, seq: number): string {
-  const view = emptyStoredMessage();
-  assert.equal(
-    stream.read(seq as Seq, view, () => undefined),
-    'message',
-  );
-  return view.buffer.toString('utf8', view.headersStart, view.payloadStart);
-}
 
 test('the Nats-TTL header accepts seconds, a duration of at least one second, or "never"', () => {
   const good: readonly (readonly [string, number])[] = [

@@ -3,13 +3,8 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import fc from '../harness/properties.ts';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
-import {
-  emptyPlacedBatch,
-  emptyStoredMessage,
-  PlacedBatchWriter,
-  type StreamConfig,
-  type StreamSource,
-} from '../../src/stream/index.ts';
+import { emptyPlacedBatch, emptyStoredMessage, PlacedBatchWriter, type StreamConfig } from '../../src/stream/index.ts';
+import { plainSource } from '../harness/stream-config.ts';
 import { baseConfig, checkpoint, openFixture, readAll, sortedPages, START_US, type Fixture } from './stream-fixture.ts';
 
 interface Placed {
@@ -165,15 +160,7 @@ test('a stream with messages copied from another one is the same after a restore
   );
 });
 
-const MIRROR: StreamSource = {
-  name: 'O',
-  optStartSeq: 0,
-  optStartTimeUs: undefined,
-  filterSubject: '',
-  subjectTransforms: [],
-  external: undefined,
-  consumer: undefined,
-};
+const MIRROR = plainSource('O');
 
 /** Ends the mirror or the restore. */
 async function becomeNormal({ stream, group }: Fixture, changes: Partial<StreamConfig> = {}): Promise<void> {

@@ -1,11 +1,11 @@
 /** Tests scheduled messages: stored messages that produce other messages at given times. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Seq } from '../../src/base/brand.ts';
-import { emptyStoredMessage, subjectFilter, type StreamConfig } from '../../src/stream/index.ts';
+import { subjectFilter, type StreamConfig } from '../../src/stream/index.ts';
 import {
   checkpoint,
   FakeRuntime,
+  headersOf,
   openFixture,
   readAll,
   sortedPages,
@@ -21,15 +21,7 @@ const CONFIG: Partial<StreamConfig> = {
   allowRollupHdrs: true,
 };
 const at = (ms: number): string => new Date(START_US / 1000 + ms).toISOString();
-
-function headersOf({ stream }: Fixture, seq: number): string[] {
-  const view = emptyStoredMessage();
-  assert.equal(
-    stream.read(seq as Seq, view, () => undefined),
-    'message',
-  );
-  return view.buffer.toString('utf8', view.headersStart, view.payloadStart).trim().split('\r\n').slice(1);
-}
+const headerLines = (fixture: Fixture, seq: number): string[] => headersOf(fixture, seq).trim().split('\r\n').slice(1);
 
 test('an @at schedule produces its message at that time, and is removed', async () => {
   const fixture = openFixture(CONFIG);
@@ -48,10 +40,10 @@ test('an @at schedule produces its message at that time, and is removed', async 
   );
   await pass(fixture, 4900);
   assert.deepEqual(readAll(fixture.stream), ['1 s.at body']);
-  assert.ok(headersOf(fixture, 1).includes('Nats-Rollup: sub'));
+  assert.ok(headerLines(fixture, 1).includes('Nats-Rollup: sub'));
   await pass(fixture, 200);
   assert.deepEqual(readAll(fixture.stream), ['2 s.t body']);
-  assert.deepEqual(headersOf(fixture, 2), [
+  assert.deepEqual(headerLines(fixture, 2), [
     'A: b',
     'Nats-Scheduler: s.at',
     'Nats-Schedule-Next: purge',
@@ -65,7 +57,7 @@ test('a repeating schedule stays, and its messages name the next time', async ()
   fixture.publish('s.every', { 'Nats-Schedule': '@every 2s', 'Nats-Schedule-Target': 's.t' }, 'x');
   await pass(fixture, 4200);
   assert.deepEqual(readAll(fixture.stream), ['1 s.every x', '2 s.t x', '3 s.t x']);
-  assert.deepEqual(headersOf(fixture, 2).at(-1), `Nats-Schedule-Next: ${at(4000).replace('.000', '')}`);
+  assert.deepEqual(headerLines(fixture, 2).at(-1), `Nats-Schedule-Next: ${at(4000).replace('.000', '')}`);
 });
 
 test('a schedule copies the last message of its source subject, or its own payload if there is none', async () => {
@@ -81,7 +73,7 @@ test('a schedule copies the last message of its source subject, or its own paylo
   fixture.publish('s.src', { Q: 'q', 'Nats-TTL': '9', 'Nats-Msg-Id': 'i' }, 'source');
   await pass(fixture, 1000);
   assert.deepEqual(readAll(fixture.stream).slice(1), ['2 s.t own', '3 s.src source', '4 s.t source']);
-  assert.deepEqual(headersOf(fixture, 4).slice(0, 2), ['Q: q', 'Nats-Scheduler: s.every']);
+  assert.deepEqual(headerLines(fixture, 4).slice(0, 2), ['Q: q', 'Nats-Scheduler: s.every']);
 });
 
 test('a schedule ends when its message is deleted, purged, replaced or cancelled by a header', async () => {
@@ -131,7 +123,7 @@ test('a daily schedule that was due while the stream had no leader fires as soon
   fixture.group.changeStatus({ role: 'leader' });
   await pass(fixture, 500);
   assert.deepEqual(readAll(fixture.stream), ['1 s.daily x', '2 s.t x']);
-  assert.ok(headersOf(fixture, 2).includes(`Nats-Schedule-Next: ${at(5000 + 86_400_000).replace('.000', '')}`));
+  assert.ok(headerLines(fixture, 2).includes(`Nats-Schedule-Next: ${at(5000 + 86_400_000).replace('.000', '')}`));
   await pass(fixture, 60_000, 10_000);
   assert.equal(fixture.stream.state().lastSeq, 2);
 });

@@ -1,4 +1,5 @@
 /** Owns setting up a stream over a `FakeGroup`, with a clock that tests control. */
+import assert from 'node:assert/strict';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { Runtime, Timer } from '../../src/base/runtime.ts';
@@ -321,4 +322,14 @@ export async function* sortedPages(pages: ReadonlyMap<string, Buffer>): AsyncGen
     await Promise.resolve();
     yield [key, Buffer.from(pages.get(key.toString('latin1'))!)];
   }
+}
+
+/** Returns the header block of the message at `seq`, which must be readable at once. */
+export function headersOf({ stream }: Fixture, seq: number): string {
+  const view = emptyStoredMessage();
+  assert.equal(
+    stream.read(seq as Seq, view, () => undefined),
+    'message',
+  );
+  return view.buffer.toString('utf8', view.headersStart, view.payloadStart);
 }

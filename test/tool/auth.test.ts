@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { compare } from 'bcryptjs';
-import { startServers } from '../harness/server-process.ts';
+import { withServers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { CommandLine } from './command-line.ts';
 
@@ -29,8 +29,7 @@ describe('auth', () => {
     const credentials = (user: string): string[] => ['--creds', join(store, 'credentials', `${user}.creds`)];
     assert.equal(statSync(credentials('SHOP-anna')[1]!).mode & 0o077, 0, 'only their owner may read them');
 
-    const servers = await startServers({ nodes: 1, config: readFileSync(join(store, 'auth.conf'), 'utf8') });
-    try {
+    await withServers({ nodes: 1, config: readFileSync(join(store, 'auth.conf'), 'utf8') }, async (servers) => {
       const shop = new CommandLine(servers.first.url);
       await shop.output(['stream', 'add', 'ORDERS', '--subjects', 'orders.>', ...credentials('SHOP-anna')]);
       await shop.output(['pub', 'orders.new', 'x', '-J', ...credentials('SHOP-anna')]);
@@ -38,8 +37,6 @@ describe('auth', () => {
       assert.deepEqual([denied.code, /Permissions Violation/i.test(denied.stderr)], [1, true]);
       assert.match(await shop.output(['server', 'report', 'accounts', ...credentials('SYS-admin')]), /^Account /);
       assert.equal((await shop.run(['stream', 'ls'])).code, 1, 'no client logs in without credentials');
-    } finally {
-      await servers.stop();
-    }
+    });
   });
 });

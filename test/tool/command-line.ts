@@ -9,6 +9,7 @@ import { after, before } from 'node:test';
 import type { ProcessIo } from '../../src/tool/context.ts';
 import { runTool } from '../../src/tool/index.ts';
 import { MILLRACE, startServers, type ServerOptions, type Servers } from '../harness/server-process.ts';
+import { within } from '../harness/wait-for.ts';
 
 const TIMEOUT_MS = 60_000;
 /** Time limit for each answer of the server. It is long because test machines may be busy. */
@@ -59,7 +60,7 @@ export class CommandLine {
           said(chunk.toString());
         });
     const io = { stdin, stdout, stderr, env: this.#environment(env) } as unknown as ProcessIo;
-    const code = await bounded(runTool(words, io), `millrace ${words.join(' ')}`);
+    const code = await within(`the end of millrace ${words.join(' ')}`, runTool(words, io), TIMEOUT_MS);
     stdout.end();
     stderr.end();
     const [results, complaints] = await printed;
@@ -214,18 +215,6 @@ export function commandLine(options: Omit<ServerOptions, 'nodes'> & { readonly n
     await servers?.stop();
   });
   return commands;
-}
-
-async function bounded<T>(work: Promise<T>, name: string): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => {
-      reject(new Error(`${name} has not ended after ${TIMEOUT_MS} ms`));
-    }, TIMEOUT_MS);
-  });
-  return await Promise.race([work, late]).finally(() => {
-    clearTimeout(timer);
-  });
 }
 
 /** A name that no earlier run has used. */

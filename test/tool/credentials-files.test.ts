@@ -7,17 +7,14 @@ import { promisify } from 'node:util';
 import { fmtCreds } from '@nats-io/jwt';
 import { createAccount } from '@nats-io/nkeys';
 import { createTestUser, TestOperator } from '../harness/operator.ts';
-import { MILLRACE, startServers } from '../harness/server-process.ts';
+import { MILLRACE, withServers } from '../harness/server-process.ts';
 
 test('credentials files are read in UTF-8 and UTF-16, with all kinds of line ends', async () => {
   const operator = new TestOperator();
   const account = createAccount();
   const claims = await operator.account('A', account);
-  const servers = await startServers({
-    nodes: 1,
-    config: await operator.config({ [account.getPublicKey()]: claims }),
-  });
-  try {
+  const config = await operator.config({ [account.getPublicKey()]: claims });
+  await withServers({ nodes: 1, config }, async (servers) => {
     const user = await createTestUser(account);
     const text = new TextDecoder().decode(fmtCreds(user.jwt, user.key));
     const windows = `\uFEFF${text.replaceAll('\n', '\r\n')}`;
@@ -28,7 +25,5 @@ test('credentials files are read in UTF-8 and UTF-16, with all kinds of line end
       const { stderr } = await promisify(execFile)(MILLRACE, ['stream', 'ls', ...options]);
       assert.equal(stderr, '');
     }
-  } finally {
-    await servers.stop();
-  }
+  });
 });

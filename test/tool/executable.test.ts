@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { MILLRACE, startServers } from '../harness/server-process.ts';
+import { MILLRACE, withServers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { CommandLine } from './command-line.ts';
@@ -15,8 +15,7 @@ test(
     const directory = temporaryDirectory('bin');
     const link = join(directory, `millrace-${process.pid}`);
     symlinkSync(MILLRACE, link);
-    const servers = await startServers({ nodes: 1, binary: link });
-    try {
+    await withServers({ nodes: 1, binary: link }, async (servers) => {
       const listener = new CommandLine(servers.first.url, link).start(['--timeout', '30s', 'sub', 'x']);
       await listener.saying('Listening on x');
       execFileSync(link, ['--signal', 'term']);
@@ -27,9 +26,7 @@ test(
       );
       listener.interrupt();
       assert.equal((await listener.ended).code, 0);
-    } finally {
-      await servers.stop();
-    }
+    });
   },
 );
 

@@ -79,14 +79,12 @@ test('a client that reads slowly receives everything, and delays no other client
 
 test('monitoring distinguishes WebSocket clients from others', async () => {
   const client = await connectHere(false);
-  const ask = async (path: string): Promise<Record<string, unknown>> =>
-    (await (await fetch(`http://127.0.0.1:${servers.first.monitorPort}/${path}`)).json()) as Record<string, unknown>;
-  const { connections } = (await ask('connz')) as { connections: { type: string; lang: string }[] };
+  const { connections } = await servers.first.document<{ connections: { type: string; lang: string }[] }>('/connz');
   assert.deepEqual(
     connections.map(({ type, lang }) => [type, lang]),
     [['websocket', 'nats.ws']],
   );
-  const { websocket } = await ask('varz');
+  const { websocket } = await servers.first.document('/varz');
   const expected = { host: '127.0.0.1', port, handshake_timeout: 2e9, no_tls: true, compression: true };
   assert.deepEqual(websocket, expected);
   await client.close();

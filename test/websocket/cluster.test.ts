@@ -1,17 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startServers } from '../harness/server-process.ts';
+import { withServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { frame, RawWebSocket } from './raw-websocket.ts';
 
 test('WebSocket clients get the WebSocket addresses of all servers, and other clients the others', async () => {
   const config = 'websocket { listen: "127.0.0.1:-1", no_tls: true }';
-  const servers = await startServers({ nodes: 2, oneProcess: true, withoutJetStream: 2, config });
-  try {
+  await withServers({ nodes: 2, oneProcess: true, withoutJetStream: 2, config }, async (servers) => {
     const ports: number[] = [];
-    for (const { monitorPort } of servers.nodes) {
-      const response = await fetch(`http://127.0.0.1:${monitorPort}/varz`);
-      ports.push(((await response.json()) as { websocket: { port: number } }).websocket.port);
+    for (const node of servers.nodes) {
+      ports.push((await node.document<{ websocket: { port: number } }>('/varz')).websocket.port);
     }
     const client = await RawWebSocket.open(ports[0]!);
     client.send(frame('CONNECT {"protocol":1,"verbose":false}\r\nPING\r\n'));
@@ -26,10 +24,7 @@ test('WebSocket clients get the WebSocket addresses of all servers, and other cl
       ports.map((port) => `127.0.0.1:${port}`),
     );
     client.end();
-    const response = await fetch(`http://127.0.0.1:${servers.first.monitorPort}/varz`);
-    const { connect_urls: others } = (await response.json()) as { connect_urls: string[] };
+    const { connect_urls: others } = await servers.first.document<{ connect_urls: string[] }>('/varz');
     assert.deepEqual(others.toSorted(), servers.nodes.map(({ port }) => `127.0.0.1:${port}`).toSorted());
-  } finally {
-    await servers.stop();
-  }
+  });
 });
