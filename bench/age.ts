@@ -3,15 +3,14 @@
  * streams. Prints its memory and disk, its start after `kill -9`, the replay of a stream (with PEER also the reference
  * server's), and its longest stalls during requests and cleaning. Fails if a figure misses its bound. Linux only.
  */
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { connect } from 'nats';
 import { startServers, type ServerProcess } from '../test/harness/server-process.ts';
 import { StallProbe } from '../test/harness/stall-probe.ts';
 import { storeSize } from '../test/harness/store-size.ts';
-import { median, withLoadGenerator } from './contest.ts';
+import { median } from './contest.ts';
+import { runLoad } from './load-generator.ts';
 import { memoryGroup } from './memory-group.ts';
 import { GROUPS, PAYLOAD_BYTES, SmallBatches } from './small-batches.ts';
 
@@ -68,10 +67,6 @@ function addConsumer(node: ServerProcess, name: string, config: object): Promise
   });
 }
 
-async function monitor<T>(node: ServerProcess, path: string): Promise<T> {
-  return (await (await fetch(`http://127.0.0.1:${node.monitorPort}${path}`)).json()) as T;
-}
-
 /** Returns the number of messages. Memory swings with collections, so each tenth is given as the median of its samples. */
 async function fill(node: ServerProcess): Promise<number> {
   // Two publishers keep the server busy while one of them waits for the disk.
@@ -106,7 +101,7 @@ async function fill(node: ServerProcess): Promise<number> {
 
 async function reportBatches(node: ServerProcess, messages: number): Promise<void> {
   type Raftz = Record<string, Record<string, { applied: number }>>;
-  const groups = Object.values((await monitor<Raftz>(node, '/raftz?acc=$G'))['$G'] ?? {});
+  const groups = Object.values((await node.document<Raftz>('/raftz?acc=$G'))['$G'] ?? {});
   const entries = groups.reduce((sum, { applied }) => sum + applied, 0);
   report('messages in a log entry', (messages / entries).toFixed(2));
 }
@@ -135,24 +130,23 @@ async function killAndStart(node: ServerProcess, messages: number): Promise<void
   const tookMs = performance.now() - begin;
   const took = `${tookMs.toFixed(0)} ms, ${await node.cpuSeconds()} s of processor time`;
   report('from kill -9 until every stream has served a read', took, tookMs <= MOST.startMs);
-  const found = (await monitor<{ messages: number }>(node, '/jsz')).messages;
+  const found = (await node.document<{ messages: number }>('/jsz')).messages;
   report('messages after the start', `${found} of ${messages}`, found === messages);
 }
 
 /** Messages per second with which new consumers read the first `count` messages of S0. */
-async function replayRates(node: ServerProcess, count: number, loadGenerator: string): Promise<number[]> {
+async function replayRates(node: ServerProcess, count: number): Promise<number[]> {
   const rates = [];
   for (let run = 0; run < REPLAYS; run++) {
     await addConsumer(node, `replay${run}`, {});
-    const words = ['pull', node.port, 'S0', `replay${run}`, count, PULL_BATCH, 0].map(String);
-    rates.push((JSON.parse((await promisify(execFile)(loadGenerator, words)).stdout) as { rate: number }).rate);
+    rates.push((await runLoad('pull', node.port, 'S0', `replay${run}`, count, PULL_BATCH, 0)).rate);
   }
   return rates;
 }
 
-async function reportReplay(node: ServerProcess, loadGenerator: string): Promise<void> {
+async function reportReplay(node: ServerProcess): Promise<void> {
   const count = (await api<{ state: { messages: number } }>(node, ['STREAM.INFO.S0'])).state.messages;
-  const ours = await replayRates(node, count, loadGenerator);
+  const ours = await replayRates(node, count);
   report(`${REPLAYS} replays of ${count} messages, per second`, ours.join(', '));
   const binary = process.env['PEER'];
   if (binary === undefined) return;
@@ -163,7 +157,7 @@ async function reportReplay(node: ServerProcess, loadGenerator: string): Promise
     const publisher = await SmallBatches.open(peer.first.port, new Array<number>(STREAMS.length).fill(0));
     await publisher.publishUntil(count);
     publisher.close();
-    const theirs = await replayRates(peer.first, count, loadGenerator);
+    const theirs = await replayRates(peer.first, count);
     report('the same on the reference server', theirs.join(', '), median(ours) >= median(theirs));
   } finally {
     await peer.stop('SIGKILL');
@@ -200,7 +194,7 @@ async function reportStalls(node: ServerProcess): Promise<void> {
   }
 }
 
-async function measure(node: ServerProcess, loadGenerator: string): Promise<void> {
+async function measure(node: ServerProcess): Promise<void> {
   await addStreams(node, STREAMS);
   const messages = await fill(node);
   await reportBatches(node, messages);
@@ -209,25 +203,23 @@ async function measure(node: ServerProcess, loadGenerator: string): Promise<void
   await reportWrites(node);
   report('most resident memory', mib(kernelFigure(node, 'status', 'VmHWM') * 1024));
   await killAndStart(node, messages);
-  await reportReplay(node, loadGenerator);
+  await reportReplay(node);
   await reportStalls(node);
   await reportDisk(node);
 }
 
-await withLoadGenerator(async (loadGenerator) => {
-  const group = memoryGroup(LIMIT_BYTES);
-  console.log(`${COUNT} messages of ${PAYLOAD_BYTES} B; ${JETSTREAM}; limit of ${mib(LIMIT_BYTES)} by ${group.kind}`);
+const group = memoryGroup(LIMIT_BYTES);
+console.log(`${COUNT} messages of ${PAYLOAD_BYTES} B; ${JETSTREAM}; limit of ${mib(LIMIT_BYTES)} by ${group.kind}`);
+try {
+  const servers = await startServers({ nodes: 1, jetstream: JETSTREAM, ...group.options });
   try {
-    const servers = await startServers({ nodes: 1, jetstream: JETSTREAM, ...group.options });
-    try {
-      await measure(servers.first, loadGenerator);
-    } catch (error) {
-      console.error((await servers.first.log()).slice(-2000));
-      throw error;
-    } finally {
-      await servers.stop('SIGKILL');
-    }
+    await measure(servers.first);
+  } catch (error) {
+    console.error((await servers.first.log()).slice(-2000));
+    throw error;
   } finally {
-    group.remove();
+    await servers.stop('SIGKILL');
   }
-});
+} finally {
+  group.remove();
+}

@@ -2,13 +2,12 @@
  * Owns what the measurements of whole clusters share: who is measured, ours and with PEER=/path/to/nats-server the
  * reference server the same way, and the table in which the results end up beside each other.
  */
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { connect, type JetStreamManager, type NatsConnection } from 'nats';
 import { startServers, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
+
+const IDLE_MS = 10_000;
 
 /** A measured quantity, and its value in words. */
 export type Result = readonly [quantity: string, value: string];
@@ -80,14 +79,31 @@ export async function leaderOf(stream: string, { servers, jsm }: Contestant): Pr
   return servers.byName(name);
 }
 
-/** Calls `use` with the path of the load generator, which is built for it. */
-export async function withLoadGenerator(use: (path: string) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
-  try {
-    const path = join(directory, 'loadgen');
-    execFileSync('gcc', ['-O2', '-o', path, join(import.meta.dirname, 'loadgen.c')]);
-    await use(path);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+/** Runs `task` for the numbers from 0 to below `count`, with `inFlight` of them running at a time. */
+export async function times(
+  count: number,
+  inFlight: number,
+  task: (number: number) => Promise<unknown>,
+): Promise<void> {
+  let next = 0;
+  const work = async (): Promise<void> => {
+    while (next < count) await task(next++);
+  };
+  await Promise.all(Array.from({ length: inFlight }, work));
+}
+
+export async function sumOf({ nodes }: Servers, of: (node: ServerProcess) => Promise<number>): Promise<number> {
+  return (await Promise.all(nodes.map(of))).reduce((sum, each) => sum + each);
+}
+
+/** Cores in use by all nodes together, while the caller sends them nothing. */
+export async function idleCores({ servers }: Contestant): Promise<number> {
+  const before = await sumOf(servers, (node) => node.cpuSeconds());
+  await delay(IDLE_MS);
+  return ((await sumOf(servers, (node) => node.cpuSeconds())) - before) / (IDLE_MS / 1000);
+}
+
+/** Resident memory of each node, rounded. */
+export function residentMiB({ nodes }: Servers): Promise<number[]> {
+  return Promise.all(nodes.map(async (node) => Math.round((await node.residentBytes()) / 2 ** 20)));
 }

@@ -3,18 +3,19 @@
  * `sync_interval`, and on a bare server (bare-server.ts), in alternation. The bare server shows what Node.js, gRPC and
  * the disk allow on this machine, and so how much of a publish is Millrace's own work.
  */
-import { execFile, fork, type ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { join } from 'node:path';
 import { connect } from 'nats';
 import { MILLRACE, startServers, type Servers } from '../test/harness/server-process.ts';
+import { temporaryDirectory } from '../test/harness/temporary-directory.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
-import { alternate, leaderOf, withLoadGenerator } from './contest.ts';
+import { alternate, leaderOf } from './contest.ts';
+import { runLoad } from './load-generator.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 9);
 const PEER = process.env['PEER'];
-const run = promisify(execFile);
+const DIRECTORY = temporaryDirectory('bench');
 
 const CASES = [
   { name: 'R1, 1 in flight', nodes: 1, clients: 1, count: 5_000, isRelaxed: false },
@@ -38,13 +39,9 @@ async function prepare(servers: Servers): Promise<number> {
 }
 
 /** Starts the bare processes, adds them to `children`, and returns the port of their leader. */
-async function startBare(
-  { nodes, isRelaxed }: FloorCase,
-  directory: string,
-  children: ChildProcess[],
-): Promise<number> {
+async function startBare({ nodes, isRelaxed }: FloorCase, children: ChildProcess[]): Promise<number> {
   const start = async (role: string, followers: readonly number[]): Promise<number> => {
-    const file = join(directory, `bare-${children.length}`);
+    const file = join(DIRECTORY, `bare-${children.length}`);
     const child = fork(join(import.meta.dirname, 'bare-server.ts'), [role, file, ...followers.map(String)]);
     children.unshift(child);
     return ((await once(child, 'message')) as [number])[0];
@@ -54,28 +51,26 @@ async function startBare(
 }
 
 /** The median rate at each port. */
-function ratesAt(ports: readonly number[], { count, clients }: FloorCase, loadgen: string): Promise<number[]> {
-  return alternate(ports, RUNS, async (port) => {
-    const args = [clients === 1 ? 'js' : 'each', port, 'bench', count, 128, clients].map(String);
-    return (JSON.parse((await run(loadgen, args)).stdout) as { readonly rate: number }).rate;
-  });
+function ratesAt(ports: readonly number[], { count, clients }: FloorCase): Promise<number[]> {
+  const mode = clients === 1 ? 'js' : 'each';
+  return alternate(ports, RUNS, async (port) => (await runLoad(mode, port, 'bench', count, 128, clients)).rate);
 }
 
 function print(name: string, cells: readonly string[]): void {
   console.log(name.padEnd(28) + cells.map((cell) => cell.padStart(18)).join(''));
 }
 
-async function measure(floorCase: FloorCase, loadgen: string): Promise<void> {
+async function measure(floorCase: FloorCase): Promise<void> {
   const jetstream = `sync_interval: ${floorCase.isRelaxed ? '"2m"' : 'always'}`;
   const started: Servers[] = [];
   const children: ChildProcess[] = [];
   try {
-    const ports = [await startBare(floorCase, dirname(loadgen), children)];
+    const ports = [await startBare(floorCase, children)];
     for (const binary of PEER === undefined ? [MILLRACE] : [MILLRACE, PEER]) {
       started.push(await startServers({ nodes: floorCase.nodes, jetstream, binary }));
       ports.push(await prepare(started.at(-1)!));
     }
-    const rates = await ratesAt(ports, floorCase, loadgen);
+    const rates = await ratesAt(ports, floorCase);
     const cells = rates.map((rate) => `${Math.round(rate)} (${(rate / rates.at(-1)!).toFixed(2)}x)`);
     print(floorCase.name, cells);
   } finally {
@@ -84,7 +79,5 @@ async function measure(floorCase: FloorCase, loadgen: string): Promise<void> {
   }
 }
 
-await withLoadGenerator(async (loadgen) => {
-  print('128 B, messages/s', ['bare', 'millrace', ...(PEER === undefined ? [] : ['peer'])]);
-  for (const each of CASES) if (each.name.includes(process.argv[2] ?? '')) await measure(each, loadgen);
-});
+print('128 B, messages/s', ['bare', 'millrace', ...(PEER === undefined ? [] : ['peer'])]);
+for (const each of CASES) if (each.name.includes(process.argv[2] ?? '')) await measure(each);

@@ -13,7 +13,7 @@ import { connect, nanos, type NatsConnection } from '@nats-io/transport-node';
 import { startServers, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
 import { Random } from '../test/sim/random.ts';
-import { alternate } from './contest.ts';
+import { alternate, times } from './contest.ts';
 
 const SECONDS = Number(process.env['RUN_SECONDS'] ?? 5);
 const RUNS = Number(process.env['RUNS'] ?? 3);
@@ -83,11 +83,7 @@ async function storeJobs({ manager, connections }: Cluster): Promise<void> {
   const js = jetstream(connections[0]!);
   const random = new Random(1);
   await js.publish(STUCK_SUBJECT, PAYLOAD);
-  let left = JOBS;
-  const publisher = async (): Promise<void> => {
-    while (left-- > 0) await js.publish(`jobs.${random.below(KEYS)}`, PAYLOAD);
-  };
-  await Promise.all(Array.from({ length: PUBLISHERS }, publisher));
+  await times(JOBS, PUBLISHERS, () => js.publish(`jobs.${random.below(KEYS)}`, PAYLOAD));
 }
 
 /** Returns the jobs per second of a new consumer. Workers never answer the jobs of the subject `stuck`. */

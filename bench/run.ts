@@ -5,18 +5,14 @@
  * a second Millrace with these lines in its `jetstream` block. BASE=/path/to/bin/millrace adds another build of Millrace
  * (see compare.ts).
  */
-import { execFile, execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { connect, RetentionPolicy, StorageType, type JetStreamManager, type NatsConnection } from 'nats';
 import { freePorts } from '../test/harness/free-ports.ts';
 import { startServers, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
 import { CASES, OTHER_NODE, type BenchCase } from './cases.ts';
-import { median } from './contest.ts';
+import { leaderOf, median, residentMiB } from './contest.ts';
+import { runLoad, type Measurement } from './load-generator.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 3);
 const SCALE = Number(process.env['SCALE'] ?? 1);
@@ -30,13 +26,6 @@ const BASE_LABEL = process.env['BASE_NAME'] ?? 'base';
 const OURS: ReadonlySet<string> = new Set(['configured', BASE_LABEL]);
 /** Time for a server to remove the files of a deleted stream, which would stall the disk in the next run. */
 const REMOVAL_MS = 500;
-const run = promisify(execFile);
-
-interface Measurement {
-  readonly rate: number;
-  readonly p50_us: number;
-  readonly p99_us: number;
-}
 
 /** One kind of server with one setting, running while its cases run. */
 interface Contestant {
@@ -64,9 +53,8 @@ async function contestant(label: string, nodes: number, binary?: string, jetstre
 /** The node a case publishes at: the stream's leader, or one that is not. */
 async function nodeFor(benchCase: BenchCase, at: Contestant): Promise<ServerProcess> {
   if (benchCase.nodes === 1 || benchCase.stream === undefined) return at.servers.first;
-  const leader = await waitFor('a stream leader', async () => (await at.jsm.streams.info('BENCH')).cluster?.leader);
-  if (benchCase.at !== 'follower') return at.servers.byName(leader);
-  return at.servers.nodes.find((node) => node.name !== leader)!;
+  const leader = await leaderOf('BENCH', at);
+  return benchCase.at === 'follower' ? at.servers.nodes.find((node) => node !== leader)! : leader;
 }
 
 async function prepare(benchCase: BenchCase, at: Contestant): Promise<void> {
@@ -87,7 +75,7 @@ async function prepare(benchCase: BenchCase, at: Contestant): Promise<void> {
   }
 }
 
-async function measure(benchCase: BenchCase, loadgen: string, at: Contestant): Promise<Measurement> {
+async function measure(benchCase: BenchCase, at: Contestant): Promise<Measurement> {
   await prepare(benchCase, at);
   const node = await nodeFor(benchCase, at);
   const port = benchCase.at === 'webSocket' ? at.webSocketPort : node.port;
@@ -97,8 +85,7 @@ async function measure(benchCase: BenchCase, loadgen: string, at: Contestant): P
   for (const args of benchCase.commands(String(count))) {
     const [mode, ...rest] = args;
     const options = rest.map((option) => (option === OTHER_NODE ? otherPort : option));
-    const { stdout } = await run(loadgen, [mode!, String(port), ...options]);
-    measurement = JSON.parse(stdout) as Measurement;
+    measurement = await runLoad(mode!, port, ...options);
   }
   if (benchCase.stream !== undefined) {
     await at.jsm.streams.delete('BENCH');
@@ -111,10 +98,10 @@ function row(cells: readonly (string | number)[]): string {
   return cells.map((cell, i) => (i === 0 ? String(cell).padEnd(44) : String(cell).padStart(18))).join('');
 }
 
-async function runCase(benchCase: BenchCase, loadgen: string, contestants: readonly Contestant[]): Promise<void> {
+async function runCase(benchCase: BenchCase, contestants: readonly Contestant[]): Promise<void> {
   const results = new Map(contestants.map(({ label }) => [label, [] as Measurement[]]));
   for (let i = 0; i < RUNS; i++) {
-    for (const at of contestants) results.get(at.label)!.push(await measure(benchCase, loadgen, at));
+    for (const at of contestants) results.get(at.label)!.push(await measure(benchCase, at));
   }
   const of = (quantity: 'rate' | 'p50_us' | 'p99_us', label: string): number =>
     median(results.get(label)!.map((measurement) => measurement[quantity]));
@@ -130,11 +117,10 @@ async function runCase(benchCase: BenchCase, loadgen: string, contestants: reado
 }
 
 async function largestResident({ servers }: Contestant): Promise<string> {
-  const bytes = await Promise.all(servers.nodes.map((node) => node.residentBytes()));
-  return `${Math.round(Math.max(...bytes) / 2 ** 20)} MiB`;
+  return `${Math.max(...(await residentMiB(servers)))} MiB`;
 }
 
-async function runGroup(nodes: number, cases: readonly BenchCase[], loadgen: string): Promise<void> {
+async function runGroup(nodes: number, cases: readonly BenchCase[]): Promise<void> {
   const contestants = [await contestant('millrace', nodes)];
   try {
     if (BASE !== undefined) contestants.push(await contestant(BASE_LABEL, nodes, BASE));
@@ -145,7 +131,7 @@ async function runGroup(nodes: number, cases: readonly BenchCase[], loadgen: str
     }
     const peers = contestants.slice(1).map(({ label }) => (OURS.has(label) ? label : `peer ${label}`));
     console.log(row([`${nodes} node(s), messages/s`, 'millrace', 'p50', ...peers]));
-    for (const benchCase of cases) await runCase(benchCase, loadgen, contestants);
+    for (const benchCase of cases) await runCase(benchCase, contestants);
     const [ours = '', ...others] = await Promise.all(contestants.map(largestResident));
     console.log(row(['resident afterwards, largest node', ours, '', ...others]));
   } finally {
@@ -156,14 +142,7 @@ async function runGroup(nodes: number, cases: readonly BenchCase[], loadgen: str
   }
 }
 
-const directory = mkdtempSync(join(tmpdir(), 'millrace-bench-'));
-try {
-  const loadgen = join(directory, 'loadgen');
-  execFileSync('gcc', ['-O2', '-o', loadgen, join(import.meta.dirname, 'loadgen.c')]);
-  for (const nodes of [1, 3]) {
-    const cases = CASES.filter((benchCase) => benchCase.nodes === nodes && benchCase.name.includes(filter));
-    if (cases.length > 0) await runGroup(nodes, cases, loadgen);
-  }
-} finally {
-  rmSync(directory, { recursive: true, force: true });
+for (const nodes of [1, 3]) {
+  const cases = CASES.filter((benchCase) => benchCase.nodes === nodes && benchCase.name.includes(filter));
+  if (cases.length > 0) await runGroup(nodes, cases);
 }

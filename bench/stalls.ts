@@ -3,14 +3,13 @@
  * handles requests whose work follows the size of something. `keys`: a stream with 5,000,000 subjects. `crowd`: 10,000
  * consumers, 2,000 streams and 2,000 connections. Fails above 50 ms. SCALE (default 1) multiplies these numbers.
  */
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectSocket } from 'node:net';
-import { promisify } from 'node:util';
 import { connect, type NatsConnection } from 'nats';
 import { startServers, type ServerProcess } from '../test/harness/server-process.ts';
 import { StallProbe } from '../test/harness/stall-probe.ts';
-import { withLoadGenerator } from './contest.ts';
+import { times } from './contest.ts';
+import { runLoad } from './load-generator.ts';
 
 const SCALE = Number(process.env['SCALE'] ?? 1);
 const KEYS = Math.round(5_000_000 * SCALE);
@@ -29,12 +28,10 @@ type Step = readonly [name: string, run: () => Promise<unknown>];
 class Client {
   readonly node: ServerProcess;
   readonly #connection: NatsConnection;
-  readonly #loadGenerator: string;
 
-  constructor(node: ServerProcess, connection: NatsConnection, loadGenerator: string) {
+  constructor(node: ServerProcess, connection: NatsConnection) {
     this.node = node;
     this.#connection = connection;
-    this.#loadGenerator = loadGenerator;
   }
 
   async api(call: string, body: object = {}): Promise<void> {
@@ -53,19 +50,6 @@ class Client {
     await response.arrayBuffer();
     if (!response.ok) throw new Error(`${path}: ${response.status}`);
   }
-
-  /** See loadgen.c. */
-  async load(mode: string, ...words: readonly (string | number)[]): Promise<void> {
-    await promisify(execFile)(this.#loadGenerator, [mode, this.node.port, ...words].map(String));
-  }
-}
-
-async function times(count: number, task: (number: number) => Promise<unknown>): Promise<void> {
-  let next = 0;
-  const work = async (): Promise<void> => {
-    while (next < count) await task(next++);
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
 }
 
 /** No summary decides the filter `k.*.a`, so it is compared with every subject. */
@@ -74,14 +58,17 @@ function keySteps(client: Client): Step[] {
   const watcher = (name: string, filter: string): Promise<void> =>
     client.consumer('K', name, { deliver_policy: 'last_per_subject', filter_subject: filter });
   const list = (offset: number): Promise<void> => client.api('STREAM.INFO.K', { subjects_filter: 'k.>', offset });
-  const write = (count: number): Promise<void> => client.load('js', 'k.#.a', count, 16, 500, KEYS);
+  const write = (count: number): Promise<unknown> => runLoad('js', client.node.port, 'k.#.a', count, 16, 500, KEYS);
   const purge = (body: object): Promise<void> => client.api('STREAM.PURGE.K', body);
   return [
     [`write ${KEYS} keys`, () => client.api('STREAM.CREATE.K', config).then(() => write(KEYS))],
     ['watcher of all keys', () => watcher('all', 'k.>')],
     ['watcher with a wildcard in the middle', () => watcher('middle', 'k.*.a')],
-    ['four watchers beside writes', () => Promise.all([write(KEYS / 50), times(4, (n) => watcher(`w${n}`, 'k.>'))])],
-    ['a watcher reads', () => client.load('pull', 'K', 'all', KEYS / 50, 500, 1)],
+    [
+      'four watchers beside writes',
+      () => Promise.all([write(KEYS / 50), times(4, AT_ONCE, (n) => watcher(`w${n}`, 'k.>'))]),
+    ],
+    ['a watcher reads', () => runLoad('pull', client.node.port, 'K', 'all', KEYS / 50, 500, 1)],
     ['consumer of everything, wildcard in front', () => client.consumer('K', 'front', { filter_subject: '*.*.a' })],
     ['subjects, first and middle page at once', () => Promise.all([list(0), list(KEYS / 2)])],
     ['deleted sequences', () => client.api('STREAM.INFO.K', { deleted_details: true })],
@@ -116,10 +103,10 @@ function crowdSteps(client: Client): Step[] {
     '/accstatz',
   ];
   return [
-    [`create ${CONSUMERS} consumers`, () => stream('C').then(() => times(CONSUMERS, consumer))],
-    [`create ${STREAMS} streams`, () => times(STREAMS, (number) => stream(`S${number}`))],
-    [`open ${CONNECTIONS} connections`, () => times(CONNECTIONS, subscriber)],
-    ['publish to all consumers', () => client.load('js', 'C.#', CONSUMERS * 20, 16, 500, CONSUMERS)],
+    [`create ${CONSUMERS} consumers`, () => stream('C').then(() => times(CONSUMERS, AT_ONCE, consumer))],
+    [`create ${STREAMS} streams`, () => times(STREAMS, AT_ONCE, (number) => stream(`S${number}`))],
+    [`open ${CONNECTIONS} connections`, () => times(CONNECTIONS, AT_ONCE, subscriber)],
+    ['publish to all consumers', () => runLoad('js', client.node.port, 'C.#', CONSUMERS * 20, 16, 500, CONSUMERS)],
     ...['CONSUMER.NAMES.C', 'CONSUMER.LIST.C', 'STREAM.NAMES', 'STREAM.LIST', 'INFO'].map((call): Step => [
       call,
       () => client.api(call),
@@ -133,14 +120,14 @@ function crowdSteps(client: Client): Step[] {
   ];
 }
 
-async function measure(steps: (client: Client) => Step[], loadGenerator: string): Promise<void> {
+async function measure(steps: (client: Client) => Step[]): Promise<void> {
   const servers = await startServers({ nodes: 1 });
   const probe = new StallProbe(servers.first);
   const connection = await connect({ servers: servers.urls });
   try {
     await probe.take();
     console.log(row('', 'stall', 'took', 'resident'));
-    for (const [name, run] of steps(new Client(servers.first, connection, loadGenerator))) {
+    for (const [name, run] of steps(new Client(servers.first, connection))) {
       const begin = performance.now();
       await run();
       const tookMs = performance.now() - begin;
@@ -160,7 +147,5 @@ function row(name: string, ...cells: readonly string[]): string {
 }
 
 const only = process.argv[2] ?? '';
-await withLoadGenerator(async (loadGenerator) => {
-  if ('keys'.includes(only)) await measure(keySteps, loadGenerator);
-  if ('crowd'.includes(only)) await measure(crowdSteps, loadGenerator);
-});
+if ('keys'.includes(only)) await measure(keySteps);
+if ('crowd'.includes(only)) await measure(crowdSteps);

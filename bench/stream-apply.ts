@@ -16,6 +16,7 @@ import {
   type StreamConfig,
   type ConsumerMachine,
 } from '../src/stream/index.ts';
+import { STATUS_FOLLOWER } from '../test/consumer/fake-stream.ts';
 import { baseConfig as config } from '../test/stream/stream-fixture.ts';
 
 const BATCH = 500;
@@ -46,19 +47,7 @@ const consumerMachine: ConsumerMachine = {
   close: nothing,
 };
 
-const status: GroupStatus = {
-  role: 'follower',
-  term: 1 as Term,
-  leader: 'n1' as NodeId,
-  ready: false,
-  commitIndex: 0 as LogIndex,
-  lastApplied: 0 as LogIndex,
-  voters: [],
-  learners: [],
-  current: true,
-  repairing: false,
-  peers: [],
-};
+const status: GroupStatus = { ...STATUS_FOLLOWER, term: 1 as Term, leader: 'n1' as NodeId, voters: [] };
 
 /** A follower that only applies. */
 const group = {

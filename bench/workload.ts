@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import { startServers, type ServerOptions, type ServerProcess } from '../test/harness/server-process.ts';
 import { ApplicationLoad, type LoadPlan } from './application-load.ts';
-import { median } from './contest.ts';
+import { median, sumOf } from './contest.ts';
 
 const { values } = parseArgs({
   options: {
@@ -34,10 +34,6 @@ function contestants(): Contestant[] {
   return all;
 }
 
-async function sumOf(nodes: readonly ServerProcess[], of: (node: ServerProcess) => Promise<number>): Promise<number> {
-  return (await Promise.all(nodes.map(of))).reduce((sum, each) => sum + each);
-}
-
 async function writeCalls({ pid }: ServerProcess): Promise<number> {
   return Number(/syscw: (\d+)/.exec(await readFile(`/proc/${pid}/io`, 'utf8'))?.[1]);
 }
@@ -57,25 +53,24 @@ function spread(latencies: number[]): number[] {
 /** Returns a value for each of `COLUMNS`. */
 async function measure([, options]: Contestant, plan: LoadPlan): Promise<number[]> {
   const servers = await startServers({ ...options, nodes: Number(values.nodes) });
-  const { nodes } = servers;
-  const cpuSeconds = (): Promise<number> => sumOf(nodes, (node) => node.cpuSeconds());
+  const cpuSeconds = (): Promise<number> => sumOf(servers, (node) => node.cpuSeconds());
   try {
     const load = await ApplicationLoad.prepare(servers, plan);
     await load.run(PEER !== undefined && options.binary === PEER ? PEER_WARM_SECONDS : Number(values.warm));
     const before = {
-      syncs: await sumOf(nodes, syncs),
-      writes: await sumOf(nodes, writeCalls),
+      syncs: await sumOf(servers, syncs),
+      writes: await sumOf(servers, writeCalls),
       cpu: await cpuSeconds(),
     };
     const startMs = performance.now();
     const { acks, deliveries } = await load.run(Number(values.seconds));
     const cpu = (await cpuSeconds()) - before.cpu;
     const cores = (cpu * 1000) / (performance.now() - startMs);
-    const mib = (await sumOf(nodes, (node) => node.residentBytes())) / nodes.length / 2 ** 20;
+    const mib = (await sumOf(servers, (node) => node.residentBytes())) / servers.nodes.length / 2 ** 20;
     const costs = [
       cpu * 1e6,
-      (await sumOf(nodes, writeCalls)) - before.writes,
-      (await sumOf(nodes, syncs)) - before.syncs,
+      (await sumOf(servers, writeCalls)) - before.writes,
+      (await sumOf(servers, syncs)) - before.syncs,
     ];
     load.close();
     return [...spread(acks), ...spread(deliveries), cores, mib, ...costs.map((cost) => cost / acks.length)];
