@@ -29,8 +29,8 @@ interface Row {
 
 const REFUSED = 'Refused: ';
 const INERT = 'Accepted without effect: ';
-/** Lines such as "Refused: `a`, `b` (reason)." */
-const LISTED = new RegExp(`^(${REFUSED}|${INERT})(.*)$`);
+/** Lines such as "In `tls`, the server refuses to start with these options: `a`, `b` (reason)." */
+const LISTED = /, the server (refuses to start with|accepts but ignores) (?:this option|these options): (.*)$/;
 
 function codeIn(text: string): string[] {
   return [...text.matchAll(/`([^`]+)`/g)].map((match) => match[1]!);
@@ -46,13 +46,14 @@ function readPage(): { readonly tables: readonly OptionTable[]; readonly rows: r
   const options = PAGE.slice(PAGE.indexOf('## Server and clients'), PAGE.indexOf('\n## Flags'));
   for (const line of options.split('\n')) {
     const heading = /^##+ (.*)$/.exec(line)?.[1];
-    const [, kind, listed] = LISTED.exec(line) ?? [];
+    const [, verb, listed] = LISTED.exec(line) ?? [];
     const cells = line.split('|').map((cell) => cell.trim());
     if (heading !== undefined) {
       path = codeIn(heading)[0] ?? '';
       table = undefined;
     } else if (listed !== undefined) {
-      for (const name of codeIn(listed.replace(/\([^)]*\)/g, ''))) table!.names.add(`${kind!}${name}`);
+      const kind = verb === 'accepts but ignores' ? INERT : REFUSED;
+      for (const name of codeIn(listed.replace(/\([^)]*\)/g, ''))) table!.names.add(`${kind}${name}`);
     } else if (line.startsWith('|---')) {
       continue;
     } else if (line.startsWith('| `') && table !== undefined && !/\| (Default|Meaning) \|/.test(line)) {
