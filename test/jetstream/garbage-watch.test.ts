@@ -35,8 +35,11 @@ test('a node collects its garbage once after each period of work', async () => {
   );
 });
 
-test('a node that works collects when garbage has piled up: the less often the more it holds, and never in a row', async () => {
-  assert.equal(await watchedNode(20)(60, 0.5, 0.5), 3);
-  assert.equal(await watchedNode(400)(600, 0.5, 0.5), 2);
+test('a node that works collects when garbage has piled up, but at most every five seconds', async () => {
+  assert.equal(await watchedNode(20)(160, 0.5, 0.5), 3);
   assert.equal(await watchedNode(20)(60, 1, 100), 12);
+});
+
+test('a large node that works leaves its collections to V8', async () => {
+  assert.equal(await watchedNode(400)(60, 1, 100), 0);
 });

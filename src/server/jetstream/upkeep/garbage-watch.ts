@@ -12,8 +12,10 @@ const LOOK_MS = 5000;
 const IDLE_SHARE = 0.05;
 /** Less processor time than this leaves too little garbage. */
 const WORK_MS = 500;
-/** A node that works collects when it holds this much more than after the last collection: both bytes and share. */
-const GROWTH = { bytes: 8 * 2 ** 20, share: 0.25 };
+/** A node that works collects when it has grown by this much since the last time. Each collection delays some messages. */
+const GROWTH_BYTES = 24 * 2 ** 20;
+/** A node that holds more is left to V8, whose own limit then follows the heap. Its collections take longer, too. */
+const MOST_HELD_BYTES = 128 * 2 ** 20;
 
 export interface GarbageWatchOptions {
   readonly runtime: Runtime;
@@ -59,7 +61,7 @@ export class GarbageWatch {
   }
 
   #hasGrown(): boolean {
-    return this.#options.heldBytes() - this.#leastBytes > Math.max(GROWTH.bytes, this.#leastBytes * GROWTH.share);
+    return this.#leastBytes <= MOST_HELD_BYTES && this.#options.heldBytes() - this.#leastBytes > GROWTH_BYTES;
   }
 
   #collect(): void {
