@@ -138,7 +138,7 @@ export class PassedOver {
     }
   }
 
-  /** What all earlier filters matched, which may be nothing. Undefined if that is everything, or there were none. */
+  /** Returns the subjects that all earlier filters share. Undefined if they matched everything, or there were none. */
   #formerFilter(name: string): SubjectFilter | undefined {
     const subjects = this.#options.member(name)?.replicated.formerFilters;
     return subjects?.length === 0 ? NOTHING : subjectFilter(subjects ?? []);
