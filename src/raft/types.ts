@@ -25,9 +25,11 @@ export interface GroupStatus {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
   /**
-   * True if this replica has a vote, and has applied everything that was committed when it last regained contact with a
-   * leader, after a start or a network failure. Until then it must not be asked what exists.
+   * True if this replica has applied everything that was committed when it last regained contact with a leader, after a
+   * start or a network failure.
    */
+  readonly caughtUp: boolean;
+  /** True if this replica has caught up and has a vote. Until then it must not be asked what exists. */
   readonly current: boolean;
   /** True if this replica has lost promises: it neither votes nor counts until a leader has brought it up to date. */
   readonly repairing: boolean;

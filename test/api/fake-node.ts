@@ -325,6 +325,7 @@ export class FakeNode implements ApiBackend, ApiReplicas {
       lastApplied: 1 as LogIndex,
       voters: assignment.members,
       learners: [],
+      caughtUp: true,
       current: true,
       repairing: false,
       peers: assignment.members

@@ -55,6 +55,7 @@ export class FakeGroup {
       lastApplied: applied,
       voters: this.voters,
       learners: this.learners,
+      caughtUp: true,
       current: true,
       repairing: false,
       peers: [],

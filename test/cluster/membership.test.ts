@@ -175,4 +175,16 @@ describe('streams whose replicas change', () => {
         await beside.close();
       }
     }));
+
+  test('a sixth node, which gets no vote in the catalogue, is healthy and holds streams', () =>
+    // Starting the nodes waits until `/healthz` of each says so.
+    withNodes(6, async ({ servers, jsm }) => {
+      for (const { name } of servers.nodes) await jsm.streams.add({ name, subjects: [name] });
+      const leaders = (await jsm.streams.list().next()).map(({ cluster }) => cluster?.leader);
+      assert.deepEqual(
+        leaders.sort(),
+        servers.nodes.map(({ name }) => name),
+      );
+      for (const node of servers.nodes) await node.ready();
+    }));
 });

@@ -53,6 +53,7 @@ export const STATUS_FOLLOWER: GroupStatus = {
   lastApplied: 0 as LogIndex,
   voters: ['n1' as NodeId],
   learners: [],
+  caughtUp: true,
   current: true,
   repairing: false,
   peers: [],

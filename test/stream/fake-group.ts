@@ -49,6 +49,7 @@ export class FakeGroup implements GroupHandle {
       lastApplied: 0 as LogIndex,
       voters: ['n1' as NodeId],
       learners: [],
+      caughtUp: true,
       current: true,
       repairing: false,
       peers: [],

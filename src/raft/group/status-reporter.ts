@@ -43,6 +43,7 @@ export class StatusReporter {
 
   status(core: RaftCore, lastApplied: LogIndex): GroupStatus {
     const { membership } = core;
+    const caughtUp = this.#contact.isCurrent && !core.repairing;
     return {
       role: core.role,
       term: core.currentTerm,
@@ -52,7 +53,8 @@ export class StatusReporter {
       lastApplied,
       voters: membership.voters,
       learners: membership.learners,
-      current: this.#contact.isCurrent && !core.repairing && core.role !== 'learner',
+      caughtUp,
+      current: caughtUp && core.role !== 'learner',
       repairing: core.repairing,
       peers: this.#peers(core),
     };

@@ -361,7 +361,7 @@ function raftGroups(parts: MonitoredParts): RaftGroupFacts[] {
       committed: status.commitIndex,
       applied: status.lastApplied,
       lastIndex: status.commitIndex,
-      catchingUp: !status.current,
+      catchingUp: !status.caughtUp,
       members: [...status.voters, ...status.learners].map((node) => {
         const peer = status.peers.find((candidate) => candidate.node === node);
         return {
@@ -399,7 +399,8 @@ function metaReadiness(running: RunningJetStream | undefined): Readiness['meta']
   const status = cluster.metaStatus();
   if (status === undefined) return 'recovering';
   if (contactProblem(cluster, status) !== undefined) return 'leaderless';
-  if (!status.current) return 'behind';
+  // Beyond five nodes, some never get a vote.
+  if (!status.caughtUp) return 'behind';
   // Until the third node has its vote, the cluster does not survive the loss of another one.
   const awaitsVote =
     status.role === 'learner' && status.voters.length < 3 && cluster.catalogue.nodes().includes(cluster.node);
