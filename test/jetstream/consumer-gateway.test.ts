@@ -224,3 +224,12 @@ test('for messages sent to a leader just before its link broke, acks are repeate
   bench.breaks(OTHER);
   assert.equal(bench.seen.length, 5, 'it is told of once');
 });
+
+test('a frame of acks keeps no more memory alive than its own bytes, and later acks do not change it', () => {
+  const writer = new ConsumerFrameWriter();
+  writer.add(Buffer.from('A'), partsOf(NEXT, 'first', '1'));
+  const frame = writer.take();
+  writer.add(Buffer.from('A'), partsOf(NEXT, 'other', '1'));
+  assert.equal(frame.buffer.byteLength, frame.length);
+  assert.ok(frame.includes('first'));
+});

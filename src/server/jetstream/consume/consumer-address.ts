@@ -72,8 +72,7 @@ export function parseReplySubject(subject: string, account: string, domain: stri
   const consumer = tokens[first + 1];
   if (!stream || !consumer) return undefined;
   const named = longLayout ? account : undefined;
-  const foreign = tokens[2] !== (domain || NO_DOMAIN) || tokens[3] !== shortHash(account);
-  if (longLayout && foreign) return undefined;
+  if (longLayout && (tokens[2] !== (domain || NO_DOMAIN) || tokens[3] !== shortHash(account))) return undefined;
   const prefix = Buffer.from(`${tokens.slice(0, first + 2).join('.')}.`);
   return { kind: isAck ? 'ack' : 'flowControl', stream, consumer, prefix, account: named };
 }

@@ -5,11 +5,12 @@
  * A message is `u32 length | u16 account | u16 subject | u16 reply | u32 headers | account | subject | reply | headers
  * | payload`. All numbers are big-endian. `length` counts the whole message, the others the bytes of their part.
  */
-import { enlarged } from '../../../base/bytes/byte-writing.ts';
+import { enlarged, lastingCopy } from '../../../base/bytes/byte-writing.ts';
 import type { Publisher } from '../../router/types.ts';
 
 const PREFIX_BYTES = 14;
-const INITIAL_BYTES = 16 * 1024;
+/** The writer reuses a buffer up to this size. */
+const MAX_KEPT_BYTES = 64 * 1024;
 
 /** The parts of a message, as offsets into the buffer from which it was parsed. */
 export interface ForwardedParts {
@@ -66,8 +67,8 @@ export class ConsumerFrameWriter {
 
   /** Returns the frame, and starts an empty one. */
   take(): Buffer {
-    const frame = this.#buffer.subarray(0, this.#bytes);
-    this.#buffer = Buffer.alloc(0);
+    const frame = lastingCopy(this.#buffer, 0, this.#bytes);
+    if (this.#buffer.length > MAX_KEPT_BYTES) this.#buffer = Buffer.alloc(0);
     this.#bytes = 0;
     return frame;
   }
@@ -75,7 +76,7 @@ export class ConsumerFrameWriter {
   #reserve(bytes: number): void {
     const needed = this.#bytes + bytes;
     if (needed <= this.#buffer.length) return;
-    this.#buffer = enlarged(this.#buffer, this.#bytes, Math.max(needed, INITIAL_BYTES));
+    this.#buffer = enlarged(this.#buffer, this.#bytes, needed);
   }
 }
 

@@ -52,7 +52,7 @@ export interface OutcomeFrame {
 export function encodeSubmission({ group, id, count, batchReplies, messages }: SubmissionFrame): Buffer {
   const replies = batchReplies.map(({ reply }) => Buffer.from(reply));
   const replyBytes = replies.reduce((sum, reply) => sum + BATCH_REPLY_HEADER_BYTES + reply.length, 0);
-  const writer = new FrameWriter(Buffer.allocUnsafeSlow(SUBMISSION_HEADER_BYTES + replyBytes + messages.length));
+  const writer = new FrameWriter(Buffer.allocUnsafe(SUBMISSION_HEADER_BYTES + replyBytes + messages.length));
   writer.u32(group).u32(id).u32(count).u32(replies.length);
   replies.forEach((reply, i) => writer.u32(batchReplies[i]!.ordinal).u32(reply.length).bytes(reply));
   return writer.bytes(messages).finish();

@@ -15,7 +15,7 @@ const MIB = 2 ** 20;
 /** Time between two readings, while less than `NEAR` reserves are free below the reserve, and otherwise. */
 const NEAR_LOOK_MS = 100;
 const FAR_LOOK_MS = 1000;
-const NEAR = 3;
+const NEAR = 2;
 /** Shares of the reserve in use. */
 const CRITICAL_AT = 0.5;
 const CRITICAL_AT_ONCE = 0.65;

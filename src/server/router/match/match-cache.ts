@@ -11,6 +11,8 @@ import type { MatchResult } from './match-result.ts';
 
 const INITIAL_SLOTS = 256;
 const MAX_SLOTS = 16 * 1024;
+/** The table stays sparse while it can grow: two busy subjects in one slot would evict each other with every message. */
+const SLOTS_PER_ENTRY = 16;
 /**
  * Most references held by all cached results together. Without a limit, messages to many receivers under many subjects
  * would fill the memory.
@@ -67,7 +69,7 @@ export class MatchCache {
     entry: { readonly result: MatchResult; readonly byPrefix: boolean; readonly generation: number },
   ): void {
     this.#sweep(entry.generation);
-    if (this.#count * 2 > this.#slots.length && this.#slots.length < MAX_SLOTS) this.#grow();
+    if (this.#count * SLOTS_PER_ENTRY > this.#slots.length && this.#slots.length < MAX_SLOTS) this.#grow();
     this.#hash(buffer, start, end);
     if (this.#prefixEnd === end) return;
     const hash = entry.byPrefix ? this.#prefixHash : this.#subjectHash;
