@@ -156,7 +156,8 @@ export class PeerLink {
 
   /** Called every LIVENESS_TICK_MS. */
   tick(): void {
-    for (const stream of this.#outlet?.streams ?? []) stream?.outbox.ping();
+    // The peer counts a packet on any stream as a sign of life.
+    this.#outboxOf('control')?.ping();
     if (this.#intake !== undefined && this.#silence.tick()) this.#break('silence');
   }
 
