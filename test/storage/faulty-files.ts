@@ -157,6 +157,8 @@ export class FaultyDatabase {
   #durable: Changes[] = [];
   #unsynced: Changes[] = [];
   #power = { on: true };
+  /** Number of keys that `getMany` was asked for. */
+  lookups = 0;
 
   mount(): IndexDatabase {
     const memory = new MemoryDisk();
@@ -180,6 +182,7 @@ export class FaultyDatabase {
       size: () => Promise.resolve(0),
       getMany: async (keys) => {
         await alive();
+        this.lookups += keys.length;
         return Promise.all(keys.map((key) => memory.get(key)));
       },
       entries: (range: KeyRange) => memory.entries(range),

@@ -156,6 +156,46 @@ test('space comes back when what was in it is deleted, and what is left of a seg
   await again.close();
 });
 
+/** Writes and deletes entries at random. Checks the live bytes afterwards, and returns how many keys the index looked up. */
+async function churn(seed: number, { tellsFacts }: { tellsFacts: boolean }): Promise<number> {
+  const random = new Random(seed);
+  const place = new Place();
+  const disk = await place.open();
+  const sizes = new Map<number, number>();
+  for (let count = 0; count < 12; count++) {
+    const batch = disk.batch();
+    for (let changes = 0; changes < 4; changes++) {
+      const index = random.below(8) as LogIndex;
+      const former = sizes.get(index);
+      if (random.chance(0.4)) {
+        batch.delete(entryKey(GROUP, index), tellsFacts && former === 10 ? former : undefined);
+        sizes.delete(index);
+      } else {
+        const value = Buffer.alloc(random.chance(0.5) ? 10 : 1500 + count);
+        batch.put(entryKey(GROUP, index), value, { isNew: tellsFacts && former === undefined });
+        sizes.set(index, value.length);
+      }
+    }
+    await disk.write(batch, true);
+    if (random.chance(0.4)) await contentOf(disk);
+  }
+  await disk.close();
+  const { fileBytes, garbageBytes } = disk.usage();
+  assert.equal(
+    fileBytes - garbageBytes,
+    [...sizes.values()].reduce((sum, bytes) => sum + (bytes > 10 ? bytes : 0), 0),
+  );
+  return place.database.lookups;
+}
+
+test('the index counts live bytes exactly, without looking up the keys that their writer knows about', async () => {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const told = await churn(seed, { tellsFacts: true });
+    const plain = await churn(seed, { tellsFacts: false });
+    assert.ok(told < plain * 0.8, `SEED=${seed}: ${told} of ${plain} look-ups`);
+  }
+});
+
 test('starts leave no trail of small segments', async () => {
   const place = new Place();
   for (let start = 0; start < 20; start++) {

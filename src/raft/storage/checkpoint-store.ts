@@ -10,7 +10,7 @@ import type { SnapshotPoint } from '../core/input.ts';
 import { writeSafeInteger } from '../../base/bytes/safe-integer.ts';
 import type { FormerFormat, GroupId, PageReader, Pages, PageSink } from '../types.ts';
 import { latestRootKey, pageKey, pagesFrom, pagesRange, partsOfPageKey, rootKey } from './keys.ts';
-import { glanceAt, type DiskBatch, type KeyRange, type KeyValueDisk } from './key-value-disk.ts';
+import type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
 import { checksumOfValue, openJson, openValue, sealJson, sealValue } from './sealed-value.ts';
 
 const TOMBSTONE = 0;
@@ -162,7 +162,7 @@ export class CheckpointStore implements PageSink {
 
   /** Call it instead of `load` if there is no valid root. Pages that are left then count for no later checkpoint. */
   async skipLeftovers(): Promise<void> {
-    for await (const [key] of glanceAt(this.#disk, pagesRange(this.#group))) this.#skipVersion(key);
+    for await (const key of this.#disk.keys(pagesRange(this.#group))) this.#skipVersion(key);
   }
 
   /** The version of an unfinished checkpoint is not used again: its pages would be mixed with the new ones. */

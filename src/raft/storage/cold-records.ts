@@ -57,6 +57,8 @@ export class ColdRecords {
   #version = 0;
   /** Resolves when the replacement that is being written has taken effect. */
   #replacing: Promise<void> | undefined;
+  /** Highest index given to `put`. Up to there, a record may have been replaced since a listing. */
+  #putThrough = 0;
 
   constructor(group: GroupId, disk: KeyValueDisk, cache: PackCache) {
     this.#group = group;
@@ -77,6 +79,12 @@ export class ColdRecords {
     }
   }
 
+  /** Adds a loose record that came from another replica to `batch`. */
+  put(batch: DiskBatch, { index, record }: Entry): void {
+    batch.put(entryKey(this.#group, index), record);
+    this.#putThrough = Math.max(this.#putThrough, index);
+  }
+
   /** Resolves when `list` knows everything that was written before this call. */
   async listable(): Promise<void> {
     await Promise.all([this.packs.listed(), this.#disk.whenIndexed?.()]);
@@ -85,16 +93,17 @@ export class ColdRecords {
   /** Lists some of the cells that overlap from..through. Await `listable` first. */
   async list(from: number, through: number): Promise<Listing> {
     const loose: Loose[] = [];
-    for await (const [key, value] of glanceAt(this.#disk, entryRange(this.#group, from, through))) {
+    const found = await glanceAt(this.#disk, entryRange(this.#group, from, through), LOOSE_PER_LISTING);
+    for (const [key, value] of found) {
       const index = indexOfEntryKey(key);
       if (index === undefined) continue;
       const record = typeof value === 'number' ? undefined : value;
       const bytes = Math.max(0, (record?.length ?? (value as number)) - RECORD_HEADER_BYTES);
-      if (loose.push({ index, bytes, record }) === LOOSE_PER_LISTING) break;
+      loose.push({ index, bytes, record });
     }
     // Loose records that are gone may be in a pack that is not listed yet.
     await this.#replacing;
-    let end = loose.length === LOOSE_PER_LISTING ? loose.at(-1)!.index : through;
+    let end = found.length === LOOSE_PER_LISTING ? (loose.at(-1)?.index ?? through) : through;
     const packs = this.packs.within(from, end, PACKS_PER_LISTING);
     if (packs.length === PACKS_PER_LISTING) end = Math.min(end, packs.at(-1)!.last);
     return { cells: cellsOf(packs, loose).filter(({ first }) => first <= end), through: end };
@@ -143,7 +152,9 @@ export class ColdRecords {
   /** Adds a replacement to `batch`. Returns a function to call when the batch is written. */
   replace(batch: DiskBatch, { removed, added }: Replacement): () => void {
     const packs = removed.flatMap(({ pack }) => pack ?? []);
-    for (const { loose } of removed) for (const { index } of loose) batch.delete(entryKey(this.#group, index));
+    for (const { index, record } of removed.flatMap(({ loose }) => loose)) {
+      batch.delete(entryKey(this.#group, index), index > this.#putThrough ? record?.length : undefined);
+    }
     this.packs.replace(batch, packs, added);
     let resume: () => void;
     this.#replacing = new Promise((resolve) => (resume = resolve));

@@ -12,7 +12,7 @@ import { ColdRecords, type Replacement } from './cold-records.ts';
 import { INITIAL_HARD_STATE, putHardState } from './hard-state.ts';
 import { IndexRanges } from './index-ranges.ts';
 import { entriesFrom, entryKey, erasedKey, groupInfoKey, indexOfEntryKey, installKey } from './keys.ts';
-import { glanceAt, type DiskBatch, type KeyRange, type KeyValueDisk } from './key-value-disk.ts';
+import { glanceAt, type DiskBatch, type KeyRange, type KeyValueDisk, type PutFacts } from './key-value-disk.ts';
 import { MemoryDisk } from './memory/memory-disk.ts';
 import { LastingStore, type LastingPoint } from './lasting-store.ts';
 import type { NodeStorage } from './node-storage.ts';
@@ -22,6 +22,8 @@ import { openJson, sealJson } from './sealed-value.ts';
 
 /** A replacement in a memory group frees about two slabs, so the arena keeps up. */
 const SLABS_PER_REPLACEMENT = 2;
+const RECORD: PutFacts = { isRecord: true };
+const NEW_RECORD: PutFacts = { isRecord: true, isNew: true };
 
 /** Entries that have arrived with a checkpoint that is not in effect yet. */
 export interface Staged {
@@ -147,7 +149,7 @@ export class GroupStorage {
   append(batch: DiskBatch, entries: readonly Entry[]): void {
     const data = this.dataBatch(batch);
     for (const entry of entries) {
-      data.put(entryKey(this.group, entry.index), entry.record, true);
+      data.put(entryKey(this.group, entry.index), entry.record, entry.index > this.#top ? NEW_RECORD : RECORD);
       if (this.#memory === undefined) this.#cache.add(this.#cached, entry.index, entry.record);
     }
     this.deleteAfter(batch, entries[entries.length - 1]!.index);
@@ -157,7 +159,7 @@ export class GroupStorage {
 
   /** Stores an entry of a snapshot, or a repaired one. Other entries stay. */
   putEntry(batch: DiskBatch, entry: Entry): void {
-    this.dataBatch(batch).put(entryKey(this.group, entry.index), entry.record);
+    this.cold.put(this.dataBatch(batch), entry);
     this.#cache.forget(this.#cached, entry.index);
     if (entry.index > this.#top) this.#top = entry.index;
   }
@@ -253,9 +255,7 @@ export class GroupStorage {
 
   /** The first `limit` keys of the group's entries, packs and pages in `range`. */
   async someKeys(range: KeyRange, limit: number): Promise<Buffer[]> {
-    const keys: Buffer[] = [];
-    for await (const [key] of glanceAt(this.#data, range)) if (keys.push(key) === limit) break;
-    return keys;
+    return (await glanceAt(this.#data, range, limit)).map(([key]) => key);
   }
 
   /** Resolves when neither the cache nor any file has a record of these entries that was replaced or deleted. */

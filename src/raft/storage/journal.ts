@@ -18,6 +18,8 @@ import { checksumOfValue, openValue, sealValue } from './sealed-value.ts';
 const KEEP_BYTES = 128 * 1024 * 1024;
 /** Old records deleted per batch. */
 const TRIM_PER_BATCH = 256;
+/** Size of a record with its checksum. */
+const RECORD_BYTES = 12;
 
 /** Batches that were written and are lost; both ends are included. */
 export interface JournalGap {
@@ -104,7 +106,7 @@ export class Journal {
       this.#bytesSinceMark = 0;
     }
     const end = Math.min(this.#base, this.#trimmed + TRIM_PER_BATCH);
-    while (this.#trimmed < end) batch.delete(journalKey(this.#trimmed++));
+    while (this.#trimmed < end) batch.delete(journalKey(this.#trimmed++), RECORD_BYTES);
   }
 
   #moveBase(batch: DiskBatch, base: number): void {

@@ -5,11 +5,19 @@
 import type { GroupId } from '../types.ts';
 import type { IndexRanges } from './index-ranges.ts';
 
+/** Facts about a value that save the disk some work. */
+export interface PutFacts {
+  /** The value begins with the checksum of its other bytes, so the disk need not compute one. */
+  readonly isRecord?: boolean;
+  /** The key has no value, unless the same batch has changed it before. So the disk need not look for one. */
+  readonly isNew?: boolean;
+}
+
 /** Collects changes, which become visible with `KeyValueDisk.write`. Keys and values are not copied. */
 export interface DiskBatch {
-  /** `isRecord`: the value begins with the checksum of its other bytes, so the disk need not compute one. */
-  put(key: Buffer, value: Buffer, isRecord?: boolean): void;
-  delete(key: Buffer): void;
+  put(key: Buffer, value: Buffer, facts?: PutFacts): void;
+  /** `smallBytes`: the size of the key's value, if `glance` gives that value itself. The disk then need not look at it. */
+  delete(key: Buffer, smallBytes?: number): void;
 }
 
 export interface KeyRange {
@@ -19,7 +27,7 @@ export interface KeyRange {
   readonly to: Buffer;
 }
 
-export type Glance = AsyncIterable<readonly [key: Buffer, valueOrSize: Buffer | number]>;
+export type Glance = (readonly [key: Buffer, valueOrSize: Buffer | number])[];
 
 export interface DiskUsage {
   readonly fileBytes: number;
@@ -41,10 +49,10 @@ export interface KeyValueDisk {
   /** Only the keys, which is much faster if values are large. */
   keys(range: KeyRange): AsyncIterable<Buffer>;
   /**
-   * Like `entries`, but cheaper: it gives only the size of a large value, and may lack the changes since the last
-   * `whenIndexed`. Use it through `glanceAt`.
+   * The first `limit` of `entries`, but cheaper: it gives only the size of a large value, and may lack the changes since
+   * the last `whenIndexed`. Use it through `glanceAt`.
    */
-  glance?(range: KeyRange): Glance;
+  glance?(range: KeyRange, limit: number): Promise<Glance>;
   /** Resolves when `glance` has everything that was written before this call. It doesn't hurry the disk. */
   whenIndexed?(): Promise<void>;
   /**
@@ -62,6 +70,16 @@ export interface KeyValueDisk {
   close(): Promise<void>;
 }
 
-export function glanceAt(disk: KeyValueDisk, range: KeyRange): Glance {
-  return disk.glance?.(range) ?? disk.entries(range);
+export async function glanceAt(disk: KeyValueDisk, range: KeyRange, limit: number): Promise<Glance> {
+  return disk.glance?.(range, limit) ?? firstEntries(disk, range, limit);
+}
+
+export async function firstEntries(
+  disk: KeyValueDisk,
+  range: KeyRange,
+  limit: number,
+): Promise<(readonly [Buffer, Buffer])[]> {
+  const found: (readonly [Buffer, Buffer])[] = [];
+  for await (const entry of disk.entries(range)) if (found.push(entry) === limit) break;
+  return found;
 }

@@ -1,6 +1,6 @@
 /** Owns the content of one write to the disk: the changes of all groups in a turn, and the checksum for the journal. */
 import { crc32c } from '../../base/bytes/checksum.ts';
-import type { DiskBatch } from './key-value-disk.ts';
+import type { DiskBatch, PutFacts } from './key-value-disk.ts';
 import { checksumOfValue } from './sealed-value.ts';
 
 export class WriteBatch implements DiskBatch {
@@ -29,17 +29,17 @@ export class WriteBatch implements DiskBatch {
     return this.#checksum;
   }
 
-  put(key: Buffer, value: Buffer, isRecord = false): void {
+  put(key: Buffer, value: Buffer, facts?: PutFacts): void {
     this.#operations++;
     this.#bytes += key.length + value.length;
     this.#checksum = (crc32c(key, this.#checksum) ^ checksumOfValue(value)) >>> 0;
-    this.disk.put(key, value, isRecord);
+    this.disk.put(key, value, facts);
   }
 
-  delete(key: Buffer): void {
+  delete(key: Buffer, smallBytes?: number): void {
     this.#operations++;
     this.#bytes += key.length;
     this.#checksum = crc32c(key, this.#checksum);
-    this.disk.delete(key);
+    this.disk.delete(key, smallBytes);
   }
 }

@@ -10,11 +10,16 @@ import type { KeyRange } from '../../storage/key-value-disk.ts';
 import { packsRange } from '../../storage/keys.ts';
 import type { NodeView } from '../node-view.ts';
 import type { KeptGroup } from './kept-group.ts';
-import { prepareStep } from './tidy-step.ts';
+import { prepareStep, type StepResult } from './tidy-step.ts';
 
 const DELETES_PER_BATCH = 256;
 /** After asking other replicas for records, the tidier gives them this long to answer. */
 const REPAIR_PAUSE_MS = 1000;
+/**
+ * After packing small records, the tidier pauses this long unless it is this many entries behind. Each checkpoint brings a
+ * few seconds of records, and packing them in one go would delay clients.
+ */
+const PACING = { pauseMs: 40, maxBacklog: 4096 };
 
 export class RecordTidier {
   readonly #node: NodeView;
@@ -120,10 +125,10 @@ export class RecordTidier {
           await cold.listable();
           if (life === this.#life) this.#listableThrough = cooled;
         }
-        const hasAsked = await this.#node.tidyLanes.run(() => this.#step(isStrict ? this.#strict : this.#current));
+        const pauseMs = await this.#node.tidyLanes.run(() => this.#step(isStrict ? this.#strict : this.#current));
         if (isStrict) this.#listableThrough = 0;
         this.#stepEnded();
-        await (hasAsked ? this.#pause() : yieldToEventLoop(this.#node.runtime));
+        await (pauseMs > 0 ? this.#pause(pauseMs) : yieldToEventLoop(this.#node.runtime));
       }
     } catch (error) {
       this.#hasFailed = true;
@@ -131,18 +136,18 @@ export class RecordTidier {
     }
   }
 
-  /** Tidies the start of `queue`. Resolves with true if it has asked other replicas for records. */
-  async #step(queue: IndexRanges): Promise<boolean> {
+  /** Tidies the start of `queue`. Resolves with the time to wait before the next step. */
+  async #step(queue: IndexRanges): Promise<number> {
     const group = this.#group;
     const life = this.#life;
     while (group.checkpointer.isRootInFlight) await group.checkpointer.rootIsReadable();
     const [from, last] = queue.first ?? [];
-    if (from === undefined || last === undefined || !this.#mayWork() || life !== this.#life) return false;
+    if (from === undefined || last === undefined || !this.#mayWork() || life !== this.#life) return 0;
     const cooled = this.#listableThrough;
     if (from > cooled) {
       queue.remove(group.cooled + 1, Infinity);
       this.#listableThrough = 0;
-      return false;
+      return 0;
     }
     const strict = IndexRanges.from(this.#strict.ranges());
     const through = Math.min(last, cooled);
@@ -155,15 +160,21 @@ export class RecordTidier {
       const { records } = group.machine;
       const result = await prepareStep({ cold: group.storage.cold, records, from, through, cooled, strict, packBytes });
       await this.#replace(result, life);
-      if (life !== this.#life) return false;
+      if (life !== this.#life) return 0;
       next = Math.max(from, result.through) + 1;
       this.#waitingFrom = Math.min(this.#waitingFrom, result.waitingFrom ?? Infinity);
-      if (result.unreadable.length > 0) group.fetchRecords(result.unreadable);
-      return result.unreadable.length > 0;
+      if (result.unreadable.length === 0) return this.#mayPause(result) ? PACING.pauseMs : 0;
+      group.fetchRecords(result.unreadable);
+      return REPAIR_PAUSE_MS;
     } finally {
       this.#isInStep = false;
       queue.addRange(next, through);
     }
+  }
+
+  #mayPause({ removed, added, through }: StepResult): boolean {
+    const hasPacked = added.length > 0 && removed.length > added.length * 4;
+    return hasPacked && this.#strict.isEmpty && this.#group.cooled - through < PACING.maxBacklog;
   }
 
   async #replace(replacement: Replacement, life: number): Promise<void> {
@@ -210,8 +221,8 @@ export class RecordTidier {
     return keys.at(-1);
   }
 
-  #pause(): Promise<void> {
-    return new Promise((resolve) => this.#node.runtime.after(REPAIR_PAUSE_MS, resolve));
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#node.runtime.after(ms, resolve));
   }
 
   #stepEnded(): void {

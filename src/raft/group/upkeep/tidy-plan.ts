@@ -11,8 +11,10 @@ import type { LogIndex } from '../../types.ts';
 /** Garbage beyond this share of the needed bytes is worth a rewrite. */
 const TOLERATED_GARBAGE = 1 / 4;
 const MAX_PACKED_RECORDS = 1024;
+/** The cells of a pack are read at once, so together they are at most this many times as large, garbage included. */
+const MAX_READ_PACKS = 64;
 /** One plan rewrites about this many packs at most, which bounds its memory and the size of its write. */
-const PACKS_PER_PLAN = 16;
+export const PACKS_PER_PLAN = 2;
 
 /** Cells that become one pack. */
 export interface Rewrite {
@@ -54,6 +56,7 @@ class Run implements Rewrite {
   isDue = false;
 
   isFull(packBytes: number): boolean {
+    if (this.storedBytes >= MAX_READ_PACKS * packBytes) return true;
     return this.neededBytes >= packBytes || this.needed.length >= MAX_PACKED_RECORDS;
   }
 

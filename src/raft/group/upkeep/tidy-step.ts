@@ -8,7 +8,7 @@ import type { IndexRanges } from '../../storage/index-ranges.ts';
 import { encodePack, type PackedEntry } from '../../storage/packs/pack-format.ts';
 import type { NewPack } from '../../storage/packs/pack-store.ts';
 import type { LogIndex } from '../../types.ts';
-import { planTidying, type Rewrite } from './tidy-plan.ts';
+import { PACKS_PER_PLAN, planTidying, type Rewrite } from './tidy-plan.ts';
 
 /** A window ends after this many answers of the state machine, or needed entries: about 2 ms of work. */
 const MAX_ANSWERS = 32;
@@ -74,13 +74,20 @@ class WindowNeeds {
   readonly entries: NeededEntry[] = [];
   readonly #answers: NeededEntries[] = [];
 
-  constructor({ cold: { packs }, records, from, through }: StepRequest) {
+  constructor({ cold: { packs }, records, from, through, packBytes }: StepRequest) {
     this.from = packs.at(from)?.first ?? from;
     let end = through;
     let count = 0;
+    // Small records come with the listing, so the window has few more of them than one plan packs.
+    let smallBytesLeft = (PACKS_PER_PLAN + 1) * packBytes;
     for (let known = this.from - 1; known < (packs.at(end)?.last ?? end);) {
       const answer = records?.needed((known + 1) as LogIndex) ?? nothingNeeded(Infinity);
-      for (const entry of answer.entries) if (entry.index > known) this.entries.push(entry);
+      for (const entry of answer.entries) {
+        if (entry.index <= known) continue;
+        this.entries.push(entry);
+        if (entry.bytes < packBytes / 4 && packs.at(entry.index) === undefined) smallBytesLeft -= entry.bytes;
+        if (smallBytesLeft < 0) end = Math.min(end, entry.index);
+      }
       this.#answers.push(answer);
       known = answer.through;
       count += answer.entries.length;
@@ -98,8 +105,9 @@ class WindowNeeds {
 async function readNeeded(cold: ColdRecords, { cells, needed }: Rewrite, needs: WindowNeeds): Promise<PackedEntry[]> {
   const wanted = new Set(needed.map(({ index }) => index));
   const packed: PackedEntry[] = [];
-  for (const cell of cells) {
-    for (const entry of (await cold.readCell(cell)).entries) {
+  // Together, so that the disk looks up all keys with one call.
+  for (const { entries } of await Promise.all(cells.map((cell) => cold.readCell(cell)))) {
+    for (const entry of entries) {
       if (wanted.has(entry.index)) packed.push({ entry, body: needs.answerFor(entry.index).trim(entry) });
     }
   }

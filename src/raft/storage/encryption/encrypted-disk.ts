@@ -12,6 +12,7 @@ import {
   type Glance,
   type KeyRange,
   type KeyValueDisk,
+  type PutFacts,
 } from '../key-value-disk.ts';
 import type { ValueCipher } from './value-cipher.ts';
 
@@ -27,12 +28,12 @@ class EncryptingBatch implements DiskBatch {
     this.#cipher = cipher;
   }
 
-  put(key: Buffer, value: Buffer): void {
-    this.inner.put(key, this.#cipher.seal(key, value));
+  put(key: Buffer, value: Buffer, facts?: PutFacts): void {
+    this.inner.put(key, this.#cipher.seal(key, value), { isNew: facts?.isNew === true });
   }
 
-  delete(key: Buffer): void {
-    this.inner.delete(key);
+  delete(key: Buffer, smallBytes?: number): void {
+    this.inner.delete(key, smallBytes);
   }
 }
 
@@ -59,10 +60,9 @@ export class EncryptedDisk implements KeyValueDisk {
     return sealed && this.#open(key, sealed);
   }
 
-  async *glance(range: KeyRange): Glance {
-    for await (const [key, sealed] of glanceAt(this.#inner, range)) {
-      yield [key, typeof sealed === 'number' ? sealed : this.#open(key, sealed)];
-    }
+  async glance(range: KeyRange, limit: number): Promise<Glance> {
+    const found = await glanceAt(this.#inner, range, limit);
+    return found.map(([key, sealed]) => [key, typeof sealed === 'number' ? sealed : this.#open(key, sealed)]);
   }
 
   async whenIndexed(): Promise<void> {

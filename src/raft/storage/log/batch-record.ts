@@ -43,26 +43,34 @@ export interface Place {
   readonly bytes: number;
 }
 
-export type Change =
-  | { readonly kind: 'put'; readonly key: Buffer; readonly value: Buffer }
-  /** Stores a value that stays in the log. `isRecord`: see `DiskBatch.put`. */
-  | { readonly kind: 'bulk'; readonly key: Buffer; readonly value: Buffer; readonly isRecord?: boolean }
-  | { readonly kind: 'delete'; readonly key: Buffer }
-  /** Moves the value at `from` to this batch, if the key still refers to it. */
-  | { readonly kind: 'move'; readonly key: Buffer; readonly value: Buffer; readonly from: Place };
+/** The part that all changes have. */
+interface KeyChange {
+  readonly key: Buffer;
+  /**
+   * Size of the key's former value, 0 for none, if the writer knew that it has no place in the log. It is not stored, so a
+   * replay looks at every former value.
+   */
+  readonly formerBytes?: number | undefined;
+}
+
+export type Change = KeyChange &
+  (
+    | { readonly kind: 'put'; readonly value: Buffer }
+    /** Stores a value that stays in the log. `isRecord`: see `PutFacts`. */
+    | { readonly kind: 'bulk'; readonly value: Buffer; readonly isRecord?: boolean }
+    | { readonly kind: 'delete' }
+    /** Moves the value at `from` to this batch, if the key still refers to it. */
+    | { readonly kind: 'move'; readonly value: Buffer; readonly from: Place }
+  );
 
 /** A change as read from the log. Values of `bulk` and `move` are at `offset` from the start of the record. */
-export type LoggedChange =
-  | { readonly kind: 'put'; readonly key: Buffer; readonly value: Buffer }
-  | { readonly kind: 'delete'; readonly key: Buffer }
-  | { readonly kind: 'bulk'; readonly key: Buffer; readonly offset: number; readonly bytes: number }
-  | {
-      readonly kind: 'move';
-      readonly key: Buffer;
-      readonly offset: number;
-      readonly bytes: number;
-      readonly from: Place;
-    };
+export type LoggedChange = KeyChange &
+  (
+    | { readonly kind: 'put'; readonly value: Buffer }
+    | { readonly kind: 'delete' }
+    | { readonly kind: 'bulk'; readonly offset: number; readonly bytes: number }
+    | { readonly kind: 'move'; readonly offset: number; readonly bytes: number; readonly from: Place }
+  );
 
 /** Position of a change's value, if its record begins at `record`. */
 export function placeOf({ offset, bytes }: Omit<Place, 'segment'>, record: Omit<Place, 'bytes'>): Place {
@@ -112,7 +120,7 @@ export function encodeBatch(
     valuesChecksum = isRecord ? wholeChecksum(change.value, valuesChecksum) : crc32c(change.value, valuesChecksum);
     const place = { key, offset: end, bytes: change.value.length };
     if (change.kind === 'move') logged.push({ kind: 'move', ...place, from: change.from });
-    else logged.push({ kind: 'bulk', ...place });
+    else logged.push({ kind: 'bulk', ...place, formerBytes: change.formerBytes });
     end += change.value.length;
   }
   head.writeUInt32BE(header.database, AT_DATABASE);

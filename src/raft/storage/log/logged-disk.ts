@@ -10,7 +10,7 @@ import type { GroupId } from '../../types.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
 import { type Change, type Place } from './batch-record.ts';
 import type { IndexRanges } from '../index-ranges.ts';
-import type { DiskBatch, DiskUsage, Glance, KeyRange, KeyValueDisk } from '../key-value-disk.ts';
+import type { DiskBatch, DiskUsage, Glance, KeyRange, KeyValueDisk, PutFacts } from '../key-value-disk.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { findReplay } from './log-replay.ts';
 import { LogUpkeep } from './log-upkeep.ts';
@@ -18,8 +18,11 @@ import { recodeValues, type Recoding } from '../encryption/recode-values.ts';
 import { UnindexedBatches } from './unindexed-batches.ts';
 import { isSamePlace, ValueIndex, type IndexDatabase } from './value-index.ts';
 
-/** Values from this size on stay in the log, if their key allows it. Smaller ones are stored in the index. */
-const LARGE_VALUE_BYTES = 4096;
+/**
+ * Values from this size on stay in the log, if their key allows it. Smaller ones are stored in the index: LevelDB writes
+ * them several times, but reads hundreds with one call.
+ */
+const LARGE_VALUE_BYTES = 1024;
 /** Small values that are not in the index yet are kept in memory. Above this size of their batches, writes wait. */
 const MAX_BEHIND_BYTES = Math.max(8 * 1024 * 1024, cacheBytes(16));
 /** A smaller batch waits for the disk and grows meanwhile: each batch costs processor time, and a padded page. */
@@ -61,13 +64,17 @@ class LogBatch implements DiskBatch {
     this.#mayBeLarge = mayBeLarge;
   }
 
-  put(key: Buffer, value: Buffer, isRecord = false): void {
-    const isLarge = value.length >= LARGE_VALUE_BYTES && this.#mayBeLarge(key);
-    this.changes.push(isLarge ? { kind: 'bulk', key, value, isRecord } : { kind: 'put', key, value });
+  put(key: Buffer, value: Buffer, facts?: PutFacts): void {
+    const formerBytes = facts?.isNew === true ? 0 : undefined;
+    if (value.length >= LARGE_VALUE_BYTES && this.#mayBeLarge(key)) {
+      this.changes.push({ kind: 'bulk', key, value, isRecord: facts?.isRecord === true, formerBytes });
+    } else {
+      this.changes.push({ kind: 'put', key, value, formerBytes });
+    }
   }
 
-  delete(key: Buffer): void {
-    this.changes.push({ kind: 'delete', key });
+  delete(key: Buffer, smallBytes?: number): void {
+    this.changes.push({ kind: 'delete', key, formerBytes: smallBytes });
   }
 }
 
@@ -187,8 +194,8 @@ export class LoggedDisk implements KeyValueDisk {
     yield* this.#index.keys(range);
   }
 
-  async *glance(range: KeyRange): Glance {
-    for await (const [key, stored, place] of this.#index.entries(range)) yield [key, place?.bytes ?? stored];
+  glance(range: KeyRange, limit: number): Promise<Glance> {
+    return this.#index.glance(range, limit);
   }
 
   whenIndexed(): Promise<void> {

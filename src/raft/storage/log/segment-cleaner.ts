@@ -9,6 +9,8 @@ import { isSamePlace, type ValueIndex } from './value-index.ts';
 
 /** A busy node cleans a segment if at most this part of it is in use. */
 const WORTH_CLEANING = 1 / 2;
+/** The same for the latest closed segment, whose small records are about to be packed: moving them would be in vain. */
+const WORTH_CLEANING_LATEST = 1 / 8;
 const SEGMENTS_AT_ONCE = 16;
 const MOVES_PER_BATCH = 256;
 const BYTES_PER_BATCH = 1024 * 1024;
@@ -40,7 +42,9 @@ export class SegmentCleaner {
   /** Some of the half empty segments before `end`, up to which the index is settled. */
   halfEmpty(end: LogPosition): number[] {
     const segments = this.#cleanable().filter((segment) => segment < end.segment);
-    return this.#fewOf(segments.filter((segment) => this.#liveShare(segment) <= WORTH_CLEANING));
+    const mostLive = (segment: number): number =>
+      segment === end.segment - 1 ? WORTH_CLEANING_LATEST : WORTH_CLEANING;
+    return this.#fewOf(segments.filter((segment) => this.#liveShare(segment) <= mostLive(segment)));
   }
 
   /** The emptiest segments, if all have more garbage than `slackBytes` plus `share` of their live data. */

@@ -17,7 +17,7 @@
 import { readSafeInteger, writeSafeInteger } from '../../../base/bytes/safe-integer.ts';
 import type { LoggedBatch, LogPosition } from './batch-log.ts';
 import { placeOf, type LoggedChange, type Place } from './batch-record.ts';
-import type { DiskBatch, KeyRange, KeyValueDisk } from '../key-value-disk.ts';
+import { firstEntries, type DiskBatch, type Glance, type KeyRange, type KeyValueDisk } from '../key-value-disk.ts';
 import { openValue, sealValue } from '../sealed-value.ts';
 
 const SPACE = 0xff;
@@ -132,6 +132,11 @@ export class ValueIndex {
     for await (const [key, value] of this.#database.entries(range)) yield [key, value, this.#placeIn(key, value)];
   }
 
+  async glance(range: KeyRange, limit: number): Promise<Glance> {
+    const found = await firstEntries(this.#database, range, limit);
+    return found.map(([key, value]) => [key, this.#placeIn(key, value)?.bytes ?? value]);
+  }
+
   keys(range: KeyRange): AsyncIterable<Buffer> {
     return this.#database.keys(range);
   }
@@ -165,14 +170,20 @@ export class ValueIndex {
     this.#latest = latest;
   }
 
-  /** Current positions by key as latin1, for keys whose values may be in the log. */
-  async #placesBefore(batches: readonly LoggedBatch[]): Promise<Map<string, Place | undefined>> {
+  /**
+   * Current positions by key as latin1, for keys whose values may be in the log. Keys that the writer knew about are not
+   * looked up: after a few hundred reads that pass over a table, LevelDB merges it with all tables that it overlaps.
+   */
+  async #placesBefore(batches: readonly LoggedBatch[]): Promise<Map<string, Place>> {
     const keys: Buffer[] = [];
     for (const { changes } of batches) {
-      for (const { kind, key } of changes) if (kind === 'delete' || this.#mayBeLarge(key)) keys.push(key);
+      for (const { kind, key, formerBytes } of changes) {
+        if (formerBytes !== undefined) this.#churnBytes += formerBytes;
+        else if (kind === 'delete' || this.#mayBeLarge(key)) keys.push(key);
+      }
     }
     const values = keys.length === 0 ? [] : await this.#database.getMany(keys);
-    const places = new Map<string, Place | undefined>();
+    const places = new Map<string, Place>();
     for (const [at, value] of values.entries()) {
       this.#churnBytes += value?.length ?? 0;
       const place = value && this.#placeIn(keys[at]!, value);
@@ -185,21 +196,23 @@ export class ValueIndex {
     update: DiskBatch,
     batch: LoggedBatch,
     change: LoggedChange,
-    places: Map<string, Place | undefined>,
+    places: Map<string, Place>,
     counted: Set<number>,
   ): void {
     const { key } = change;
     this.#churnBytes += CHANGE_OVERHEAD_BYTES + key.length + (change.kind === 'put' ? change.value.length : 0);
-    const name = this.#mayBeLarge(key) ? key.toString('latin1') : undefined;
+    const isPlaced = change.kind === 'bulk' || change.kind === 'move';
+    const name = isPlaced || (places.size > 0 && this.#mayBeLarge(key)) ? key.toString('latin1') : undefined;
     const before = name === undefined ? undefined : places.get(name);
     if (change.kind === 'move' && (before === undefined || !isSamePlace(before, change.from))) return;
-    const after = change.kind === 'bulk' || change.kind === 'move' ? placeOf(change, batch) : undefined;
+    const after = isPlaced ? placeOf(change, batch) : undefined;
     if (before !== undefined) {
       this.#freedBytes += before.bytes;
       this.#count(before.segment, -before.bytes, counted);
     }
     if (after !== undefined) this.#count(after.segment, after.bytes, counted);
-    if (name !== undefined) places.set(name, after);
+    if (after !== undefined) places.set(name!, after);
+    else if (before !== undefined) places.delete(name!);
     if (after !== undefined) update.put(key, sealPlace(key, after));
     else if (change.kind === 'put') update.put(key, change.value);
     else update.delete(key);

@@ -42,11 +42,13 @@ export class MemoryDisk implements KeyValueDisk, DiskBatch {
     return value instanceof ArenaValue ? this.#arena.read(value) : value;
   }
 
-  async *glance(range: KeyRange): Glance {
+  async glance(range: KeyRange, limit: number): Promise<Glance> {
+    const found: Glance = [];
     for await (const key of this.keys(range)) {
       const value = this.#values.get(key.toString('latin1'));
-      if (value !== undefined) yield [key, value instanceof ArenaValue ? value.length : value];
+      if (value !== undefined && found.push([key, value instanceof ArenaValue ? value.length : value]) === limit) break;
     }
+    return found;
   }
 
   async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
