@@ -37,6 +37,7 @@ const consumerMachine: ConsumerMachine = {
   staysLeader: nothing,
   canProposeAgain: nothing,
   beforeProposal: nothing,
+  beforeHeartbeat: nothing,
   configChanged: nothing,
   consumerCount: () => 0,
   digest: () => 0,

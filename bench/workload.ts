@@ -56,6 +56,8 @@ async function measure([, options]: Contestant, plan: LoadPlan): Promise<number[
   const cpuSeconds = (): Promise<number> => sumOf(servers, (node) => node.cpuSeconds());
   try {
     const load = await ApplicationLoad.prepare(servers, plan);
+    // The first request for metrics loads their library, which must not delay the messages that count.
+    await sumOf(servers, syncs);
     await load.run(PEER !== undefined && options.binary === PEER ? PEER_WARM_SECONDS : Number(values.warm));
     const before = {
       syncs: await sumOf(servers, syncs),

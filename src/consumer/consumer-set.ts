@@ -363,6 +363,10 @@ class StreamConsumers implements ConsumerSet {
     this.#term?.recorder.canProposeAgain();
   }
 
+  beforeHeartbeat(): void {
+    this.#term?.recorder.beforeHeartbeat();
+  }
+
   beforeProposal(): void {
     this.#term?.recorder.rideAlong();
   }

@@ -133,7 +133,13 @@ export interface StateMachine {
   staysLeader?(): void;
 
   /**
-   * True if followers may learn of the latest proposal and its commit half a heartbeat late, because they answer no
+   * The leader is about to send a heartbeat. Entries proposed now share its frames, and one sync with those of other
+   * groups. A group that hibernates, or has a single member, sends no heartbeats.
+   */
+  beforeHeartbeat?(): void;
+
+  /**
+   * True if followers may learn of the latest proposal and its commit a heartbeat late, because they answer no
    * reads that depend on it. Only a leader asks, during `propose` and afterwards. Default: false.
    */
   followersMayLag?(): boolean;

@@ -184,6 +184,10 @@ class Stream implements StateMachine {
     this.#consumerMachine.staysLeader();
   }
 
+  beforeHeartbeat(): void {
+    this.#consumerMachine.beforeHeartbeat();
+  }
+
   canProposeAgain(): void {
     this.#roles.leader?.canProposeAgain();
     this.#consumerMachine.canProposeAgain();

@@ -327,6 +327,8 @@ export interface ConsumerMachine {
    * together with them.
    */
   beforeProposal(): void;
+  /** See `StateMachine.beforeHeartbeat`. */
+  beforeHeartbeat(): void;
   /** `level`: as in `ApplyContext`. */
   configChanged(config: StreamConfig, level: number): void;
   consumerCount(): number;

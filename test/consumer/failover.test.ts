@@ -318,6 +318,23 @@ test('the times of the last delivery and ack outlast a change of leader and a re
   assert.deepEqual(times(), [true, true]);
 });
 
+test('a heartbeat takes a plain ack along, and a publish does not wait for it', async () => {
+  for (const [event, ackFloor] of [
+    ['beforeHeartbeat', 1],
+    ['beforeProposal', 0],
+  ] as const) {
+    const group = await groupWith({}, 1, { replicas: 3 });
+    group.pull({ batch: 1 });
+    const [sent] = await group.run(200);
+    group.ack(sent!.reply);
+    await group.run(60);
+    group.consumers[event]();
+    await group.run(10);
+    group.failOver({ lose: true });
+    assert.equal(group.info().ackFloor.streamSeq, ackFloor, event);
+  }
+});
+
 test('a plain ack is recorded within 150 ms, and a confirmed ack at once together with the plain ones before it', async () => {
   const group = await groupWith({}, 3, { replicas: 3 });
   group.pull({ batch: 3 });

@@ -83,10 +83,6 @@ test('the checks detect a planted bug: a lease lasts as long as members wait for
   assert.match(caught({ leaseMs: 3000, starved: true }, 1, 100), /was committed before/);
 });
 
-test('the checks detect a planted bug: no timer sends the entries that a leader holds back', () => {
-  assert.match(caught({ holding: true, forgetHoldTimer: true }, 1, 20), /without a timer/);
-});
-
 test('two runs with the same seed are identical', () => {
   const first = new CoreSimulation({ seed: 5 });
   const second = new CoreSimulation({ seed: 5 });

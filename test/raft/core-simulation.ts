@@ -43,8 +43,6 @@ export interface SimulationOptions {
   readonly starved?: boolean;
   /** Not a bug: leaders hold most entries back from spare members. */
   readonly holding?: boolean;
-  /** The timer for entries that are held back never fires. */
-  readonly forgetHoldTimer?: boolean;
 }
 
 interface Travelling {
@@ -59,7 +57,7 @@ interface Member {
   electionAt: number;
   heartbeatAt: number;
   /** When the timers for held entries fire. A leader of an earlier term may have left one. */
-  holdTimersAt: number[];
+  holdTimeoutAt: number;
   writeDoneAt: number;
   restartAt: number;
   /** Until this time the process is paused: it receives nothing, writes nothing, and its timers do not fire. */
@@ -145,7 +143,6 @@ export class CoreSimulation {
       catchUpEntries: 4,
       // Nothing is held back from a member that lags because of tight limits.
       ...(this.#options.holding === true && { maxInflightBytes: 6000, maxInflightMessages: 40, windowBytes: 1200 }),
-      holdMs: HOLD_MS,
       maxHeldBytes: 600,
     };
     const options = { limits, ...(commitRule && { commitRule }), ...(leaseMs !== undefined && { leaseMs }) };
@@ -162,10 +159,7 @@ export class CoreSimulation {
       effects: (owner, effects) => {
         assert.equal(effects.brokenChain, undefined, `${owner.id} sees a broken chain`);
         for (const { context, index } of effects.reads) this.#checks.readAnswered(owner.id, context, index);
-        if (effects.holdTimerMs !== undefined && this.#options.forgetHoldTimer !== true) {
-          member.holdTimersAt.push(this.#clock(member) + effects.holdTimerMs);
-        }
-        this.#checkHeld(member);
+        for (const { heldBytes } of owner.core.peers.values()) if (heldBytes > 0) this.holds++;
         for (const { to } of effects.snapshots) {
           this.#snapshots.push({ at: this.#time + random.below(300), from: owner.id, to });
         }
@@ -178,7 +172,7 @@ export class CoreSimulation {
       offset: random.below(100_000),
       electionAt: 0,
       heartbeatAt: 0,
-      holdTimersAt: [],
+      holdTimeoutAt: 0,
       writeDoneAt: 0,
       restartAt: 0,
       stalledUntil: 0,
@@ -186,16 +180,6 @@ export class CoreSimulation {
     };
     this.#members.set(id, member);
     node.step({ kind: 'wake' }, this.#clock(member));
-  }
-
-  /** Entries are only held back while a timer runs that sends them in time. */
-  #checkHeld(member: Member): void {
-    for (const [to, { heldBytes }] of member.node.core.peers) {
-      if (heldBytes === 0) continue;
-      this.holds++;
-      const dueInMs = Math.min(...member.holdTimersAt) - this.#clock(member);
-      assert.ok(dueInMs <= HOLD_MS + 1, `${member.node.id} holds entries for ${to} without a timer`);
-    }
   }
 
   #clock(member: Member): number {
@@ -275,8 +259,8 @@ export class CoreSimulation {
       member.electionAt = now + ELECTION_TIMEOUT_MIN_MS;
       node.step({ kind: 'electionTimeout' }, now);
     }
-    if (member.holdTimersAt.some((at) => at <= now)) {
-      member.holdTimersAt = member.holdTimersAt.filter((at) => at > now);
+    if (now >= member.holdTimeoutAt && node.core.commitIndex < node.core.lastIndex) {
+      member.holdTimeoutAt = now + HOLD_MS;
       node.step({ kind: 'holdTimeout' }, now);
     }
     if (now >= member.heartbeatAt) {

@@ -48,7 +48,7 @@ test('a leader of five sends each entry at once to two members', () => {
 
 test('a leader with few entries holds them back as well, because other groups of its node share the frame', () => {
   const cluster = busyGroup();
-  cluster.advance(DEFAULT_LIMITS.holdMs);
+  cluster.advance(50);
   cluster.proposeToHold('n1', 'b');
   assert.deepEqual(inFlight(cluster), ['n2: b']);
 });

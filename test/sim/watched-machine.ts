@@ -42,6 +42,10 @@ export class WatchedMachine implements StateMachine {
     this.#inner.canProposeAgain();
   }
 
+  beforeHeartbeat(): void {
+    this.#inner.beforeHeartbeat?.();
+  }
+
   followersMayLag(): boolean {
     return this.#inner.followersMayLag?.() ?? false;
   }

@@ -182,6 +182,8 @@ export class HostCluster {
       const leader = await this.untilLeader();
       await this.until('the leader takes proposals', () => leader.group!.canPropose);
       leader.group!.propose(recordOf(text));
+      // The host's turn is a microtask. Without it, time would jump to the next tick.
+      await Promise.resolve();
       await this.until(`${text} is applied`, () => leader.machine!.bodies.includes(text));
     }
   }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { GroupId } from '../../src/raft/index.ts';
 import { DEFAULT_TIMING } from '../../src/raft/timing.ts';
 import { test } from '../harness/computing-test.ts';
+import { recordOf } from './counting-machine.ts';
 import { HostCluster, type TestNode } from './host-cluster.ts';
 
 const HOP_MS = 0.1;
@@ -17,8 +18,8 @@ async function publishOneByOne(followersMayLag: boolean): Promise<{ frames: numb
   const before = cluster.network.framesDelivered;
   await cluster.publish(...Array.from({ length: ENTRIES }, (_, number) => `entry ${number}`));
   const committedMs = cluster.time.nowMs;
-  await cluster.untilEqual();
   const frames = Math.round((cluster.network.framesDelivered - before) / ENTRIES);
+  await cluster.untilEqual();
   return { frames, lagMs: cluster.time.nowMs - committedMs };
 }
 
@@ -29,10 +30,48 @@ test('followers that answer reads learn of a commit at once, and do not reply to
   assert.ok(lagMs < 2 * HOP_MS, `${lagMs} ms`);
 });
 
-test('followers that may lag learn of a commit with the next entry, or within half a heartbeat', async () => {
+test('followers that may lag learn of a commit with the next entry, or the next heartbeat', async () => {
   const { frames, lagMs } = await publishOneByOne(true);
-  assert.equal(frames, 2 * 3);
-  assert.ok(lagMs <= DEFAULT_TIMING.heartbeatMs / 2 + HOP_MS, `${lagMs} ms`);
+  // Only for the needed follower: the entry, its reply, and the leader's journal counter.
+  assert.equal(frames, 3);
+  assert.ok(lagMs <= DEFAULT_TIMING.heartbeatMs + HOP_MS, `${lagMs} ms`);
+});
+
+/** Returns a cluster whose leader holds entries back from a spare member, and the follower that its commits need. */
+async function withSpareMember(seed: number): Promise<{ cluster: HostCluster; needed: TestNode }> {
+  const cluster = await HostCluster.started({ nodes: 3, seed });
+  const leader = await cluster.untilLeader();
+  leader.machine!.followersMayLag = () => true;
+  const lagging = () => leader.group!.status.peers.filter(({ lag }) => lag > 1);
+  for (let number = 0; lagging().length === 0; number++) await cluster.publish(`entry ${number}`);
+  return { cluster, needed: cluster.nodes.find((node) => node !== leader && node.id !== lagging()[0]!.node)! };
+}
+
+test('if the needed follower fails, the spare member makes the commit within half a heartbeat', async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { cluster, needed } = await withSpareMember(seed);
+    await cluster.time.run(seed * 5);
+    cluster.crash(needed);
+    const startedMs = cluster.time.nowMs;
+    await cluster.publish('last');
+    const tookMs = cluster.time.nowMs - startedMs;
+    assert.ok(tookMs < DEFAULT_TIMING.heartbeatMs * 0.75, `SEED=${seed}: ${tookMs} ms`);
+  }
+});
+
+test('the entries that a machine proposes before a heartbeat reach both followers with it', async () => {
+  const { cluster } = await withSpareMember(1);
+  const { machine, group } = cluster.leader()!;
+  let proposedMs = 0;
+  Object.assign(machine!, {
+    beforeHeartbeat() {
+      if (proposedMs === 0) group!.propose(recordOf('progress'));
+      proposedMs ||= cluster.time.nowMs;
+    },
+  });
+  const isEverywhere = () => group!.status.peers.every(({ lag }) => lag === 0);
+  await cluster.until('both have it', () => machine!.bodies.includes('progress') && isEverywhere());
+  assert.ok(cluster.time.nowMs - proposedMs < DEFAULT_TIMING.heartbeatMs / 4);
 });
 
 const GROUPS = Array.from({ length: 400 }, (_, number) => (number + 1) as GroupId);

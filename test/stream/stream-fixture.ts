@@ -127,6 +127,10 @@ export class RecordingConsumers implements ConsumerMachine {
   statusChanged(): void {
     this.events.push('status');
   }
+  beforeHeartbeat(): void {
+    // Records no progress.
+  }
+
   beforeProposal(): void {
     this.onProposal();
   }

@@ -8,9 +8,9 @@ export const RECORD_MS = 4;
 export const RECORD_UNACKED_MS = 20;
 /**
  * Recording delay for deliveries and plain acks, which no client waits for. If they are lost, messages are redelivered.
- * From this delay on, the recorder may wait up to 100 ms longer, to save the entry a sync of its own.
+ * From this delay on, the record goes with a heartbeat, or waits up to 50 ms longer (see progress-recorder.ts).
  */
-export const RECORD_LAZILY_MS = 50;
+export const RECORD_LAZILY_MS = 100;
 /**
  * Recording delay for ended pull requests. If the record is lost, the next leader notifies clients that no longer wait.
  */

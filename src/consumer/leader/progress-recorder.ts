@@ -15,8 +15,8 @@ import { PROGRESS_VERSION, SWEEP_ID, type ProgressLog } from '../state/progress-
  * both.
  */
 const RIDE_ALONG_MS = 2;
-/** Progress that no client waits for, and that no entry of messages took along, is recorded at multiples of this. */
-const MOMENT_MS = 100;
+/** Progress that no client waits for, and that no heartbeat took along, is recorded at multiples of this. */
+const MOMENT_MS = 50;
 /** Progress beyond this size goes into the next entry. */
 const MAX_ENTRY_BYTES = 512 * 1024;
 
@@ -68,8 +68,6 @@ export class ProgressRecorder implements ProgressSink {
   #waitersInFlight: Waiter[] = [];
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
-  /** The earliest time requested for the progress in `#dirty`. The timer may be later. */
-  #dueMs = Infinity;
   #urgent = false;
   #urgentInFlight = false;
   #closed = false;
@@ -184,8 +182,13 @@ export class ProgressRecorder implements ProgressSink {
   /** Other entries are about to be proposed: progress that waits for the disk, or is due soon, is proposed with them. */
   rideAlong(): void {
     this.canProposeAgain();
-    if (this.#busy || this.#dueMs === Infinity) return;
-    if (this.#dueMs - this.#runtime.monotonicMs() <= RIDE_ALONG_MS) this.#flush();
+    if (this.#busy || this.#timer === undefined) return;
+    if (this.#timerAtMs - this.#runtime.monotonicMs() <= RIDE_ALONG_MS) this.#flush();
+  }
+
+  /** The progress of all streams shares the frames of a heartbeat and one sync, and delays no message. */
+  beforeHeartbeat(): void {
+    if (!this.#busy && this.#timer !== undefined) this.#flush();
   }
 
   canProposeAgain(): void {
@@ -202,10 +205,8 @@ export class ProgressRecorder implements ProgressSink {
   #flushAfter(delayMs: number): void {
     if (this.#urgent || this.#closed) return;
     const runtime = this.#runtime;
-    const dueMs = runtime.monotonicMs() + delayMs;
-    this.#dueMs = Math.min(this.#dueMs, dueMs);
     const isLazy = delayMs >= RECORD_LAZILY_MS;
-    const atMs = isLazy ? nextMoment(runtime, MOMENT_MS, delayMs) : dueMs;
+    const atMs = isLazy ? nextMoment(runtime, MOMENT_MS, delayMs) : runtime.monotonicMs() + delayMs;
     if (atMs >= this.#timerAtMs) return;
     this.#timer?.cancel();
     this.#timerAtMs = atMs;
@@ -223,7 +224,7 @@ export class ProgressRecorder implements ProgressSink {
   readonly #flush = (): void => {
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#timerAtMs = this.#dueMs = Infinity;
+    this.#timerAtMs = Infinity;
     if (this.#busy || this.#closed) return;
     this.#urgentInFlight = this.#urgent;
     this.#urgent = false;

@@ -48,8 +48,6 @@ export class Effects {
   /** Remove the stored mark that this replica is repairing. */
   repaired = false;
   restartElectionTimer = false;
-  /** Step `holdTimeout` within this time. */
-  holdTimerMs: number | undefined;
   /** Role, leader, membership, readiness, repairing or hibernation changed. */
   statusChanged = false;
 
@@ -87,7 +85,6 @@ export class Effects {
     this.brokenChain = undefined;
     this.repaired = false;
     this.restartElectionTimer = false;
-    this.holdTimerMs = undefined;
     this.statusChanged = false;
   }
 }

@@ -31,7 +31,7 @@ export type RaftInput =
    * reach spare members later (see replicator.ts).
    */
   | { readonly kind: 'propose'; readonly records: readonly Buffer[]; readonly mayHold?: boolean }
-  /** The delay that the effect `holdTimerMs` asked for has passed. */
+  /** A commit is outstanding between two heartbeats, and may need the spare members. */
   | { readonly kind: 'holdTimeout' }
   /**
    * A batch is durable. `index` and `term`: the last entry written, or else the snapshot installed; 0 for neither.
@@ -148,8 +148,7 @@ export interface CoreLimits {
   readonly windowBytes: number;
   /** A learner that lacks at most this many entries may become a voter. */
   readonly catchUpEntries: number;
-  /** Entries for a spare member are held for this long at most, and up to this many bytes. */
-  readonly holdMs: number;
+  /** Entries for a spare member are held up to this many bytes. */
   readonly maxHeldBytes: number;
 }
 
@@ -159,6 +158,5 @@ export const DEFAULT_LIMITS: CoreLimits = {
   maxInflightMessages: 64,
   windowBytes: 8 * 1024 * 1024,
   catchUpEntries: 64,
-  holdMs: 20,
   maxHeldBytes: 512 * 1024,
 };

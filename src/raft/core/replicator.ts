@@ -3,9 +3,8 @@
  * requests to load old entries or send a checkpoint.
  *
  * A commit needs only a majority, and a small entry costs a member as much as a large one: a message, a sync and a
- * reply. So a member without which the latest commit was made is *spare*, and gets entries once per `holdMs`, at a
- * moment that all groups of the node share. If a needed member stalls or fails, the spare one makes the commit after
- * that time, and the two change places.
+ * reply. So a member without which the latest commit was made is *spare*, and gets its entries with the next heartbeat.
+ * If a needed member stalls or fails, `holdTimeout` lets the spare one make the commit, and the two change places.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { AppendEntries } from '../messages.ts';
@@ -27,7 +26,6 @@ export class Replicator {
   hibernating = false;
   /** Sent with every message. True: leadership transfers up to the round of that message are over. */
   transfersOver = true;
-  #holdTimerRuns = false;
 
   constructor(member: MemberState, peers: ReadonlyMap<NodeId, Progress>, rounds: Rounds) {
     this.#member = member;
@@ -58,8 +56,6 @@ export class Replicator {
       const isWorthHolding = progress.heldBytes + bytes <= limits.maxHeldBytes;
       if (progress.isSpare && progress.state.kind === 'replicate' && lacksNoOthers && isWorthHolding) {
         progress.heldBytes += bytes;
-        if (!this.#holdTimerRuns) effects.holdTimerMs = limits.holdMs;
-        this.#holdTimerRuns = true;
       } else {
         this.replicate(node, progress, effects);
       }
@@ -68,7 +64,6 @@ export class Replicator {
 
   /** Sends all entries that are held back. */
   holdTimeout(effects: Effects): void {
-    this.#holdTimerRuns = false;
     for (const [node, progress] of this.#peers) if (progress.heldBytes > 0) this.replicate(node, progress, effects);
   }
 

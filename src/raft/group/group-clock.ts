@@ -63,8 +63,7 @@ export class GroupClock {
   }
 
   tick(tick: number, isBeat: boolean, group: GroupView): Actions {
-    if (group.isLeader) this.#eagerTicks = 0;
-    if (group.isLeader) return isBeat ? [{ kind: 'step', input: this.#beat(group) }] : NO_ACTIONS;
+    if (group.isLeader) return this.#leaderTick(isBeat, group);
     if (this.#eagerTicks > 0 && this.#campaignsEagerly(group)) return this.#campaign(group);
     const isDue = this.#electionTick < tick + 1 && !this.#hasMorePatience(group.core.leader);
     if (!isDue && !isBeat) return NO_ACTIONS;
@@ -76,6 +75,13 @@ export class GroupClock {
       actions.push({ kind: 'step', input: { kind: 'heartbeatTimeout', patienceMs } });
     }
     return actions;
+  }
+
+  #leaderTick(isBeat: boolean, group: GroupView): Actions {
+    this.#eagerTicks = 0;
+    if (isBeat) return [{ kind: 'step', input: this.#beat(group) }];
+    const { commitIndex, lastIndex } = group.core;
+    return commitIndex < lastIndex ? [{ kind: 'step', input: { kind: 'holdTimeout' } }] : NO_ACTIONS;
   }
 
   #campaignsEagerly({ core, mayVote }: GroupView): boolean {

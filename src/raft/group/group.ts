@@ -6,7 +6,6 @@ import { clearArray } from '../../base/collections.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { isCorruption } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import { atMoment, nextMoment } from '../../base/shared-moments.ts';
 import type { Action, Actions } from './actions.ts';
 import { Applier } from './applier.ts';
 import { GroupCheckpoints } from './checkpoints/group-checkpoints.ts';
@@ -293,6 +292,7 @@ export class Group implements HandledGroup, UpkeptGroup {
   }
 
   tick(tick: number, isBeat: boolean): void {
+    if (isBeat && this.isLeader && this.takesInputs) this.machine.beforeHeartbeat?.();
     this.#performAll(this.#clock.tick(tick, isBeat, this));
     if (!isBeat) return;
     this.#status.beat(this.#core);
@@ -334,7 +334,6 @@ export class Group implements HandledGroup, UpkeptGroup {
       effects.restartElectionTimer = false;
       this.#clock.restartElectionTimer(core.leader);
     }
-    if (effects.holdTimerMs !== undefined) this.#startHoldTimer(effects.holdTimerMs);
     for (const message of effects.send) {
       this.#host.send(this.id, message, this.#urgency.mayWait(message));
       this.#urgency.sent(message);
@@ -361,14 +360,6 @@ export class Group implements HandledGroup, UpkeptGroup {
       this.#sendPromises(effects.sendOncePersisted);
       clearArray(effects.sendOncePersisted);
     }
-  }
-
-  #startHoldTimer(withinMs: number): void {
-    const { runtime } = this.#host;
-    this.#effects.holdTimerMs = undefined;
-    atMoment(runtime, nextMoment(runtime, withinMs), () => {
-      this.step({ kind: 'holdTimeout' });
-    });
   }
 
   #sendPromises(messages: readonly PeerMessage[]): void {

@@ -111,6 +111,8 @@ class Host implements RaftHost, GroupHost<Group> {
    * next review.
    */
   #peerNodes: readonly NodeId[] = [];
+  /** Groups that the last review chose for a checkpoint, which has not begun yet. */
+  #toCheckpoint: Group[] = [];
   #turnScheduled = false;
   #inTurn = false;
   #stopped = false;
@@ -492,9 +494,11 @@ class Host implements RaftHost, GroupHost<Group> {
 
   #ticked(tick: number): void {
     const isBeat = tick % TICKS_PER_HEARTBEAT === 0;
-    if (this.#outbox.release()) this.#scheduleTurn();
     if (isBeat) {
-      if (tick % (TICKS_PER_HEARTBEAT * BEATS_PER_REVIEW) === 0) this.#reviewGroups();
+      if (this.#outbox.release()) this.#scheduleTurn();
+      const beatsLeft = BEATS_PER_REVIEW - ((tick / TICKS_PER_HEARTBEAT) % BEATS_PER_REVIEW);
+      if (beatsLeft === BEATS_PER_REVIEW) this.#reviewGroups();
+      this.#beginSomeCheckpoints(beatsLeft);
       for (const peer of this.#peerNodes) this.#beat(peer);
       this.#wakeAbandoned(this.#peerNodes);
       this.#writer.syncIfDue();
@@ -509,6 +513,13 @@ class Host implements RaftHost, GroupHost<Group> {
     }
   }
 
+  /** Spreads the checkpoints of a review over the beats until the next one, so that they don't delay clients together. */
+  #beginSomeCheckpoints(beatsLeft: number): void {
+    for (const group of this.#toCheckpoint.splice(0, Math.ceil(this.#toCheckpoint.length / beatsLeft))) {
+      if (group.takesInputs && group.replayed.canCheckpoint) group.beginCheckpoint();
+    }
+  }
+
   #reviewGroups(): void {
     const nodes = new Set<NodeId>();
     for (const { members } of this.#groups.values()) {
@@ -518,7 +529,7 @@ class Host implements RaftHost, GroupHost<Group> {
     this.#peerNodes = [...nodes].sort();
     for (const group of this.#groups.values()) group.evictOldEntries();
     const { replayMsPerNode } = this.checkpointPolicy;
-    for (const group of worthCheckpointing(this.#groups.values(), replayMsPerNode)) group.beginCheckpoint();
+    this.#toCheckpoint = worthCheckpointing(this.#groups.values(), replayMsPerNode);
     const upkeeps = [...this.#groups.values()].map(({ upkeep }) => upkeep);
     for (const upkeep of upkeeps) upkeep.review();
     for (const [upkeep, how] of worthReleasing(upkeeps)) upkeep.release(how);

@@ -8,7 +8,7 @@
  * to a peer before it has answered. Counters are sent together with promises, and with beats to all other peers,
  * because the receiver of a promise may lose its memory as well. Counters of peers are written with the next batch. So
  * a disk that loses synced data is detected, unless all peers lose power at the same moment. A leader sends its counter
- * with its next message, half a heartbeat after a commit at the latest.
+ * with its next message, a heartbeat after a commit at the latest.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
