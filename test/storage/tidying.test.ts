@@ -1,6 +1,8 @@
 /** Tests that the stored records of a stream follow its live messages, through power cuts, damage and absences. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { planTidying } from '../../src/raft/group/upkeep/tidy-plan.ts';
+import type { LogIndex } from '../../src/raft/index.ts';
 import { findErased } from '../sim/erasure-checker.ts';
 import { GROUP, type TestNode } from './host-cluster.ts';
 import { recordsOn, StreamCluster } from './stream-cluster.ts';
@@ -180,4 +182,29 @@ test('on a single replica a damaged pack is reported, and its neighbours are sti
   const intact = new Set(cluster.expected.values());
   assert.ok(messages.includes('lost') && messages.every((each) => each === 'lost' || intact.has(each)));
   assert.ok(messages.filter((each) => each !== 'lost').length > intact.size - 40);
+});
+
+test('joining small records is spread over many writes, while large rewrites take few', () => {
+  const packBytes = 64 * 1024;
+  const plan = (storedBytes: number, bytes: number) => {
+    const indexes = Array.from({ length: 2000 }, (_, at) => (at + 1) as LogIndex);
+    return planTidying({
+      cells: indexes.map((index) => ({
+        first: index,
+        last: index,
+        pack: undefined,
+        loose: [{ index, bytes: storedBytes, record: undefined }],
+      })),
+      needed: indexes.map((index) => ({ index, bytes, shouldCompress: false })),
+      through: indexes.length,
+      isTail: false,
+      isStrict: () => false,
+      packBytes,
+    });
+  };
+  const joined = plan(512, 512);
+  assert.deepEqual([joined.rewrites.length, joined.through], [2, 256]);
+  assert.equal(plan(2 * packBytes, packBytes).rewrites.length, 8);
+  // A few live bytes in many large records: the cells of one pack are read at once, and must not fill the memory.
+  assert.equal(plan(8 * packBytes, 100).rewrites[0]!.cells.length, 8);
 });

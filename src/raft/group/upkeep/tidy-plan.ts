@@ -14,7 +14,14 @@ const MAX_PACKED_RECORDS = 1024;
 /** The cells of a pack are read at once, so together they are at most this many times as large, garbage included. */
 const MAX_READ_PACKS = 64;
 /** One plan rewrites about this many packs at most, which bounds its memory and the size of its write. */
-export const PACKS_PER_PLAN = 2;
+const PACKS_PER_PLAN = 16;
+/** Joining small records takes far more time per byte, and a busy stream needs it all the time. */
+export const JOINED_PACKS_PER_PLAN = 2;
+
+/** True if a record of this size gains from being in a pack with others. */
+export function isTiny(bytes: number, packBytes: number): boolean {
+  return bytes < packBytes / 16;
+}
 
 /** Cells that become one pack. */
 export interface Rewrite {
@@ -74,10 +81,12 @@ export function planTidying(window: TidyWindow): TidyPlan {
   const missing: LogIndex[] = [];
   let run = new Run();
   let rewrittenBytes = 0;
+  let joinedPacks = 0;
   const endRun = (): void => {
     if (run.isWorthPacking(packBytes)) {
       rewrites.push(run);
       rewrittenBytes += run.storedBytes;
+      if (!run.isDue) joinedPacks++;
     }
     if (run.cells.length > 0) run = new Run();
   };
@@ -92,7 +101,7 @@ export function planTidying(window: TidyWindow): TidyPlan {
     const needed = neededThrough(cell.last);
     if (needed.length === 0) dropped.push(cell);
     else if (!join(run, cell, needed, window) || run.isFull(packBytes)) endRun();
-    if (rewrittenBytes >= PACKS_PER_PLAN * packBytes) {
+    if (rewrittenBytes >= PACKS_PER_PLAN * packBytes || joinedPacks >= JOINED_PACKS_PER_PLAN) {
       return { dropped, rewrites, missing, through: cell.last, waitingFrom: undefined };
     }
   }
@@ -119,7 +128,7 @@ function join(run: Run, cell: Cell, needed: readonly NeededEntry[], { packBytes,
   run.needed.push(...needed);
   run.neededBytes += neededBytes;
   run.storedBytes += storedBytes;
-  if (lacksCompression || storedBytes < packBytes / 16) run.gaining++;
+  if (lacksCompression || isTiny(storedBytes, packBytes)) run.gaining++;
   run.isDue ||= isDue;
   return true;
 }

@@ -8,7 +8,7 @@ import type { IndexRanges } from '../../storage/index-ranges.ts';
 import { encodePack, type PackedEntry } from '../../storage/packs/pack-format.ts';
 import type { NewPack } from '../../storage/packs/pack-store.ts';
 import type { LogIndex } from '../../types.ts';
-import { PACKS_PER_PLAN, planTidying, type Rewrite } from './tidy-plan.ts';
+import { isTiny, JOINED_PACKS_PER_PLAN, planTidying, type Rewrite } from './tidy-plan.ts';
 
 /** A window ends after this many answers of the state machine, or needed entries: about 2 ms of work. */
 const MAX_ANSWERS = 32;
@@ -78,15 +78,15 @@ class WindowNeeds {
     this.from = packs.at(from)?.first ?? from;
     let end = through;
     let count = 0;
-    // Small records come with the listing, so the window has few more of them than one plan packs.
-    let smallBytesLeft = (PACKS_PER_PLAN + 1) * packBytes;
+    // Listing tiny records takes time, so the window has few more of them than one plan joins.
+    let tinyBytesLeft = (JOINED_PACKS_PER_PLAN + 1) * packBytes;
     for (let known = this.from - 1; known < (packs.at(end)?.last ?? end);) {
       const answer = records?.needed((known + 1) as LogIndex) ?? nothingNeeded(Infinity);
       for (const entry of answer.entries) {
         if (entry.index <= known) continue;
         this.entries.push(entry);
-        if (entry.bytes < packBytes / 4 && packs.at(entry.index) === undefined) smallBytesLeft -= entry.bytes;
-        if (smallBytesLeft < 0) end = Math.min(end, entry.index);
+        if (isTiny(entry.bytes, packBytes) && packs.at(entry.index) === undefined) tinyBytesLeft -= entry.bytes;
+        if (tinyBytesLeft < 0) end = Math.min(end, entry.index);
       }
       this.#answers.push(answer);
       known = answer.through;
