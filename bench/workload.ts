@@ -19,18 +19,16 @@ const { values } = parseArgs({
 });
 const { PEER, BASE, ALWAYS = '1', RUNS = '5' } = process.env;
 
-/** The reference server is compiled ahead, and only needs its connections and files. */
-const PEER_WARM_SECONDS = 2;
-
 const COLUMNS = ['ack p50', 'ack p99', 'deliv p50', 'deliv p99', 'cores', 'MiB', 'µs/msg', 'writes/msg', 'syncs/msg'];
 
-type Contestant = readonly [label: string, options: Omit<ServerOptions, 'nodes'>];
+type Contestant = readonly [label: string, options: ServerOptions];
 
-function contestants(): Contestant[] {
-  const all: Contestant[] = [['millrace', {}]];
-  if (BASE !== undefined) all.push(['base', { binary: BASE }]);
-  if (PEER !== undefined) all.push(['peer', { binary: PEER }]);
-  if (PEER !== undefined && ALWAYS !== '0') all.push(['always', { binary: PEER, jetstream: 'sync_interval: always' }]);
+function contestants(nodes: number): Contestant[] {
+  const all: Contestant[] = [['millrace', { nodes }]];
+  if (BASE !== undefined) all.push(['base', { nodes, binary: BASE }]);
+  if (PEER === undefined) return all;
+  all.push(['peer', { nodes, binary: PEER }]);
+  if (ALWAYS !== '0') all.push(['always', { nodes, binary: PEER, jetstream: 'sync_interval: always' }]);
   return all;
 }
 
@@ -52,13 +50,13 @@ function spread(latencies: number[]): number[] {
 
 /** Returns a value for each of `COLUMNS`. */
 async function measure([, options]: Contestant, plan: LoadPlan): Promise<number[]> {
-  const servers = await startServers({ ...options, nodes: Number(values.nodes) });
+  const servers = await startServers(options);
   const cpuSeconds = (): Promise<number> => sumOf(servers, (node) => node.cpuSeconds());
   try {
     const load = await ApplicationLoad.prepare(servers, plan);
     // The first request for metrics loads their library, which must not delay the messages that count.
     await sumOf(servers, syncs);
-    await load.run(PEER !== undefined && options.binary === PEER ? PEER_WARM_SECONDS : Number(values.warm));
+    await load.run(Number(values.warm));
     const before = {
       syncs: await sumOf(servers, syncs),
       writes: await sumOf(servers, writeCalls),
@@ -91,7 +89,8 @@ function shown(value: number): string {
 
 for (const rate of values.rates.split(',').map(Number)) {
   const plan = { rate, streams: Number(values.streams) };
-  const all = contestants().map((contestant) => ({ contestant, runs: [] as number[][] }));
+  const sizes = values.nodes.split(',').map(Number);
+  const all = sizes.flatMap(contestants).map((contestant) => ({ contestant, runs: [] as number[][] }));
   for (let round = 0; round < Number(RUNS); round++) {
     for (const { contestant, runs } of all) runs.push(await measure(contestant, plan));
   }
@@ -99,7 +98,7 @@ for (const rate of values.rates.split(',').map(Number)) {
   for (const { contestant, runs } of all) {
     console.log(
       row(
-        contestant[0],
+        `${contestant[0]}, ${contestant[1].nodes} nodes`,
         COLUMNS.map((_, column) => shown(median(runs.map((run) => run[column]!)))),
       ),
     );
