@@ -227,9 +227,10 @@ test('a handshake that takes too long is ended, even if bytes still arrive', { s
     const sockets = [connectTcp(port, '127.0.0.1'), connectTcp(port, '127.0.0.1')];
     // The beginning of a ClientHello of 512 bytes, followed by single bytes.
     sockets[1]!.write(Buffer.from([0x16, 3, 1, 2, 0, 1, 0, 1, 252]));
-    const trickle = setInterval(() => sockets[1]!.write(Buffer.alloc(1)), 20);
+    const trickle = setInterval(() => sockets[1]!.write(Buffer.alloc(1)), 20).unref();
     for (const socket of sockets) socket.on('error', () => undefined);
-    await Promise.all(sockets.map((socket) => once(socket.resume(), 'close')));
+    // A byte that crosses the close resets the connection, and `once` would reject with that error.
+    await Promise.all(sockets.map((socket) => new Promise((closed) => socket.resume().on('close', closed))));
     clearInterval(trickle);
     assert.equal(handshakes.openCount, 0);
   });
