@@ -399,7 +399,7 @@ function metaReadiness(running: RunningJetStream | undefined): Readiness['meta']
   const status = cluster.metaStatus();
   if (status === undefined) return 'recovering';
   if (contactProblem(cluster, status) !== undefined) return 'leaderless';
-  // Beyond five nodes, some never get a vote.
+  // The meta group has at most five voters, so a healthy node may be a learner.
   if (!status.caughtUp) return 'behind';
   // Until the third node has its vote, the cluster does not survive the loss of another one.
   const awaitsVote =

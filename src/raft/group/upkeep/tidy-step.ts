@@ -105,7 +105,7 @@ class WindowNeeds {
 async function readNeeded(cold: ColdRecords, { cells, needed }: Rewrite, needs: WindowNeeds): Promise<PackedEntry[]> {
   const wanted = new Set(needed.map(({ index }) => index));
   const packed: PackedEntry[] = [];
-  // Together, so that the disk looks up all keys with one call.
+  // The step reads all cells at once, so that the disk looks up their keys with one call.
   for (const { entries } of await Promise.all(cells.map((cell) => cold.readCell(cell)))) {
     for (const entry of entries) {
       if (wanted.has(entry.index)) packed.push({ entry, body: needs.answerFor(entry.index).trim(entry) });

@@ -9,7 +9,10 @@ import { isSamePlace, type ValueIndex } from './value-index.ts';
 
 /** A busy node cleans a segment if at most this part of it is in use. */
 const WORTH_CLEANING = 1 / 2;
-/** The same for the latest closed segment, whose small records are about to be packed: moving them would be in vain. */
+/**
+ * A busy node cleans the latest closed segment only if at most this part of it is in use. The tidier is about to pack
+ * its small records, so the cleaner would move them in vain.
+ */
 const WORTH_CLEANING_LATEST = 1 / 8;
 const SEGMENTS_AT_ONCE = 16;
 const MOVES_PER_BATCH = 256;
