@@ -40,6 +40,7 @@ const programs = planRun(files).map((planned) => programOf(bundled, planned));
 process.execArgv = [];
 // With this variable, each of the many processes would first read all certificates of Node.js. Tests bring their own.
 delete process.env['NODE_EXTRA_CA_CERTS'];
+process.env['TEST_RUNNER_PID'] = String(process.pid);
 
 let failed = false;
 const stream = run({ files: programs, concurrency: FILES_AT_ONCE, timeout: TEST_FILE_TIMEOUT_MS });

@@ -11,6 +11,7 @@ import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { freePorts } from './free-ports.ts';
+import { serverStarted, serverStopped } from './log-ends.ts';
 import { exceptionsInLog, failOnExceptions } from './logged-exceptions.ts';
 import { addSparseReserve, fastTemporaryFolder, isTestRun } from './store-folders.ts';
 import { waitFor } from './wait-for.ts';
@@ -103,6 +104,7 @@ export class ServerProcess {
       env: { ...process.env, ...this.#env },
     });
     closeSync(log);
+    serverStarted(this);
   }
 
   /** Resolves once `/healthz` answers with status 200. */
@@ -147,6 +149,7 @@ export class ServerProcess {
     this.#child = undefined;
     await end(child, signal);
     const log = await this.log();
+    serverStopped(this, log);
     // The bugs of other builds, such as the last release, can't be mended here.
     if (child.spawnfile === MILLRACE) failOnExceptions(this.name, exceptionsInLog(log.slice(this.#checkedLogLength)));
     this.#checkedLogLength = log.length;
