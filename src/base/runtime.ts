@@ -1,12 +1,14 @@
 /**
- * Owns the interface to time, scheduling and randomness. All code outside `server/` uses a `Runtime` for these, so that
- * the simulator can run a whole cluster in one process on a virtual clock, and repeat a run exactly from its seed.
+ * Owns the interface to time, scheduling and randomness. The server uses a `Runtime` for these, so that the
+ * simulator can run a whole cluster in one process on a virtual clock, and repeat a run exactly from its seed.
  */
 import { performance } from 'node:perf_hooks';
 import type { TimestampUs } from './brand.ts';
 
 export interface Timer {
   cancel(): void;
+  /** Lets the process end although the timer is pending. */
+  unref?(): void;
 }
 
 export interface Runtime {
@@ -92,6 +94,22 @@ export function systemTimeUs(): TimestampUs {
   return systemClock.nowUs() as TimestampUs;
 }
 
+class SystemTimer implements Timer {
+  readonly #timeout: NodeJS.Timeout;
+
+  constructor(timeout: NodeJS.Timeout) {
+    this.#timeout = timeout;
+  }
+
+  cancel(): void {
+    clearTimeout(this.#timeout);
+  }
+
+  unref(): void {
+    this.#timeout.unref();
+  }
+}
+
 export class SystemRuntime implements Runtime {
   monotonicMs(): number {
     return performance.now();
@@ -111,12 +129,7 @@ export class SystemRuntime implements Runtime {
   }
 
   after(delayMs: number, task: () => void): Timer {
-    const timeout = setTimeout(task, delayMs);
-    return {
-      cancel: () => {
-        clearTimeout(timeout);
-      },
-    };
+    return new SystemTimer(setTimeout(task, delayMs));
   }
 
   random(): number {

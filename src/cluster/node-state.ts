@@ -1,8 +1,9 @@
 /** Owns the state that a node of a cluster must not forget, and the file that stores it. */
-import { readFile } from 'node:fs/promises';
 import type { NodeId } from '../base/brand.ts';
-import { replaceDurably } from '../base/platform/durable-files.ts';
+import { replaceDurably } from '../base/durable-files.ts';
 import { StorageError } from '../base/errors.ts';
+import type { FileSystem } from '../base/file-system.ts';
+import { systemFiles } from '../base/platform/system-files.ts';
 import type { Ballot, MetaGroup } from './meta/formation-protocol.ts';
 
 export interface NodeState {
@@ -61,23 +62,23 @@ export function volatileState(): DurableState {
  * State in a file, with a copy that replaces the file if it is damaged. Each is written to a temporary file, synced and
  * renamed; then the directory is synced.
  */
-export function fileState(path: string): DurableState {
+export function fileState(path: string, files = systemFiles): DurableState {
   const copy = `${path}.copy`;
   return {
     async load(isWhole) {
-      const bytes = await readIfThere(path);
-      const spare = await readIfThere(copy);
+      const bytes = await readIfThere(files, path);
+      const spare = await readIfThere(files, copy);
       if (bytes !== undefined && isWhole(bytes)) {
         // An earlier version, which knows no copy, may have written the file since.
-        if (spare?.equals(bytes) !== true) await replaceDurably(copy, bytes);
+        if (spare?.equals(bytes) !== true) await replaceDurably(files, copy, bytes);
         return bytes;
       }
       return spare !== undefined && isWhole(spare) ? spare : bytes;
     },
     async save(bytes) {
       try {
-        await replaceDurably(path, bytes);
-        await replaceDurably(copy, bytes);
+        await replaceDurably(files, path, bytes);
+        await replaceDurably(files, copy, bytes);
       } catch (error) {
         throw new StorageError('STORAGE_WRITE', `${path} can't be written`, { cause: error });
       }
@@ -85,9 +86,9 @@ export function fileState(path: string): DurableState {
   };
 }
 
-async function readIfThere(path: string): Promise<Buffer | undefined> {
+async function readIfThere(files: FileSystem, path: string): Promise<Buffer | undefined> {
   try {
-    return await readFile(path);
+    return await files.readFile(path);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw new StorageError('STORAGE_READ', `${path} can't be read`, { cause: error });

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { statfsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
+import type { VolumeSpace } from '../file-system.ts';
 
 /** Result of Node's `statfs`. `blocks` and `bavail` count fragments, but Node does not report the fragment size. */
 export interface FileSystemFacts {
@@ -18,9 +19,7 @@ const DF_TIMEOUT_MS = 2000;
 const fragments = new Map<string, number>();
 
 /** Undefined if the system doesn't report it. */
-export async function spaceOf(
-  directory: string,
-): Promise<{ readonly freeBytes: number; readonly totalBytes: number } | undefined> {
+export async function spaceOf(directory: string): Promise<VolumeSpace | undefined> {
   const found = await statfs(directory).catch(() => undefined);
   if (found === undefined) return undefined;
   const fragment = fragmentBytes(directory, found);

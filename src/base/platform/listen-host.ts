@@ -1,4 +1,4 @@
-/** Owns the meaning of a configured host for a listener: all interfaces, or a single address. */
+/** Owns the meaning of a configured host: all interfaces, or the addresses that the system's resolver finds. */
 import { lookup } from 'node:dns/promises';
 
 const ALL_INTERFACES = new Set(['', '0.0.0.0', '::']);
@@ -18,4 +18,10 @@ export async function listenHost(host: string): Promise<string | undefined> {
   if (isAllInterfaces(host)) return undefined;
   const found = await lookup(host, { all: true });
   return (found.find(({ family }) => family === 4) ?? found[0])?.address;
+}
+
+/** All IP addresses of a name. @throws the resolver's error */
+export async function resolveAll(host: string): Promise<readonly string[]> {
+  const found = await lookup(host, { all: true });
+  return found.map(({ address }) => address);
 }

@@ -2,9 +2,8 @@
  * Owns the free space on the disk: a reserve file that is deleted when there is no room for a write or for opening
  * LevelDB, and a low-water mark below which publishes should be refused while deletions still work.
  */
-import { open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { spaceOf } from '../../base/platform/free-space.ts';
+import type { FileSystem, VolumeSpace } from '../../base/file-system.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 
@@ -47,13 +46,8 @@ export function spaceMarks(totalBytes: number): SpaceMarks {
   };
 }
 
-/** Size of the volume with the store directory, and its free space. */
-export interface VolumeSpace {
-  readonly freeBytes: number;
-  readonly totalBytes: number;
-}
-
 export class DiskSpace {
+  readonly #files: FileSystem;
   readonly #directory: string;
   readonly #runtime: Runtime;
   readonly #logger: Logger;
@@ -65,7 +59,8 @@ export class DiskSpace {
   #timer: Timer | undefined;
   #closed = false;
 
-  constructor(directory: string, runtime: Runtime, logger: Logger) {
+  constructor(files: FileSystem, directory: string, { runtime, logger }: { runtime: Runtime; logger: Logger }) {
+    this.#files = files;
     this.#directory = directory;
     this.#runtime = runtime;
     this.#logger = logger;
@@ -93,7 +88,7 @@ export class DiskSpace {
   /** Frees space if possible. Resolves when another attempt is worthwhile. */
   async makeRoom(): Promise<void> {
     const path = join(this.#directory, RESERVE_FILE);
-    const hadReserve = await stat(path).then(
+    const hadReserve = await this.#files.stat(path).then(
       () => true,
       () => false,
     );
@@ -110,7 +105,7 @@ export class DiskSpace {
 
   async #giveUpReserve(): Promise<void> {
     this.#logger.warn({ freeBytes: this.#freeBytes }, 'disk.reserveGivenUp');
-    await rm(join(this.#directory, RESERVE_FILE), { force: true });
+    await this.#files.remove(join(this.#directory, RESERVE_FILE));
   }
 
   /** Starts to monitor the space. The reserve is created later in the background, when there is room for it. */
@@ -130,7 +125,7 @@ export class DiskSpace {
   }
 
   async #look(): Promise<void> {
-    const space = await spaceOf(this.#directory);
+    const space = await this.#files.spaceOf(this.#directory);
     if (space === undefined || this.#closed) return;
     const { freeBytes, totalBytes } = space;
     this.#lookedMs = this.#runtime.monotonicMs();
@@ -152,24 +147,24 @@ export class DiskSpace {
   /** Creates the reserve. A failure is only logged, because no data is lost. */
   async #makeReserve(): Promise<void> {
     const path = join(this.#directory, RESERVE_FILE);
-    const size = await stat(path).then(
+    const size = await this.#files.stat(path).then(
       (found) => found.size,
       () => 0,
     );
     const { reserveBytes } = this.#marks;
     if (size >= reserveBytes) return;
     try {
-      const file = await open(path, 'w');
+      const file = await this.#files.open(path, 'replace');
       try {
         const slice = Buffer.alloc(SLICE_BYTES);
         for (let at = 0; at < reserveBytes && !this.#closed && !this.#low; at += SLICE_BYTES)
-          await file.write(slice, 0, SLICE_BYTES, at);
+          await file.write([slice], at);
       } finally {
         await file.close();
       }
     } catch (error) {
       this.#logger.warn({ error }, 'disk.noReserve');
-      await rm(path, { force: true }).catch(() => undefined);
+      await this.#files.remove(path).catch(() => undefined);
     }
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Owns the detection of a data directory of nats-server, for which this program may have been started as a replacement.
  */
-import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { FileSystem } from '../../base/file-system.ts';
 
 /** nats-server's directories in each account: for streams, and for the data that a cluster replicates. */
 const STREAMS = 'streams';
@@ -12,14 +12,18 @@ const REPLICATED = '_js_';
  * Undefined unless `directory`, which contains `accounts`, belongs to nats-server. Otherwise explains how to transfer
  * its data.
  */
-export async function describeForeignData(directory: string, accounts: readonly string[]): Promise<string | undefined> {
+export async function describeForeignData(
+  files: FileSystem,
+  directory: string,
+  accounts: readonly string[],
+): Promise<string | undefined> {
   let streams = 0;
   let isForeign = false;
   for (const account of accounts) {
-    const names = await namesIn(join(directory, account));
+    const names = await namesIn(files, join(directory, account));
     if (!names.includes(STREAMS) && !names.includes(REPLICATED)) continue;
     isForeign = true;
-    streams += (await namesIn(join(directory, account, STREAMS))).length;
+    streams += (await namesIn(files, join(directory, account, STREAMS))).length;
   }
   if (!isForeign) return undefined;
   return (
@@ -30,6 +34,6 @@ export async function describeForeignData(directory: string, accounts: readonly 
 }
 
 /** Names in a directory; none if `path` is a file. */
-async function namesIn(path: string): Promise<string[]> {
-  return readdir(path).catch(() => []);
+async function namesIn(files: FileSystem, path: string): Promise<string[]> {
+  return files.list(path).catch(() => []);
 }

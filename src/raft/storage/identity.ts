@@ -3,11 +3,11 @@
  * next to it; the database contains its own id as well. If they don't match, the node refuses to start: with the data
  * of another node, or with none, it could break promises that it doesn't know.
  */
-import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { crc32c } from '../../base/bytes/checksum.ts';
-import { exists, replaceDurably, syncDirectory, writeDurably } from '../../base/platform/durable-files.ts';
+import { exists, replaceDurably, writeDurably } from '../../base/durable-files.ts';
 import { StorageError } from '../../base/errors.ts';
+import type { FileSystem } from '../../base/file-system.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { describeForeignData } from './foreign-data.ts';
 import { formatLock, parseLock, type StoreLock } from './encryption/store-lock.ts';
@@ -46,10 +46,9 @@ const START_AFRESH =
   'it fetches everything from them; otherwise restore a backup';
 
 /** Reads the directory's identity; undefined if it is empty, or if its creation was interrupted. */
-export async function readIdentity(directory: string): Promise<StoreIdentity | undefined> {
-  const text = await readFile(join(directory, FILE), 'utf8').catch(ignoreMissing);
-  const identity =
-    parseIdentity(text) ?? parseIdentity(await readFile(join(directory, COPY), 'utf8').catch(ignoreMissing));
+export async function readIdentity(files: FileSystem, directory: string): Promise<StoreIdentity | undefined> {
+  const text = await readText(files, join(directory, FILE));
+  const identity = parseIdentity(text) ?? parseIdentity(await readText(files, join(directory, COPY)));
   if (identity === undefined) {
     if (text !== undefined) {
       throw new StorageError(
@@ -57,31 +56,31 @@ export async function readIdentity(directory: string): Promise<StoreIdentity | u
         `${join(directory, FILE)} is damaged, and so is its copy; ${START_AFRESH}`,
       );
     }
-    await requireNothing(directory);
+    await requireNothing(files, directory);
     return undefined;
   }
   // Directories of an older format have different parts, and are refused because of their format. A missing database
   // can be rebuilt.
-  if (isKnown(identity) && !(await exists(join(directory, LOG_DIRECTORY)))) {
+  if (isKnown(identity) && !(await exists(files, join(directory, LOG_DIRECTORY)))) {
     throw new StorageError('STORAGE_IDENTITY', `${directory} has an identity but no ${LOG_DIRECTORY}; ${START_AFRESH}`);
   }
   return identity;
 }
 
 /** Makes sure that both the file and its copy contain the identity. Durable when the promise resolves. */
-export async function keepIdentity(directory: string, identity: StoreIdentity): Promise<void> {
+export async function keepIdentity(files: FileSystem, directory: string, identity: StoreIdentity): Promise<void> {
   const text = formatIdentity(identity);
   for (const name of [FILE, COPY]) {
     const path = join(directory, name);
-    if ((await readFile(path, 'utf8').catch(ignoreMissing)) === text) continue;
-    await replaceDurably(path, text);
+    if ((await readText(files, path)) === text) continue;
+    await replaceDurably(files, path, text);
   }
 }
 
-async function requireNothing(directory: string): Promise<void> {
-  const names = (await readdir(directory).catch(ignoreMissing)) ?? [];
+async function requireNothing(files: FileSystem, directory: string): Promise<void> {
+  const names = (await files.list(directory).catch(ignoreMissing)) ?? [];
   if (names.length === 0 || (names.includes(UNFINISHED_FILE) && !names.includes(COPY))) return;
-  const foreign = await describeForeignData(directory, names);
+  const foreign = await describeForeignData(files, directory, names);
   throw new StorageError(
     'STORAGE_IDENTITY',
     foreign ?? `${directory} is not empty but has no identity file; ${START_AFRESH}`,
@@ -120,42 +119,42 @@ export function checkIdentity(
 }
 
 /** Creates the directory and marks it as incomplete. Durable when the promise resolves. */
-export async function beginDirectory(directory: string): Promise<void> {
-  await mkdir(directory, { recursive: true });
-  await syncDirectory(dirname(directory));
-  await writeDurably(join(directory, UNFINISHED_FILE), '');
-  await rm(join(directory, COPY), { force: true });
-  await syncDirectory(directory);
-  await rm(join(directory, DATABASE_DIRECTORY), { recursive: true, force: true });
-  await rm(join(directory, LOG_DIRECTORY), { recursive: true, force: true });
+export async function beginDirectory(files: FileSystem, directory: string): Promise<void> {
+  await files.makeDirectory(directory);
+  await files.syncDirectory(dirname(directory));
+  await writeDurably(files, join(directory, UNFINISHED_FILE), '');
+  await files.remove(join(directory, COPY));
+  await files.syncDirectory(directory);
+  await files.remove(join(directory, DATABASE_DIRECTORY));
+  await files.remove(join(directory, LOG_DIRECTORY));
 }
 
 /** Gives the directory its identity, after the database was created. Durable when the promise resolves. */
-export async function finishDirectory(directory: string, identity: StoreIdentity): Promise<void> {
-  await writeDurably(join(directory, UNFINISHED_FILE), formatIdentity(identity));
-  await rename(join(directory, UNFINISHED_FILE), join(directory, FILE));
-  await syncDirectory(join(directory, DATABASE_DIRECTORY));
-  await syncDirectory(directory);
+export async function finishDirectory(files: FileSystem, directory: string, identity: StoreIdentity): Promise<void> {
+  await writeDurably(files, join(directory, UNFINISHED_FILE), formatIdentity(identity));
+  await files.rename(join(directory, UNFINISHED_FILE), join(directory, FILE));
+  await files.syncDirectory(join(directory, DATABASE_DIRECTORY));
+  await files.syncDirectory(directory);
 }
 
 /**
  * Journal counter when the storage was last closed properly. If LevelDB's own log was damaged since, LevelDB considers
  * it shorter; this number reveals the difference.
  */
-export async function readClosedAt(directory: string): Promise<number | undefined> {
-  const text = await readFile(join(directory, CLOSED_FILE), 'utf8').catch(ignoreMissing);
+export async function readClosedAt(files: FileSystem, directory: string): Promise<number | undefined> {
+  const text = await readText(files, join(directory, CLOSED_FILE));
   const [counter, checksum] = (text ?? '').trim().split(' ');
   return counter !== undefined && checksum === String(crc32c(Buffer.from(counter))) ? Number(counter) : undefined;
 }
 
 /** Deletes this number once more data is written, or once the loss was noted. */
-export async function forgetClosedAt(directory: string): Promise<void> {
-  await rm(join(directory, CLOSED_FILE), { force: true });
+export async function forgetClosedAt(files: FileSystem, directory: string): Promise<void> {
+  await files.remove(join(directory, CLOSED_FILE));
 }
 
-export async function storeClosedAt(directory: string, counter: number): Promise<void> {
-  await writeDurably(join(directory, CLOSED_FILE), `${counter} ${crc32c(Buffer.from(String(counter)))}\n`);
-  await syncDirectory(directory);
+export async function storeClosedAt(files: FileSystem, directory: string, counter: number): Promise<void> {
+  await writeDurably(files, join(directory, CLOSED_FILE), `${counter} ${crc32c(Buffer.from(String(counter)))}\n`);
+  await files.syncDirectory(directory);
 }
 
 export function newIdentity(
@@ -199,6 +198,10 @@ function parseIdentity(text: string | undefined): StoreIdentity | undefined {
   if (format !== ENCRYPTED_FORMAT && format !== FORMER_ENCRYPTED_FORMAT) return identity;
   const lock = parseLock(encryption);
   return lock && { ...identity, lock };
+}
+
+async function readText(files: FileSystem, path: string): Promise<string | undefined> {
+  return (await files.readFile(path).catch(ignoreMissing))?.toString();
 }
 
 function ignoreMissing(error: NodeJS.ErrnoException): undefined {

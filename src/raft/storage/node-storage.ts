@@ -5,11 +5,11 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
+import type { VolumeSpace } from '../../base/file-system.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
 import type { GroupId } from '../types.ts';
-import type { VolumeSpace } from './disk-space.ts';
 import { openHardState, putHardState } from './hard-state.ts';
 import { Journal, type JournalGap } from './journal.ts';
 import {

@@ -28,7 +28,6 @@ import {
 } from './identity.ts';
 import { holdsRecords } from './keys.ts';
 import type { KeyValueDisk } from './key-value-disk.ts';
-import { LevelDisk } from './log/level-disk.ts';
 import { createLogDirectory, DirectoryFiles } from './log/segment-files.ts';
 import { LoggedDisk } from './log/logged-disk.ts';
 import { NodeStorage, type SyncInterval } from './node-storage.ts';
@@ -36,6 +35,8 @@ import { rebuildIndex, type RebuildOutcome } from './log/rebuild-index.ts';
 import type { Recoding } from './encryption/recode-values.ts';
 import { lockStoreKey, newStoreKey, openLock, type EncryptionOptions } from './encryption/store-lock.ts';
 import { ValueCipher } from './encryption/value-cipher.ts';
+import type { StoreDevices } from './store-devices.ts';
+import { systemDevices } from './system-devices.ts';
 
 export interface OpenNodeStorageOptions {
   readonly directory: string;
@@ -51,7 +52,11 @@ export interface OpenNodeStorageOptions {
   readonly syncInterval?: SyncInterval;
   /** Undefined: nothing is encrypted, and an encrypted store can't be opened. */
   readonly encryption?: EncryptionOptions | undefined;
+  /** Default: the system's files, and LevelDB. */
+  readonly devices?: StoreDevices;
 }
+
+type Options = OpenNodeStorageOptions & StoreDevices;
 
 /**
  * Opens the storage. @throws {StorageError} that explains the problem, and how the node can rejoin if that is the only
@@ -59,7 +64,7 @@ export interface OpenNodeStorageOptions {
  */
 export async function openNodeStorage(options: OpenNodeStorageOptions): Promise<NodeStorage> {
   try {
-    return await open(options);
+    return await open({ ...options, ...(options.devices ?? systemDevices) });
   } catch (error) {
     if (error instanceof StorageError) throw error;
     const denied = await describeDeniedAccess(options.directory, error);
@@ -68,10 +73,10 @@ export async function openNodeStorage(options: OpenNodeStorageOptions): Promise<
   }
 }
 
-async function open(options: OpenNodeStorageOptions): Promise<NodeStorage> {
-  const { directory, runtime, logger, encryption } = options;
+async function open(options: Options): Promise<NodeStorage> {
+  const { files, directory, runtime, logger, encryption } = options;
   const names = { cluster: options.clusterName, node: options.node };
-  const stored = await readIdentity(directory);
+  const stored = await readIdentity(files, directory);
   const isTakenOver = stored?.cluster === '' && options.formerNodes?.includes(stored.node) === true;
   const found = isTakenOver ? { ...stored, ...names } : stored;
   if (found !== undefined) checkIdentity(found, names);
@@ -94,10 +99,10 @@ async function open(options: OpenNodeStorageOptions): Promise<NodeStorage> {
   // Opened unencrypted first: damage must be repaired or refused before anything is encrypted.
   const plain = await openStore(options, { identity, index });
   await plain.close();
-  const segments = await new DirectoryFiles(join(directory, LOG_DIRECTORY)).list();
+  const segments = await new DirectoryFiles(join(directory, LOG_DIRECTORY), files).list();
   const locked = withLock(identity, { ...lock, plainThrough: segments.at(-1)?.segment ?? 0 });
   // From now on the store can only be opened with this key. Otherwise the next writes could become unreadable.
-  await keepIdentity(directory, locked);
+  await keepIdentity(files, directory, locked);
   return openStore(options, { identity: locked, storeKey, index: plain.isSalvaged ? 'salvaged' : 'unproven' });
 }
 
@@ -108,20 +113,20 @@ interface Store {
   readonly index: IndexState;
 }
 
-async function openStore(options: OpenNodeStorageOptions, store: Store): Promise<NodeStorage> {
-  const { directory, runtime, logger, encryption } = options;
+async function openStore(options: Options, store: Store): Promise<NodeStorage> {
+  const { files, directory, runtime, logger, encryption } = options;
   const { identity, storeKey } = store;
   const isNew = store.index === 'new';
-  if (isNew) await beginDirectory(directory);
-  const space = new DiskSpace(directory, runtime, logger);
+  if (isNew) await beginDirectory(files, directory);
+  const space = new DiskSpace(files, directory, { runtime, logger });
   await space.beforeOpen();
   const { databaseId, lock } = identity;
   const rebuild = (reason: string, onlyIfExact = false): Promise<RebuildOutcome> =>
-    rebuildIndex({ directory, databaseId, logger, reason, onlyIfExact });
+    rebuildIndex({ ...options, databaseId, reason, onlyIfExact });
   const cipher = storeKey && new ValueCipher(storeKey, encryption!.cipher);
   const parts = { space, databaseId, cipher, plainThrough: lock?.plainThrough };
   let { index } = store;
-  if (await wasFoundDamaged(directory)) index = await rebuild('a read failed before the last stop');
+  if (await wasFoundDamaged(files, directory)) index = await rebuild('a read failed before the last stop');
   let storage: NodeStorage;
   try {
     storage = await openParts(options, { ...parts, index });
@@ -131,14 +136,15 @@ async function openStore(options: OpenNodeStorageOptions, store: Store): Promise
     index = await rebuild(error.message, error.code === 'INDEX_INCOMPLETE');
     storage = await openParts(options, { ...parts, index });
   }
-  if (isNew) await finishDirectory(directory, identity);
+  if (isNew) await finishDirectory(files, directory, identity);
   await keepIdentity(
+    files,
     directory,
     lock === undefined ? upgraded(identity) : withLock(identity, { ...lock, plainThrough: undefined }),
   );
-  if (lock?.plainThrough !== undefined) await reportEncrypted(directory, logger);
-  await forgetClosedAt(directory);
-  await forgetDamage(directory);
+  if (lock?.plainThrough !== undefined) await reportEncrypted(files, directory, logger);
+  await forgetClosedAt(files, directory);
+  await forgetDamage(files, directory);
   space.start();
   return storage;
 }
@@ -156,20 +162,20 @@ interface Parts {
   readonly plainThrough: number | undefined;
 }
 
-async function openParts(options: OpenNodeStorageOptions, parts: Parts): Promise<NodeStorage> {
-  const { directory, runtime, logger } = options;
+async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
+  const { files, directory, runtime, logger } = options;
   const { space, databaseId, index, cipher, plainThrough } = parts;
   const recoding =
     cipher === undefined || plainThrough === undefined ? undefined : encryptionOfValues(plainThrough, cipher, options);
   let storage: NodeStorage | undefined;
-  const disk = await openDisk(directory, {
+  const disk = await openDisk(options, {
     create: index === 'new',
     databaseId,
     space,
     recoding,
     // Only a new index helps, and only a restart can build one.
     onDamaged: (error) => {
-      noteDamage(directory);
+      noteDamage(files, directory);
       storage?.giveUp(error);
     },
   });
@@ -186,10 +192,10 @@ async function openParts(options: OpenNodeStorageOptions, parts: Parts): Promise
       logger,
       lowOnSpace: () => space.isLow,
       space: () => space.seen,
-      closedAt: await readClosedAt(directory),
+      closedAt: await readClosedAt(files, directory),
       release: async (closedAt) => {
         space.close();
-        if (closedAt !== undefined) await storeClosedAt(directory, closedAt);
+        if (closedAt !== undefined) await storeClosedAt(files, directory, closedAt);
       },
     });
     return storage;
@@ -200,7 +206,7 @@ async function openParts(options: OpenNodeStorageOptions, parts: Parts): Promise
 }
 
 async function openDisk(
-  directory: string,
+  { files, indexes, directory, runtime }: Options,
   options: {
     readonly create: boolean;
     readonly databaseId: string;
@@ -210,12 +216,13 @@ async function openDisk(
   },
 ): Promise<KeyValueDisk> {
   const logDirectory = join(directory, LOG_DIRECTORY);
-  if (options.create) await createLogDirectory(logDirectory);
+  if (options.create) await createLogDirectory(logDirectory, files);
   // LevelDB's lock prevents that a second process uses the directory, so it comes first.
-  const database = await LevelDisk.open(join(directory, DATABASE_DIRECTORY), options);
+  const database = await indexes.open(join(directory, DATABASE_DIRECTORY), options);
   try {
     return await LoggedDisk.open({
-      files: new DirectoryFiles(logDirectory, options.space),
+      files: new DirectoryFiles(logDirectory, files, options.space),
+      runtime,
       segmentBytes: options.space.segmentBytes,
       database,
       databaseMark: crc32c(Buffer.from(options.databaseId)),

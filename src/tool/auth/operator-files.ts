@@ -4,7 +4,8 @@
  */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { replaceDurably } from '../../base/platform/durable-files.ts';
+import { replaceDurably } from '../../base/durable-files.ts';
+import { systemFiles } from '../../base/platform/system-files.ts';
 import { ToolError } from '../failure.ts';
 
 const OWNER_ONLY = { mode: 0o600 } as const;
@@ -71,7 +72,7 @@ export class OperatorFiles {
     const preload = accounts.map((account) => `  # ${account.name}\n  ${account.public}: ${account.jwt}\n`);
     const path = join(this.#directory, CONFIGURATION);
     const text = `operator: ${jwt}\nresolver: MEMORY\nresolver_preload {\n${preload.join('')}}\n`;
-    await replaceDurably(path, Buffer.from(text));
+    await replaceDurably(systemFiles, path, Buffer.from(text));
     return path;
   }
 

@@ -8,7 +8,8 @@ import { createReadStream } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StreamState } from '@nats-io/jetstream';
-import { replaceDurably } from '../../base/platform/durable-files.ts';
+import { replaceDurably } from '../../base/durable-files.ts';
+import { systemFiles } from '../../base/platform/system-files.ts';
 import { readJsonFile } from '../config-file.ts';
 import { ToolError } from '../failure.ts';
 import type { StreamDocument } from './stream-config.ts';
@@ -73,7 +74,7 @@ export async function writeWhole(directory: string, { created, parts: [part] }: 
 }
 
 export async function writeIncrements(directory: string, { parts: [, ...later] }: Backup): Promise<void> {
-  await replaceDurably(join(directory, INCREMENTS_FILE), `${JSON.stringify(later, null, 2)}\n`);
+  await replaceDurably(systemFiles, join(directory, INCREMENTS_FILE), `${JSON.stringify(later, null, 2)}\n`);
 }
 
 /** Yields the content of a backup file. @throws {ToolError} at the end, if its checksum is wrong */

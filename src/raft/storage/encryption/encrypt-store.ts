@@ -2,9 +2,9 @@
  * Owns the conversion of an unencrypted store to an encrypted one: how values are converted, and the messages in the
  * log meanwhile.
  */
-import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exists } from '../../../base/platform/durable-files.ts';
+import { exists } from '../../../base/durable-files.ts';
+import type { FileSystem } from '../../../base/file-system.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { DATABASE_DIRECTORY } from '../identity.ts';
@@ -37,10 +37,10 @@ export function encryptionOfValues(through: number, cipher: ValueCipher, { runti
 }
 
 /** Logs that everything is encrypted, except for the remains of a damaged index, which are kept for inspection. */
-export async function reportEncrypted(directory: string, logger: Logger): Promise<void> {
+export async function reportEncrypted(files: FileSystem, directory: string, logger: Logger): Promise<void> {
   logger.info({ directory }, 'Everything that was stored without a key is encrypted now');
-  const plain = (await readdir(directory)).filter((name) => name.startsWith(DAMAGED_PREFIX));
-  if (await exists(join(directory, UNREADABLE_TABLES))) plain.push(UNREADABLE_TABLES);
+  const plain = (await files.list(directory)).filter((name) => name.startsWith(DAMAGED_PREFIX));
+  if (await exists(files, join(directory, UNREADABLE_TABLES))) plain.push(UNREADABLE_TABLES);
   if (plain.length > 0)
     logger.warn({ directory, plain }, 'What is kept of a damaged index is not encrypted: remove it');
 }

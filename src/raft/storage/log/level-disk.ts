@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
-import { exists } from '../../../base/platform/durable-files.ts';
+import { exists } from '../../../base/durable-files.ts';
 import { cacheBytes } from '../../../base/platform/memory-limit.ts';
+import { systemFiles } from '../../../base/platform/system-files.ts';
 import { invariant, StorageError, type StorageErrorCode } from '../../../base/errors.ts';
 import type { DiskBatch, KeyRange } from '../key-value-disk.ts';
 import type { IndexDatabase } from './value-index.ts';
@@ -61,17 +62,13 @@ export class LevelDisk implements IndexDatabase {
     this.#onDamaged = onDamaged;
   }
 
-  /**
-   * Opens the database. `onDamaged` is called whenever a later call finds damage.
-   * @throws {StorageError} INDEX_DAMAGED, also if there is no database although `create` is false; STORAGE_OPEN if
-   * another process uses the database, or if it exists although `create` is true
-   */
+  /** See `IndexDatabases.open`. */
   static async open(
     directory: string,
     options: { readonly create: boolean; readonly onDamaged?: (error: StorageError) => void },
   ): Promise<LevelDisk> {
     // Otherwise LevelDB would create an empty database.
-    if (!options.create && !(await exists(join(directory, 'CURRENT')))) {
+    if (!options.create && !(await exists(systemFiles, join(directory, 'CURRENT')))) {
       throw new StorageError('INDEX_DAMAGED', `database ${directory}: CURRENT is missing`);
     }
     const database: Database = new NativeLevel(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
@@ -92,7 +89,7 @@ export class LevelDisk implements IndexDatabase {
     return new LevelDisk(database, options.onDamaged ?? (() => undefined));
   }
 
-  /** Creates a database from the readable tables in `directory`, and drops the others. */
+  /** See `IndexDatabases.repair`. */
   static async repair(directory: string): Promise<void> {
     await NativeLevel.repair(directory);
   }

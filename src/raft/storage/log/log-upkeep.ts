@@ -6,6 +6,7 @@
  * cleans segments that are half empty. A calm one keeps garbage below an eighth of its data, plus half a segment.
  */
 import { StorageError } from '../../../base/errors.ts';
+import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { GroupId } from '../../types.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
 import { placeOf, type Change } from './batch-record.ts';
@@ -32,6 +33,7 @@ const ERASE_PAUSES = 3;
 const MAX_ERASE_PAUSE_MS = 15_000;
 
 export interface UpkeptDisk {
+  readonly runtime: Runtime;
   readonly log: BatchLog;
   readonly index: ValueIndex;
   readonly segmentBytes: number;
@@ -56,9 +58,7 @@ export class LogUpkeep {
   #bytesSinceSettled = 0;
   /** Bytes that others have written between the last reviews, newest first. */
   readonly #loads = new Array<number>(LOAD_REVIEWS).fill(0);
-  readonly #timer = setInterval(() => {
-    this.#review();
-  }, REVIEW_MS).unref();
+  #timer: Timer | undefined;
   /** The erasure that has not begun yet, to which others can be added. */
   #nextErasure: { readonly erased: Erased; readonly done: Promise<void> } | undefined;
   #erasableAtMs = 0;
@@ -68,6 +68,7 @@ export class LogUpkeep {
     this.#disk = disk;
     this.#contents = new SegmentContents(disk.log, disk.index);
     this.cleaner = new SegmentCleaner(disk.log, disk.index, (changes) => disk.writeThrough(changes));
+    this.#reviewLater();
   }
 
   /** A batch was appended. `isLoad`: by a user of the disk. */
@@ -120,7 +121,7 @@ export class LogUpkeep {
   /** Ends the work in progress early, and starts no more. */
   async stop(): Promise<void> {
     this.#isOver = true;
-    clearInterval(this.#timer);
+    this.#timer?.cancel();
     await this.#queue;
   }
 
@@ -139,6 +140,14 @@ export class LogUpkeep {
       if (segments.length === 0) return;
       for (const segment of segments) await this.cleaner.clean(segment);
     }
+  }
+
+  #reviewLater(): void {
+    this.#timer = this.#disk.runtime.after(REVIEW_MS, () => {
+      this.#reviewLater();
+      this.#review();
+    });
+    this.#timer.unref?.();
   }
 
   #review(): void {
@@ -184,14 +193,15 @@ export class LogUpkeep {
 
   #planErasure(): { readonly erased: Erased; readonly done: Promise<void> } {
     const erased: Erased = new Map();
-    const pause = new Promise((resolve) =>
-      setTimeout(resolve, Math.max(0, this.#erasableAtMs - performance.now())).unref(),
-    );
+    const { runtime } = this.#disk;
+    const pause = new Promise<void>((resolve) => {
+      runtime.after(Math.max(0, this.#erasableAtMs - runtime.monotonicMs()), resolve).unref?.();
+    });
     const erase = async (): Promise<void> => {
-      const startMs = performance.now();
+      const startMs = runtime.monotonicMs();
       this.#nextErasure = undefined;
       await this.#erase(erased);
-      const endMs = performance.now();
+      const endMs = runtime.monotonicMs();
       this.#erasableAtMs = endMs + Math.min(MAX_ERASE_PAUSE_MS, (endMs - startMs) * ERASE_PAUSES);
     };
     const done = pause.then(async () => {

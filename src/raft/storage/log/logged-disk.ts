@@ -6,6 +6,7 @@
  */
 import { invariant, StorageError } from '../../../base/errors.ts';
 import { cacheBytes } from '../../../base/platform/memory-limit.ts';
+import { type Runtime, SystemRuntime } from '../../../base/runtime.ts';
 import type { GroupId } from '../../types.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
 import { type Change, type Place } from './batch-record.ts';
@@ -47,6 +48,8 @@ const LOST = Buffer.alloc(1);
 export interface LoggedDiskOptions {
   readonly files: SegmentFiles;
   readonly database: IndexDatabase;
+  /** Default: the system's. */
+  readonly runtime?: Runtime;
   /** Distinguishes this node's log from others. An unsigned 32-bit number. */
   readonly databaseMark: number;
   readonly mayBeLarge: (key: Buffer) => boolean;
@@ -81,6 +84,7 @@ class LogBatch implements DiskBatch {
 export class LoggedDisk implements KeyValueDisk {
   readonly overlapBytes = OVERLAP_BYTES;
   readonly #options: LoggedDiskOptions;
+  readonly #runtime: Runtime;
   readonly #log: BatchLog;
   readonly #index: ValueIndex;
   readonly #upkeep: LogUpkeep;
@@ -97,12 +101,14 @@ export class LoggedDisk implements KeyValueDisk {
 
   private constructor(options: LoggedDiskOptions, log: BatchLog, index: ValueIndex, start: LogPosition, last: number) {
     this.#options = options;
+    this.#runtime = options.runtime ?? new SystemRuntime();
     this.#log = log;
     this.#index = index;
     this.#lastNumber = last;
     log.numberAfter(last);
     this.#indexed = { ...start, number: last };
     this.#upkeep = new LogUpkeep({
+      runtime: this.#runtime,
       log,
       index,
       segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
@@ -270,9 +276,9 @@ export class LoggedDisk implements KeyValueDisk {
   /** Resolves after a while, or as soon as a caller waits for the index. */
   #gather(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, GATHERING_MS);
+      const timer = this.#runtime.after(GATHERING_MS, resolve);
       this.#stopGathering = () => {
-        clearTimeout(timer);
+        timer.cancel();
         resolve();
       };
     });

@@ -6,16 +6,17 @@
  * and the end of the log. Data may be missing then, and the node must ask its peers about every group. A group without
  * peers is only opened if its own checksums prove that it is complete.
  */
-import { link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32c } from '../../../base/bytes/checksum.ts';
-import { exists, syncDirectory } from '../../../base/platform/durable-files.ts';
+import { exists } from '../../../base/durable-files.ts';
 import { StorageError } from '../../../base/errors.ts';
+import type { FileSystem } from '../../../base/file-system.ts';
 import type { Logger } from '../../../base/logger.ts';
+import type { Runtime } from '../../../base/runtime.ts';
 import { BatchLog, type LoggedBatch } from './batch-log.ts';
 import { DATABASE_DIRECTORY, LOG_DIRECTORY } from '../identity.ts';
 import { GROUPS_RANGE, holdsRecords } from '../keys.ts';
-import { LevelDisk } from './level-disk.ts';
+import type { IndexDatabases, StoreDevices } from '../store-devices.ts';
 import { DirectoryFiles } from './segment-files.ts';
 import { endOf } from './log-replay.ts';
 import { SEGMENT_BYTES } from './logged-disk.ts';
@@ -28,9 +29,10 @@ const SLICE = 256;
 /** LevelDB's lock belongs to the process that has the database open. */
 const LOCK_FILE = 'LOCK';
 
-export interface RebuildOptions {
+export interface RebuildOptions extends StoreDevices {
   readonly directory: string;
   readonly databaseId: string;
+  readonly runtime: Runtime;
   readonly logger: Logger;
   /** The old index's defect, for the log line. */
   readonly reason: string;
@@ -46,30 +48,30 @@ export type RebuildOutcome = 'exact' | 'salvaged' | 'kept';
  * @throws {StorageError} STORAGE_OPEN if neither the log nor the tables are sufficient; nothing has changed then
  */
 export async function rebuildIndex(options: RebuildOptions): Promise<RebuildOutcome> {
-  const { directory, databaseId, logger, reason, onlyIfExact } = options;
+  const { files, indexes, directory, databaseId, logger, reason, onlyIfExact } = options;
   logger.warn({ directory, reason }, 'index.damaged');
   const made = join(directory, NEW_DIRECTORY);
-  await rm(made, { recursive: true, force: true });
-  const files = new DirectoryFiles(join(directory, LOG_DIRECTORY));
-  const log = await BatchLog.open(files, crc32c(Buffer.from(databaseId)), SEGMENT_BYTES);
-  const damaged = await findDamaged(directory);
+  await files.remove(made);
+  const segments = new DirectoryFiles(join(directory, LOG_DIRECTORY), files);
+  const log = await BatchLog.open(segments, crc32c(Buffer.from(databaseId)), SEGMENT_BYTES);
+  const damaged = await findDamaged(files, directory);
   let isExact = false;
   try {
-    if (await isComplete(log)) isExact = await indexWholeLog(log, made);
+    if (await isComplete(log)) isExact = await indexWholeLog(log, indexes, made);
     else if (onlyIfExact) return 'kept';
     else if (damaged === undefined) throw lost(options, 'no table of the index is left');
     else await salvageTables(join(directory, damaged), made, options);
   } finally {
     await log.close();
   }
-  const keptAs = await putInPlace(directory, made);
+  const keptAs = await putInPlace(options, made);
   logger.warn({ directory, keptAs, source: isExact ? 'log' : 'tables and log' }, 'index.rebuilt');
   return isExact ? 'exact' : 'salvaged';
 }
 
 /** The database directory. If it was renamed and its replacement is missing, the one that was renamed last. */
-async function findDamaged(directory: string): Promise<string | undefined> {
-  const names = await readdir(directory);
+async function findDamaged(files: FileSystem, directory: string): Promise<string | undefined> {
+  const names = await files.list(directory);
   if (names.includes(DATABASE_DIRECTORY)) return DATABASE_DIRECTORY;
   return names
     .filter((name) => name.startsWith(DAMAGED_PREFIX))
@@ -90,8 +92,8 @@ async function isComplete(log: BatchLog): Promise<boolean> {
 }
 
 /** Returns false if a batch turned out to be damaged and was skipped. */
-async function indexWholeLog(log: BatchLog, made: string): Promise<boolean> {
-  const database = await LevelDisk.open(made, { create: true });
+async function indexWholeLog(log: BatchLog, indexes: IndexDatabases, made: string): Promise<boolean> {
+  const database = await indexes.open(made, { create: true });
   try {
     const index = await ValueIndex.open(database, holdsRecords);
     let slice: LoggedBatch[] = [];
@@ -119,13 +121,15 @@ async function indexWholeLog(log: BatchLog, made: string): Promise<boolean> {
 
 /** The copy uses hard links, because tables never change once written. It takes neither time nor space. */
 async function salvageTables(damaged: string, made: string, options: RebuildOptions): Promise<void> {
-  await mkdir(made);
-  for (const entry of await readdir(damaged, { withFileTypes: true })) {
-    if (entry.isFile() && entry.name !== LOCK_FILE) await link(join(damaged, entry.name), join(made, entry.name));
+  const { files, indexes } = options;
+  await files.makeDirectory(made);
+  for (const name of await files.list(damaged)) {
+    const path = join(damaged, name);
+    if (name !== LOCK_FILE && (await files.stat(path)).isFile()) await files.link(path, join(made, name));
   }
   try {
-    await LevelDisk.repair(made);
-    const database = await LevelDisk.open(made, { create: false });
+    await indexes.repair(made);
+    const database = await indexes.open(made, { create: false });
     const isEmpty = (await database.keys(GROUPS_RANGE)[Symbol.asyncIterator]().next()).done === true;
     await database.close();
     if (!isEmpty) return;
@@ -135,13 +139,13 @@ async function salvageTables(damaged: string, made: string, options: RebuildOpti
   throw lost(options, 'its tables are empty');
 }
 
-async function putInPlace(directory: string, made: string): Promise<string> {
-  const keptAs = `${DAMAGED_PREFIX}${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`;
+async function putInPlace({ files, directory, runtime }: RebuildOptions, made: string): Promise<string> {
+  const keptAs = `${DAMAGED_PREFIX}${new Date(runtime.wallUs() / 1000).toISOString().replace(/[-:]|\.\d+/g, '')}`;
   const database = join(directory, DATABASE_DIRECTORY);
-  if (await exists(database)) await rename(database, join(directory, keptAs));
-  await rename(made, database);
-  await syncDirectory(database);
-  await syncDirectory(directory);
+  if (await exists(files, database)) await files.rename(database, join(directory, keptAs));
+  await files.rename(made, database);
+  await files.syncDirectory(database);
+  await files.syncDirectory(directory);
   return keptAs;
 }
 

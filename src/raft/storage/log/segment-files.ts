@@ -1,12 +1,7 @@
-/**
- * Owns the interface between the batch log and the file system, and its implementation with real files. Tests use a
- * disk that can lose power instead.
- */
-import { constants, readvSync, writev, writevSync, type Stats } from 'node:fs';
-import { mkdir, readdir, rm, stat, type FileHandle } from 'node:fs/promises';
+/** Owns the segments of the batch log as files in a directory: their names, durable writes, and waiting for space. */
 import { dirname, join } from 'node:path';
-import { syncDirectory } from '../../../base/platform/durable-files.ts';
-import { openPatiently } from '../../../base/platform/open-files.ts';
+import type { FileSystem, OpenFile } from '../../../base/file-system.ts';
+import { systemFiles } from '../../../base/platform/system-files.ts';
 import type { DiskSpace } from '../disk-space.ts';
 
 /** One segment of the log. */
@@ -44,10 +39,6 @@ export interface SegmentFiles {
 
 const NAME = /^(\d{10})\.log$/;
 /**
- * On Linux a durable write takes one call instead of two. On other systems its data may only reach the drive's cache.
- */
-const WRITES_CAN_SYNC = process.platform === 'linux';
-/**
  * A write without sync ends in the page cache. Up to this size it is faster to do it synchronously than in another
  * thread.
  */
@@ -56,23 +47,23 @@ const QUICK_WRITE_BYTES = 16 * 1024;
  * Linux reports a failed write-back once per open file, to the first sync that asks. So each synced write in flight has
  * its own handle; otherwise one could take the error of the other, which would then seem durable.
  */
-const SYNCED_HANDLES = WRITES_CAN_SYNC ? 2 : 0;
-const NO_BYTES = [Buffer.alloc(0)];
-const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_DSYNC } = constants;
+const SYNCED_HANDLES = 2;
 
 /** Creates the log's directory. Durable when the promise resolves. */
-export async function createLogDirectory(directory: string): Promise<void> {
-  await mkdir(directory, { recursive: true });
-  await syncDirectory(dirname(directory));
+export async function createLogDirectory(directory: string, files = systemFiles): Promise<void> {
+  await files.makeDirectory(directory);
+  await files.syncDirectory(dirname(directory));
 }
 
 export class DirectoryFiles implements SegmentFiles {
   readonly #directory: string;
+  readonly #files: FileSystem;
   readonly #shared: SharedRoom;
 
   /** Without `room`, a write fails if there is no space. */
-  constructor(directory: string, room?: DiskSpace) {
+  constructor(directory: string, files = systemFiles, room?: DiskSpace) {
     this.#directory = directory;
+    this.#files = files;
     this.#shared = { room };
   }
 
@@ -89,10 +80,10 @@ export class DirectoryFiles implements SegmentFiles {
 
   async list(): Promise<readonly { readonly segment: number; readonly bytes: number }[]> {
     const found: { segment: number; bytes: number }[] = [];
-    for (const name of await readdir(this.#directory)) {
+    for (const name of await this.#files.list(this.#directory)) {
       const digits = NAME.exec(name)?.[1];
       if (digits === undefined) continue;
-      const { size }: Stats = await stat(join(this.#directory, name));
+      const { size } = await this.#files.stat(join(this.#directory, name));
       found.push({ segment: Number(digits), bytes: size });
     }
     return found.sort((a, b) => a.segment - b.segment);
@@ -100,23 +91,25 @@ export class DirectoryFiles implements SegmentFiles {
 
   async create(segment: number): Promise<SegmentFile> {
     const path = this.#path(segment);
-    const plain = await openPatiently(path, O_RDWR | O_CREAT | O_EXCL, 0o600);
-    const synced: FileHandle[] = [];
+    const plain = await this.#files.open(path, 'create');
+    const synced: OpenFile[] = [];
     try {
-      while (synced.length < SYNCED_HANDLES) synced.push(await openPatiently(path, O_WRONLY | O_DSYNC));
-      await syncDirectory(this.#directory);
-      return new RealFile(plain, synced, this.#shared);
+      // Through these, a durable write takes one call instead of two.
+      while (this.#files.writesCanSync && synced.length < SYNCED_HANDLES)
+        synced.push(await this.#files.open(path, 'writeSynced'));
+      await this.#files.syncDirectory(this.#directory);
+      return new Segment(plain, synced, this.#shared);
     } catch (error) {
       // The name must be free for the next attempt.
-      await new RealFile(plain, synced, this.#shared).close().catch(() => undefined);
-      await rm(path, { force: true }).catch(() => undefined);
+      await new Segment(plain, synced, this.#shared).close().catch(() => undefined);
+      await this.#files.remove(path).catch(() => undefined);
       throw error;
     }
   }
 
   async open(segment: number): Promise<SegmentFile | undefined> {
     try {
-      return new RealFile(await openPatiently(this.#path(segment), 'r'), [], this.#shared);
+      return new Segment(await this.#files.open(this.#path(segment), 'read'), [], this.#shared);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;
@@ -124,7 +117,7 @@ export class DirectoryFiles implements SegmentFiles {
   }
 
   async truncate(segment: number, bytes: number): Promise<void> {
-    const file = await openPatiently(this.#path(segment), O_WRONLY);
+    const file = await this.#files.open(this.#path(segment), 'write');
     try {
       await file.truncate(bytes);
       await file.sync();
@@ -134,8 +127,8 @@ export class DirectoryFiles implements SegmentFiles {
   }
 
   async remove(segment: number): Promise<void> {
-    await rm(this.#path(segment), { force: true });
-    await syncDirectory(this.#directory);
+    await this.#files.remove(this.#path(segment));
+    await this.#files.syncDirectory(this.#directory);
   }
 
   #path(segment: number): string {
@@ -148,10 +141,10 @@ interface SharedRoom {
   room: DiskSpace | undefined;
 }
 
-class RealFile implements SegmentFile {
-  readonly #plain: FileHandle;
+class Segment implements SegmentFile {
+  readonly #plain: OpenFile;
   /** Handles for synced writes that are not in use. */
-  readonly #synced: FileHandle[];
+  readonly #synced: OpenFile[];
   readonly #shared: SharedRoom;
   /** Number of ended writes through `#plain`, and how many of them are synced. */
   #writes = 0;
@@ -159,7 +152,7 @@ class RealFile implements SegmentFile {
   /** The latest sync through `#plain`. These run one at a time, and after a failure all fail. */
   #lastSync = Promise.resolve();
 
-  constructor(plain: FileHandle, synced: FileHandle[], shared: SharedRoom) {
+  constructor(plain: OpenFile, synced: OpenFile[], shared: SharedRoom) {
     this.#plain = plain;
     this.#synced = synced;
     this.#shared = shared;
@@ -169,11 +162,17 @@ class RealFile implements SegmentFile {
     // A synced write doesn't cover earlier writes without sync.
     const synced = sync && this.#writes === this.#syncedWrites ? this.#synced.pop() : undefined;
     const file = synced ?? this.#plain;
-    const span = { offset, bytes: buffers.reduce((sum, buffer) => sum + buffer.length, 0) };
-    const isQuick = !sync && span.bytes <= QUICK_WRITE_BYTES;
+    const bytes = buffers.reduce((sum, buffer) => sum + buffer.length, 0);
+    const isQuick = !sync && bytes <= QUICK_WRITE_BYTES;
     try {
       for (;;) {
-        const failure = isQuick ? writeAtOnce(file, buffers, span) : await writeWhole(file, buffers, span);
+        let failure: Error | undefined;
+        try {
+          failure = shortfall(isQuick ? file.writeNow(buffers, offset) : await file.write(buffers, offset), bytes);
+        } catch (error) {
+          if (!isNoRoom(error)) throw error;
+          failure = error;
+        }
         if (failure === undefined) break;
         await this.#makeRoom(failure);
       }
@@ -204,24 +203,23 @@ class RealFile implements SegmentFile {
   async #syncPlain(): Promise<void> {
     const writes = this.#writes;
     if (writes === this.#syncedWrites) return;
-    await this.#plain.datasync();
+    await this.#plain.syncData();
     this.#checkFileSystem();
     this.#syncedWrites = writes;
   }
 
   /**
-   * Call it after each sync. If ext4 is shut down during a sync, it may report success and still lose the data. From
-   * then on every read fails, even this empty one, which needs no access to a local disk.
+   * Call it after each sync. If ext4 is shut down during a sync, it may report success and still lose the data.
    */
   #checkFileSystem(): void {
-    readvSync(this.#plain.fd, NO_BYTES, 0);
+    this.#plain.checkMounted();
   }
 
   async read(offset: number, bytes: number): Promise<Buffer> {
     const buffer = Buffer.allocUnsafeSlow(bytes);
     let read = 0;
     while (read < bytes) {
-      const { bytesRead } = await this.#plain.read(buffer, read, bytes - read, offset + read);
+      const bytesRead = await this.#plain.read(buffer.subarray(read), offset + read);
       if (bytesRead === 0) break;
       read += bytesRead;
     }
@@ -238,35 +236,8 @@ class RealFile implements SegmentFile {
   }
 }
 
-interface Span {
-  readonly offset: number;
-  readonly bytes: number;
-}
-
-/** Resolves with the error if there was not enough space. @throws any other error */
-function writeWhole(file: FileHandle, buffers: readonly Buffer[], span: Span): Promise<Error | undefined> {
-  // `FileHandle.writev` allocates two native arrays for each call, and has three more promises.
-  return new Promise((resolve, reject) => {
-    writev(file.fd, buffers, span.offset, (error, written) => {
-      if (error === null) resolve(shortfall(written, span));
-      else if (isNoRoom(error)) resolve(error);
-      else reject(error);
-    });
-  });
-}
-
-/** Like `writeWhole`, but synchronous. */
-function writeAtOnce(file: FileHandle, buffers: readonly Buffer[], span: Span): Error | undefined {
-  try {
-    return shortfall(writevSync(file.fd, buffers, span.offset), span);
-  } catch (error) {
-    if (isNoRoom(error)) return error;
-    throw error;
-  }
-}
-
 /** A file system without enough space writes only a part. */
-function shortfall(written: number, { bytes }: Span): Error | undefined {
+function shortfall(written: number, bytes: number): Error | undefined {
   return written === bytes ? undefined : new Error(`only ${written} of ${bytes} bytes could be written`);
 }
 

@@ -1,0 +1,93 @@
+/** Owns the implementation of `FileSystem` with the files of the operating system. */
+import { constants, readvSync, writeFileSync, writev, writevSync } from 'node:fs';
+import { link, mkdir, readdir, readFile, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import type { FileSystem, OpenFile, OpenMode } from '../file-system.ts';
+import { spaceOf } from './free-space.ts';
+import { openPatiently } from './open-files.ts';
+
+const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_DSYNC } = constants;
+const FLAGS: { readonly [mode in OpenMode]: string | number } = {
+  read: 'r',
+  write: O_WRONLY,
+  writeSynced: O_WRONLY | O_DSYNC,
+  create: O_RDWR | O_CREAT | O_EXCL,
+  replace: 'w',
+};
+const OWNER_ONLY = 0o600;
+const NO_BYTES = [Buffer.alloc(0)];
+
+export const systemFiles: FileSystem = {
+  // On other systems, the data of such a write may only reach the drive's cache.
+  writesCanSync: process.platform === 'linux',
+  async open(path, mode) {
+    return new SystemFile(await openPatiently(path, FLAGS[mode], mode === 'create' ? OWNER_ONLY : undefined));
+  },
+  readFile: (path) => readFile(path),
+  touchNow(path) {
+    writeFileSync(path, '');
+  },
+  list: (directory) => readdir(directory),
+  stat: (path) => stat(path),
+  async makeDirectory(path) {
+    await mkdir(path, { recursive: true });
+  },
+  remove: (path) => rm(path, { recursive: true, force: true }),
+  rename,
+  link,
+  async syncDirectory(path) {
+    const directory = await openPatiently(path, 'r');
+    try {
+      await directory.sync();
+    } finally {
+      await directory.close();
+    }
+  },
+  spaceOf,
+};
+
+class SystemFile implements OpenFile {
+  readonly #handle: FileHandle;
+
+  constructor(handle: FileHandle) {
+    this.#handle = handle;
+  }
+
+  write(buffers: readonly Buffer[], offset: number): Promise<number> {
+    // `FileHandle.writev` allocates two native arrays for each call, and has three more promises.
+    return new Promise((resolve, reject) => {
+      writev(this.#handle.fd, buffers, offset, (error, written) => {
+        if (error === null) resolve(written);
+        else reject(error);
+      });
+    });
+  }
+
+  writeNow(buffers: readonly Buffer[], offset: number): number {
+    return writevSync(this.#handle.fd, buffers, offset);
+  }
+
+  async read(buffer: Buffer, offset: number): Promise<number> {
+    return (await this.#handle.read(buffer, 0, buffer.length, offset)).bytesRead;
+  }
+
+  syncData(): Promise<void> {
+    return this.#handle.datasync();
+  }
+
+  sync(): Promise<void> {
+    return this.#handle.sync();
+  }
+
+  /** Once ext4 is shut down, every read fails, even an empty one. */
+  checkMounted(): void {
+    readvSync(this.#handle.fd, NO_BYTES, 0);
+  }
+
+  truncate(bytes: number): Promise<void> {
+    return this.#handle.truncate(bytes);
+  }
+
+  close(): Promise<void> {
+    return this.#handle.close();
+  }
+}
