@@ -1,9 +1,9 @@
 /** Owns a node of a cluster: it connects links, known nodes, the meta group, leaders, interest and requests. */
-import { lookup } from 'node:dns/promises';
 import { formatAddress, type Address } from '../base/address.ts';
 import type { NodeId } from '../base/brand.ts';
 import { UnavailableError, StorageError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
+import { resolveAll } from '../base/platform/listen-host.ts';
 import { META_GROUP } from '../raft/index.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
 import { parseAddress, parseRoute, tellableHost } from './addresses.ts';
@@ -486,9 +486,4 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     if (advertise === undefined) return formatAddress({ host: tellableHost(listenHost), port });
     return parseAddress(advertise) === undefined ? formatAddress({ host: advertise, port }) : advertise;
   }
-}
-
-async function resolveAll(host: string): Promise<readonly string[]> {
-  const found = await lookup(host, { all: true });
-  return found.map(({ address }) => address);
 }

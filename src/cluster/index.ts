@@ -11,7 +11,9 @@
  * A standalone server omits `createLinks` and `peers`, and its host's transport drops all frames. gRPC and protobuf are
  * only loaded if there are peers.
  */
-import type { GrpcLinks } from './transport/grpc-links.ts';
+import { resolveAll } from '../base/platform/listen-host.ts';
+import type { ClusteredNode } from './clustered-node.ts';
+import type { NodeLinks } from './transport/node-links.ts';
 import type { ClusterNodeOptions, LinkOptions } from './options.ts';
 import { StandaloneNode } from './standalone-node.ts';
 import type { ClusterNode } from './types.ts';
@@ -21,17 +23,34 @@ export { holdersOf } from './catalogue/catalogue-state.ts';
 export { HeldGroups } from './held-groups.ts';
 export { hasTag } from './catalogue/placement.ts';
 export { fileState, volatileState, type DurableState } from './node-state.ts';
-export type { GrpcLinks } from './transport/grpc-links.ts';
+export type { NodeLinks } from './transport/node-links.ts';
 export type { PeerOptions, PeerTlsOptions } from './options.ts';
 
-/** Creates gRPC links. They start to listen when the cluster starts. */
-export async function createLinks(options: LinkOptions): Promise<GrpcLinks> {
+/** What a node of a cluster needs from the network. */
+export interface PeerNetwork {
+  /** Creates the links. They start to listen when the cluster starts. */
+  createLinks(options: LinkOptions): Promise<NodeLinks>;
+  /** Resolves a name to all of its IP addresses. */
+  readonly resolve: (host: string) => Promise<readonly string[]>;
+}
+
+/** Creates gRPC links. */
+export async function createLinks(options: LinkOptions): Promise<NodeLinks> {
   const links = await import('./transport/grpc-links.ts');
   return new links.GrpcLinks(options);
 }
 
+export const systemNetwork: PeerNetwork = { createLinks, resolve: resolveAll };
+
+let clusteredCode: Promise<{ readonly ClusteredNode: typeof ClusteredNode }> | undefined;
+
+/** Loads the code that only nodes with peers need. Later calls don't wait for the module loader. */
+export function loadClusteredCode(): NonNullable<typeof clusteredCode> {
+  return (clusteredCode ??= import('./clustered-node.ts'));
+}
+
 export async function createCluster(options: ClusterNodeOptions): Promise<ClusterNode> {
   if (options.peers === undefined) return new StandaloneNode(options);
-  const { ClusteredNode } = await import('./clustered-node.ts');
-  return new ClusteredNode(options, options.peers);
+  const code = await loadClusteredCode();
+  return new code.ClusteredNode(options, options.peers);
 }

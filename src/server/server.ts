@@ -2,13 +2,14 @@
  * Owns one server from start to stop. Its parts are created in the order of their dependencies, started in the order in
  * which others may use them, and stopped in reverse order.
  */
-import { SystemRuntime, wallUsAt, type Runtime } from '../base/runtime.ts';
+import { wallUsAt, type Runtime } from '../base/runtime.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import { connectionLimits } from './assembly/connection-limits.ts';
 import { createConsole, serveConsole } from './assembly/console.ts';
 import { Introduction } from './assembly/introduction.ts';
 import { createJetStream, type JetStreamParts, shareSubjects } from './assembly/jetstream.ts';
 import { createLogins, type Logins } from './assembly/logins.ts';
+import { type Machine, systemMachine } from './assembly/machine.ts';
 import { openNode, type OpenNode } from './assembly/node.ts';
 import { PortsFile } from './assembly/ports-file.ts';
 import { reload } from './assembly/reload.ts';
@@ -18,7 +19,6 @@ import { ServerTls } from './assembly/server-tls.ts';
 import { COMPATIBLE_VERSION, ownVersion } from './cli/index.ts';
 import { FrontEnd } from './client/front-end.ts';
 import { createRouting, type Routing } from './client/routing.ts';
-import { createServerIdentity } from './client/server-identity.ts';
 import type { WebSocketListener } from './client/websocket/index.ts';
 import { type LoadedOptions, type ServerOptions, storageBudget, type StorageBudget } from './config/index.ts';
 import type { JetStreamService } from './jetstream/jetstream-service.ts';
@@ -42,6 +42,8 @@ export interface ServerParts {
   readonly options: ServerOptions;
   readonly program: string;
   readonly log: ServerLog;
+  /** Default: the machine on which this process runs. */
+  readonly machine?: Machine;
   /** Called when the process must end immediately, because the server's state can't be trusted any more. */
   readonly fatal: (error: Error) => void;
   /** Reads the flags and the configuration file again. @throws their errors */
@@ -55,8 +57,9 @@ type RunningNode = OpenNode & { readonly service: JetStreamService };
 export class Server {
   readonly #parts: ServerParts;
   readonly #logger: ServerLogger;
-  readonly #runtime: Runtime = new SystemRuntime();
-  readonly #metrics = new ServerMetrics();
+  readonly #machine: Machine;
+  readonly #runtime: Runtime;
+  readonly #metrics: ServerMetrics;
   readonly #state: ServerState;
   readonly #serverId: string;
   readonly #introduction: Introduction;
@@ -86,16 +89,19 @@ export class Server {
   #stopping: Promise<void> | undefined;
 
   constructor(parts: ServerParts) {
-    const { options, log } = parts;
+    const { options, log, machine = systemMachine() } = parts;
     const { logger } = log;
-    const runtime = this.#runtime;
+    const { runtime } = machine;
     const common = { runtime, logger };
+    this.#machine = machine;
+    this.#runtime = runtime;
+    this.#metrics = new ServerMetrics({ isScraped: options.monitoring !== undefined });
     this.#parts = parts;
     this.#portsFile = new PortsFile(parts.program);
     this.#logger = logger;
     const state = new ServerState(options, runtime);
     this.#state = state;
-    const identity = createServerIdentity();
+    const identity = machine.createIdentity();
     this.#serverId = identity.serverId;
     const introduction = new Introduction(state, identity);
     this.#introduction = introduction;
@@ -126,6 +132,7 @@ export class Server {
         tls: () => this.#tls.clients,
         host: options.host,
         port: Math.max(0, options.port),
+        createDoor: machine.createClientDoor,
       },
       this.#routing,
     );
@@ -240,6 +247,7 @@ export class Server {
       runtime: this.#runtime,
       logger: this.#logger,
       accounts: this.#logins.accounts,
+      memoryMeter: this.#machine.memory,
       budget: this.#budget,
       refusals: this.#frontEnd.refusals,
     };
@@ -294,7 +302,7 @@ export class Server {
   async #startNode(): Promise<void> {
     const { options } = this.#state;
     const open = await openNode(options, {
-      runtime: this.#runtime,
+      machine: this.#machine,
       logger: this.#logger,
       metrics: this.#metrics,
       serverId: this.#serverId,

@@ -14,15 +14,19 @@ import type { Runtime } from '../../base/runtime.ts';
 import { parseAddress } from '../addresses.ts';
 import type { Description } from '../links.ts';
 import type { PeerTlsOptions } from '../options.ts';
+import {
+  type Endpoint,
+  type EndpointHandler,
+  GREET_TIMEOUT_MS,
+  type Intake,
+  type IntakeEvents,
+  Refusal,
+} from './endpoint.ts';
 import { PeerCredentials } from './peer-credentials.ts';
 import { decodeDescription, decodeHello, decodeNodes, encodeDescription, encodeHello, type Hello } from '../wire.ts';
 
 const HELLO_KEY = 'millrace-hello-bin';
 const WELCOME_KEY = 'millrace-welcome-bin';
-/** Allows for a peer that is busy with its own start. */
-const GREET_TIMEOUT_MS = 3000;
-/** Largest frame: a record (MAX_RECORD_BYTES in raft/) or the largest message, with its envelope. */
-export const MAX_FRAME_BYTES = 88 * 1024 * 1024;
 const MAX_PACKET_BYTES = 96 * 1024 * 1024;
 const MAX_REQUEST_BYTES = 1024;
 const RECEIVE_WINDOW_BYTES = 8 * 1024 * 1024;
@@ -65,40 +69,7 @@ const GREET = {
 };
 const ATTACH = { ...GREET, path: '/millrace.Peer/Attach', responseStream: true };
 
-/** A stream that a peer opened, to which this node writes. */
-export interface GrpcOutlet {
-  write(packet: Buffer, written: () => void): void;
-  /** Ends the stream and sends `reason` to the peer. `ended` is not called afterwards. */
-  end(reason: string): void;
-}
-
-/**
- * A stream that this node opened. It delivers frames until it ends or `cancel` is called; after that no callback is
- * called.
- */
-export interface Intake {
-  cancel(): void;
-}
-
-/** Result of an accepted handshake: this node's description, and callbacks for the stream. */
-export interface Acceptance {
-  readonly welcome: Description;
-  open(outlet: GrpcOutlet): void;
-  ended(): void;
-}
-
-/** Handles requests of peers. Both methods throw a `Refusal` to refuse the peer. */
-export interface EndpointHandler {
-  greeted(hello: Hello, remoteHost: string): Buffer;
-  attached(hello: Hello, remoteHost: string): Acceptance;
-}
-
-/** Refuses a peer, which receives the message. */
-export class Refusal extends Error {
-  override readonly name = 'Refusal';
-}
-
-export class GrpcEndpoint {
+export class GrpcEndpoint implements Endpoint {
   readonly #runtime: Runtime;
   /** Undefined if links are not encrypted. */
   readonly #credentials: PeerCredentials | undefined;
@@ -109,10 +80,7 @@ export class GrpcEndpoint {
     this.#credentials = tls && new PeerCredentials(tls);
   }
 
-  /**
-   * Starts to listen, on IPv4 and IPv6 if `host` stands for all interfaces. Resolves with the port, which is chosen by
-   * the system if `port` is 0.
-   */
+  /** Listens on IPv4 and IPv6 if `host` stands for all interfaces. */
   async listen(host: string, port: number, handler: EndpointHandler): Promise<number> {
     this.#server.addService(
       { greet: GREET, attach: ATTACH },
@@ -167,12 +135,7 @@ export class GrpcEndpoint {
     }
   }
 
-  /** Opens one stream. `welcomed` is called first and once, then `packet` repeatedly; `ended` is the last call. */
-  attach(
-    address: string,
-    hello: Hello,
-    on: { welcomed(by: Description): void; packet(packet: Buffer): void; ended(reason: string): void },
-  ): Intake {
+  attach(address: string, hello: Hello, on: IntakeEvents): Intake {
     const client = this.#client(address);
     const call = client.makeServerStreamRequest(ATTACH.path, same, same, EMPTY, helloMetadata(hello));
     let open = true;
@@ -209,10 +172,6 @@ export class GrpcEndpoint {
     this.#server.forceShutdown();
   }
 
-  /**
-   * Replaces the certificates for new connections. @throws the problem that OpenSSL found in the certificates; then
-   * nothing changes
-   */
   reloadTls(tls: PeerTlsOptions): void {
     this.#credentials?.reload(tls);
   }

@@ -7,7 +7,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { Outbox } from '../outbox.ts';
-import { Refusal, type Intake, type GrpcOutlet } from './grpc-endpoint.ts';
+import { Refusal, type Intake, type Outlet } from './endpoint.ts';
 import { LinkSilence } from './link-silence.ts';
 import { FRAME, LINKS, type Description, type LinkName } from '../links.ts';
 import { decodePacket, type Hello } from '../wire.ts';
@@ -46,7 +46,7 @@ interface OutletSession {
   readonly instance: string;
   readonly session: number;
   /** Streams by position in LINKS. */
-  readonly streams: ({ readonly outlet: GrpcOutlet; readonly outbox: Outbox } | undefined)[];
+  readonly streams: ({ readonly outlet: Outlet; readonly outbox: Outbox } | undefined)[];
 }
 
 export class PeerLink {
@@ -133,7 +133,7 @@ export class PeerLink {
   }
 
   /** The peer opened a stream that `expect` accepted. */
-  opened(hello: Hello, outlet: GrpcOutlet): void {
+  opened(hello: Hello, outlet: Outlet): void {
     this.#outlet ??= { instance: hello.from.instance, session: hello.session, streams: [] };
     const maxBytes = QUEUE_BYTES[LINKS[hello.link!]!];
     const outbox = new Outbox(

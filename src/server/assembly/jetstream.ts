@@ -14,7 +14,7 @@ import type {
 } from '../config/index.ts';
 import { JetStreamService } from '../jetstream/jetstream-service.ts';
 import { WHOLE_API } from '../jetstream/request-side.ts';
-import { ProcessMemory } from '../jetstream/upkeep/process-memory.ts';
+import type { MemoryMeter } from '../jetstream/upkeep/process-memory.ts';
 import type { ServerLogger } from '../logging/log.ts';
 import type { OpenNode } from './node.ts';
 import type { ServerState } from './server-state.ts';
@@ -36,6 +36,7 @@ export interface JetStreamParts {
   readonly runtime: Runtime;
   readonly logger: ServerLogger;
   readonly accounts: AccountRegistry;
+  readonly memoryMeter: MemoryMeter;
   /** The current limits for storage, which a reload may raise. Undefined: JetStream is not configured. */
   readonly budget: StorageBudget | undefined;
   /** Counts refused publishes. */
@@ -92,7 +93,7 @@ export function createJetStream(
       },
     },
     lowOnSpace: () => storage.lowOnSpace,
-    memoryMeter: new ProcessMemory(),
+    memoryMeter: parts.memoryMeter,
     hasFileLimit: jetStream === undefined || jetStream.maxFileBytes !== undefined,
     batchLimits: limits.batch,
     refusals: parts.refusals,

@@ -8,9 +8,8 @@ import type { Runtime } from '../../base/runtime.ts';
 import {
   type ClusterNode,
   createCluster,
-  createLinks,
   fileState,
-  type GrpcLinks,
+  type NodeLinks,
   UNNAMED_NODE,
   volatileState,
 } from '../../cluster/index.ts';
@@ -27,6 +26,7 @@ import { ownVersion } from '../cli/index.ts';
 import type { ClusterOptions, JetStreamOptions, ServerOptions } from '../config/index.ts';
 import type { ServerLogger } from '../logging/log.ts';
 import type { ServerMetrics } from '../monitoring/metrics.ts';
+import type { Machine } from './machine.ts';
 import { isOpenToStrangers, peerTls } from './server-tls.ts';
 
 /** File in the store's directory with the state of the cluster layer. */
@@ -38,11 +38,11 @@ export interface OpenNode {
   readonly cluster: ClusterNode;
   readonly storage: NodeStorage;
   /** Undefined: this server is in no cluster. */
-  readonly links: GrpcLinks | undefined;
+  readonly links: NodeLinks | undefined;
 }
 
 export interface NodeParts {
-  readonly runtime: Runtime;
+  readonly machine: Machine;
   readonly logger: ServerLogger;
   readonly metrics: ServerMetrics;
   /** Differs from start to start. */
@@ -60,34 +60,31 @@ interface Named {
 
 /** Opens the storage and the links of the node. Start its `cluster` once everything that listens to it is ready. */
 export async function openNode(options: ServerOptions, parts: NodeParts): Promise<OpenNode> {
-  const { runtime, logger, metrics, fatal } = parts;
+  const { machine, logger, metrics, fatal } = parts;
+  const { runtime } = machine;
   const { jetStream, cluster: clusterOptions } = options;
   // A node without a store needs no lasting name, but its name must be unique in the cluster.
   const unnamed = jetStream === undefined ? parts.serverId : UNNAMED_NODE;
   const node = (options.serverName ?? unnamed) as NodeId;
   const named: Named = { node, clusterName: clusterOptions?.name ?? '', runtime, logger };
-  const links = clusterOptions && (await openLinks(clusterOptions, named));
-  const storage = await (jetStream === undefined ? openVolatileStorage(named) : openStorage(jetStream, named));
+  const links = clusterOptions && (await openLinks(clusterOptions, named, machine));
+  const storage = await (jetStream === undefined ? openVolatileStorage(named) : openStorage(jetStream, named, machine));
   const transport = links?.raft ?? NO_TRANSPORT;
   const host = createRaftHost({ ...named, transport, storage, metrics, onFatal: fatal });
-  const cluster = await joinCluster(options, { named, host, links, fatal });
+  const cluster = await joinCluster(options, { named, machine, host, links, fatal });
   return { cluster, storage, links };
 }
 
-function openLinks(cluster: ClusterOptions, named: Named): Promise<GrpcLinks> {
+function openLinks(cluster: ClusterOptions, named: Named, machine: Machine): Promise<NodeLinks> {
   if (isOpenToStrangers(cluster)) {
     const text = 'Anybody who reaches the cluster port can join the cluster; set cluster.tls or cluster.authorization';
     named.logger.warn({ host: cluster.host }, text);
   }
-  return createLinks({
-    ...named,
-    listen: { host: cluster.host, port: Math.max(0, cluster.port) },
-    secret: secretOf(cluster),
-    tls: peerTls(cluster),
-  });
+  const listen = { host: cluster.host, port: Math.max(0, cluster.port) };
+  return machine.peers.createLinks({ ...named, listen, secret: secretOf(cluster), tls: peerTls(cluster) });
 }
 
-async function openStorage(jetStream: JetStreamOptions, named: Named): Promise<NodeStorage> {
+async function openStorage(jetStream: JetStreamOptions, named: Named, machine: Machine): Promise<NodeStorage> {
   const { storeDir: directory, sync: syncInterval, encryption } = jetStream;
   // The store of a single server may become that of a cluster's first node.
   const formerNodes = named.clusterName === '' ? [] : [named.node, UNNAMED_NODE];
@@ -98,6 +95,7 @@ async function openStorage(jetStream: JetStreamOptions, named: Named): Promise<N
     bootstrap: true,
     syncInterval,
     encryption,
+    devices: machine.store,
   });
   if (jetStream.storeDirIsTemporary) {
     const text = 'Streams are stored in a temporary directory, which a reboot may empty; set store_dir';
@@ -113,12 +111,13 @@ function joinCluster(
   { cluster, jetStream, serverTags }: ServerOptions,
   parts: {
     readonly named: Named;
+    readonly machine: Machine;
     readonly host: RaftHost;
-    readonly links: GrpcLinks | undefined;
+    readonly links: NodeLinks | undefined;
     readonly fatal: (error: Error) => void;
   },
 ): Promise<ClusterNode> {
-  const { named, host, links, fatal } = parts;
+  const { named, machine, host, links, fatal } = parts;
   const placementRules = {
     uniqueTag: jetStream?.uniqueTag ?? '',
     maxReplicated: jetStream?.limits.maxHaAssets ?? 0,
@@ -134,7 +133,11 @@ function joinCluster(
       advertise: cluster.advertise,
       listenHost: cluster.host,
       jetstream: jetStream !== undefined,
-      state: jetStream === undefined ? volatileState() : fileState(join(jetStream.storeDir, NODE_STATE_FILE)),
+      state:
+        jetStream === undefined
+          ? volatileState()
+          : fileState(join(jetStream.storeDir, NODE_STATE_FILE), machine.store.files),
+      resolve: machine.peers.resolve,
       fatal,
     },
   });

@@ -1,5 +1,5 @@
 /** Owns applying changed options while the server runs: all of them or none. */
-import type { GrpcLinks } from '../../cluster/index.ts';
+import type { NodeLinks } from '../../cluster/index.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { writePidFile } from '../cli/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
@@ -82,7 +82,7 @@ function apply(parts: ReloadedParts, options: ServerOptions): void {
   state.configLoadedMs = parts.runtime.monotonicMs();
 }
 
-function reloadLinks(links: GrpcLinks | undefined, cluster: ClusterOptions): void {
+function reloadLinks(links: NodeLinks | undefined, cluster: ClusterOptions): void {
   const tls = peerTls(cluster);
   if (tls !== undefined) links?.reloadTls(tls);
   links?.reloadSecret(secretOf(cluster));

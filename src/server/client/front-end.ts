@@ -57,6 +57,17 @@ export interface FrontEndOptions {
   readonly host?: string;
   /** 0: the system chooses a free port. */
   readonly port?: number;
+  /** Replaces the TCP listener by another source of transports, which it passes to `accept`. */
+  readonly createDoor?: ((accept: AcceptConnection) => ClientDoor) | undefined;
+}
+
+/** The place at which clients connect. */
+export interface ClientDoor {
+  /** 0 while not listening. */
+  readonly port: number;
+  listen(host: string, port: number): Promise<void>;
+  /** Accepts no more connections. Open ones stay. */
+  close(): void;
 }
 
 /** Is notified of clients that connect and disconnect, after the turn in which they do. */
@@ -104,7 +115,7 @@ export class FrontEnd {
   readonly #options: FrontEndOptions;
   readonly #limits: ConnectionLimits;
   readonly #context: ConnectionContext;
-  readonly #listener: ClientListener;
+  readonly #listener: ClientDoor;
   /** For each additional listener: the limits in force, and those that it sets itself. */
   readonly #entranceLimits: { readonly inForce: ConnectionLimits; readonly own: Partial<ConnectionLimits> }[] = [];
   readonly #departures: QueueDepartures;
@@ -156,9 +167,14 @@ export class FrontEnd {
         if (this.#transports === 0) this.#onEmpty?.();
       },
     };
+    this.#listener = options.createDoor?.(this.accept.bind(this)) ?? this.#createListener();
+  }
+
+  #createListener(): ClientDoor {
+    const options = this.#options;
     const entrance = this.#createEntrance();
-    this.#listener = new ClientListener({
-      runtime,
+    return new ClientListener({
+      runtime: options.runtime,
       logger: options.logger,
       onSocket: (socket, origin, hasRoom) => {
         const tls = options.tls?.();

@@ -62,9 +62,10 @@ export class ServerMetrics implements HostMetrics {
     digestMismatches: 0,
   };
 
-  constructor() {
+  /** `isScraped: false` saves the timer that measures the event loop. */
+  constructor({ isScraped } = { isScraped: true }) {
     this.#loopDelay = monitorEventLoopDelay({ resolution: LOOP_DELAY_RESOLUTION_MS });
-    this.#loopDelay.enable();
+    if (isScraped) this.#loopDelay.enable();
   }
 
   wrote(seconds: number, bytes: number): void {

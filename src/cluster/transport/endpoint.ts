@@ -1,0 +1,68 @@
+/**
+ * Owns the interface between the links of a node and the network: calls and streams, with gRPC between processes, or
+ * simulated within one. Each stream carries packets from the node that was called to the caller.
+ */
+import type { Description } from '../links.ts';
+import type { PeerTlsOptions } from '../options.ts';
+import type { Hello } from '../wire.ts';
+
+/** Allows for a peer that is busy with its own start. */
+export const GREET_TIMEOUT_MS = 3000;
+/** Largest frame: a record (MAX_RECORD_BYTES in raft/) or the largest message, with its envelope. */
+export const MAX_FRAME_BYTES = 88 * 1024 * 1024;
+
+/** A stream that a peer opened, to which this node writes. */
+export interface Outlet {
+  write(packet: Buffer, written: () => void): void;
+  /** Ends the stream and sends `reason` to the peer. `ended` is not called afterwards. */
+  end(reason: string): void;
+}
+
+/**
+ * A stream that this node opened. It delivers frames until it ends or `cancel` is called; after that no callback is
+ * called.
+ */
+export interface Intake {
+  cancel(): void;
+}
+
+/** Result of an accepted handshake: this node's description, and callbacks for the stream. */
+export interface Acceptance {
+  readonly welcome: Description;
+  open(outlet: Outlet): void;
+  ended(): void;
+}
+
+/** Handles requests of peers. Both methods throw a `Refusal` to refuse the peer. */
+export interface EndpointHandler {
+  greeted(hello: Hello, remoteHost: string): Buffer;
+  attached(hello: Hello, remoteHost: string): Acceptance;
+}
+
+/** Refuses a peer, which receives the message. */
+export class Refusal extends Error {
+  override readonly name = 'Refusal';
+}
+
+/** Events of a stream that this node opened: `welcomed` first and once, then `packet` repeatedly, `ended` last. */
+export interface IntakeEvents {
+  welcomed(by: Description): void;
+  packet(packet: Buffer): void;
+  ended(reason: string): void;
+}
+
+export interface Endpoint {
+  /** Starts to listen. Resolves with the port, which is chosen by the system if `port` is 0. */
+  listen(host: string, port: number, handler: EndpointHandler): Promise<number>;
+  /** Asks the node at `address` for the nodes that it knows. Rejects after `GREET_TIMEOUT_MS` at the latest. */
+  greet(address: string, hello: Hello): Promise<readonly Description[]>;
+  /** Opens one stream. */
+  attach(address: string, hello: Hello, on: IntakeEvents): Intake;
+  /** Stops listening, and breaks the streams that peers have opened. */
+  stop(): void;
+  /**
+   * Replaces the certificates for new connections. @throws the problem that OpenSSL found in the certificates; then
+   * nothing changes
+   */
+  reloadTls(tls: PeerTlsOptions): void;
+}

@@ -1,0 +1,213 @@
+/** Owns the links of this process to all other nodes, and which nodes are accepted. */
+import { createHash, timingSafeEqual } from 'node:crypto';
+import type { NodeId } from '../../base/brand.ts';
+import { invariant } from '../../base/errors.ts';
+import type { Timer } from '../../base/runtime.ts';
+import type { RaftTransport } from '../../raft/index.ts';
+import { completeAddress } from '../addresses.ts';
+import { MAX_FRAME_BYTES, Refusal, type Acceptance, type Endpoint } from './endpoint.ts';
+import { FRAME, type Approach, type Description, type LinkListener, type LinkName, type Links } from '../links.ts';
+import type { LinkOptions, PeerTlsOptions } from '../options.ts';
+import { isEssential, PeerLink } from './peer-link.ts';
+import { encodeNodes, OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION, type Hello } from '../wire.ts';
+
+const LIVENESS_TICK_MS = 250;
+/** Limits the memory that a faulty peer can make this node use. Clusters have few nodes. */
+const MAX_PEERS = 1024;
+const STOP_GRACE_MS = 50;
+
+export class NodeLinks implements Links {
+  readonly raft: RaftTransport = {
+    send: (to, frame, link) => {
+      this.send(to, link, FRAME.raft, frame);
+    },
+    pendingBytes: (to, link) => this.pendingBytes(to, link),
+  };
+  readonly #options: LinkOptions;
+  readonly #endpoint: Endpoint;
+  #secret: string;
+  #secretDigest: Buffer;
+  /** Empty until known: a cluster without a configured name takes that of the first node that has one. */
+  #clusterName: string;
+  readonly #peers = new Map<NodeId, PeerLink>();
+  #listener: LinkListener | undefined;
+  #ticker: Timer | undefined;
+  #stopped = false;
+
+  constructor(options: LinkOptions, endpoint: Endpoint) {
+    this.#options = options;
+    this.#endpoint = endpoint;
+    this.#clusterName = options.clusterName;
+    this.#secret = options.secret ?? '';
+    this.#secretDigest = digest(this.#secret);
+  }
+
+  async start(listener: LinkListener): Promise<number> {
+    invariant(this.#listener === undefined, 'links are started once');
+    this.#listener = listener;
+    this.#tick();
+    const { host, port } = this.#options.listen;
+    return this.#endpoint.listen(host, port, {
+      greeted: (hello, remoteHost) => {
+        this.#introduce(hello, remoteHost);
+        return encodeNodes(listener.known());
+      },
+      attached: (hello, remoteHost) => this.#attached(hello, remoteHost, listener),
+    });
+  }
+
+  greet(address: string, remembered?: NodeId): Promise<readonly Description[]> {
+    return this.#endpoint.greet(address, this.#hello({ to: remembered ?? '', link: undefined, session: 0 }));
+  }
+
+  connect(node: NodeId, address: string): void {
+    if (!this.#stopped) this.#peer(node, address)?.connect(address);
+  }
+
+  disconnect(node: NodeId): void {
+    this.#peers.get(node)?.disconnect('disconnected');
+    this.#peers.delete(node);
+  }
+
+  isUp(node: NodeId): boolean {
+    return this.#peers.get(node)?.up ?? false;
+  }
+
+  lastContactMs(node: NodeId): number | undefined {
+    return this.#peers.get(node)?.lastContactMs;
+  }
+
+  send(to: NodeId, link: LinkName, kind: number, body: Buffer): boolean {
+    if (body.length > MAX_FRAME_BYTES) return false;
+    return this.#peers.get(to)?.send(link, kind, body, isEssential(kind)) ?? false;
+  }
+
+  pendingBytes(to: NodeId, link: LinkName): number {
+    return this.#peers.get(to)?.pendingBytes(link) ?? 0;
+  }
+
+  /**
+   * Replaces the certificates for new connections. @throws the problem that OpenSSL found in the certificates; then
+   * nothing changes
+   */
+  reloadTls(tls: PeerTlsOptions): void {
+    this.#endpoint.reloadTls(tls);
+  }
+
+  /** Replaces the secret for new connections. Both sides must have the same one. */
+  reloadSecret(secret = ''): void {
+    this.#secret = secret;
+    this.#secretDigest = digest(secret);
+  }
+
+  async stop(): Promise<void> {
+    if (this.#stopped) return;
+    this.#stopped = true;
+    this.#ticker?.cancel();
+    for (const peer of this.#peers.values()) peer.flushNow();
+    await new Promise<void>((resolve) => {
+      this.#options.runtime.after(STOP_GRACE_MS, resolve);
+    });
+    for (const peer of this.#peers.values()) peer.disconnect('stopped');
+    this.#endpoint.stop();
+  }
+
+  readonly #tick = (): void => {
+    this.#ticker = this.#options.runtime.after(LIVENESS_TICK_MS, this.#tick);
+    for (const peer of this.#peers.values()) peer.tick();
+  };
+
+  #hello(how: { readonly to: string; readonly link: number | undefined; readonly session: number }): Hello {
+    invariant(this.#listener !== undefined, 'links are used before they were started');
+    return {
+      protocol: PROTOCOL_VERSION,
+      oldestProtocol: OLDEST_PROTOCOL_VERSION,
+      cluster: this.#clusterName,
+      secret: this.#secret,
+      from: this.#listener.describe(),
+      ...how,
+    };
+  }
+
+  #peer(node: NodeId, address: string): PeerLink | undefined {
+    const known = this.#peers.get(node);
+    if (known !== undefined || this.#peers.size >= MAX_PEERS) return known;
+    const listener = this.#listener!;
+    const peer = new PeerLink(node, address, {
+      runtime: this.#options.runtime,
+      logger: this.#options.logger,
+      hooks: {
+        dial: (at, to, link, session, on) =>
+          this.#endpoint.attach(at, this.#hello({ to, link, session }), {
+            ...on,
+            welcomed: (by) => {
+              const refused = by.node === to ? listener.admit(by, 'called') : `${at} is ${by.node}`;
+              if (refused === undefined) on.welcomed(by);
+              else on.ended(refused);
+            },
+          }),
+        up: () => {
+          listener.up(node);
+        },
+        down: () => {
+          listener.down(node);
+        },
+        frame: (kind, body) => listener.frame(node, kind, body),
+      },
+    });
+    this.#peers.set(node, peer);
+    return peer;
+  }
+
+  #attached(hello: Hello, remoteHost: string, listener: LinkListener): Acceptance {
+    if (hello.link === undefined) throw new Refusal('refused');
+    const from = this.#introduce(hello, remoteHost);
+    if (from.node === this.#options.node) throw new Refusal('this is the server itself');
+    const peer = this.#peer(from.node, from.address);
+    if (peer === undefined) throw new Refusal('too many peers');
+    peer.expect(hello);
+    return {
+      welcome: listener.describe(),
+      open: (outlet) => {
+        peer.opened(hello, outlet);
+      },
+      ended: () => {
+        peer.closed(hello);
+      },
+    };
+  }
+
+  /** Checks the whole handshake and refuses peers that fail it. A peer without the secret doesn't even get a reason. */
+  #introduce(hello: Hello, remoteHost: string): Description {
+    if (this.#stopped || !timingSafeEqual(digest(hello.secret), this.#secretDigest)) throw new Refusal('refused');
+    if (hello.protocol < OLDEST_PROTOCOL_VERSION || hello.oldestProtocol > PROTOCOL_VERSION) {
+      throw new Refusal(`protocol ${hello.protocol} is not spoken here`);
+    }
+    const clusterName = this.#clusterName || hello.cluster;
+    if (hello.cluster !== '' && hello.cluster !== clusterName) throw new Refusal('this is another cluster');
+    if (hello.to !== '' && hello.to !== this.#options.node) throw new Refusal(`this is ${this.#options.node}`);
+    const from = { ...hello.from, address: completeAddress(hello.from.address, remoteHost) };
+    // A second server with the same name must not replace a working one. If the first one was restarted instead, its
+    // old streams are about to break, and it will try again.
+    const peer = this.#peers.get(from.node);
+    if (peer?.up === true && peer.instance !== from.instance) {
+      throw new Refusal('a server of this name is connected already');
+    }
+    const refused = this.#listener!.admit(from, approachOf(hello));
+    if (refused !== undefined) throw new Refusal(refused);
+    this.#clusterName = clusterName;
+    this.#listener!.introduced(from);
+    return from;
+  }
+}
+
+/** Only a greeting at a remembered address names the node that it is meant for. */
+function approachOf({ link, to }: Hello): Approach {
+  if (link !== undefined) return 'link';
+  return to === '' ? 'route' : 'memory';
+}
+
+/** Hashed, because the constant-time comparison needs equal lengths. */
+function digest(secret: string): Buffer {
+  return createHash('sha256').update(secret).digest();
+}

@@ -1,0 +1,31 @@
+/**
+ * Owns the border between a server and the operating system. Clock, chance, sockets, links to peers, files and the
+ * index come from a `Machine`, so that the simulator can run whole servers and repeat a run from its seed.
+ */
+import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
+import { type PeerNetwork, systemNetwork } from '../../cluster/index.ts';
+import { type StoreDevices, systemDevices } from '../../raft/index.ts';
+import type { FrontEndOptions } from '../client/front-end.ts';
+import { createServerIdentity, type ServerIdentity } from '../client/server-identity.ts';
+import { type MemoryMeter, ProcessMemory } from '../jetstream/upkeep/process-memory.ts';
+
+export interface Machine {
+  readonly runtime: Runtime;
+  readonly store: StoreDevices;
+  readonly peers: PeerNetwork;
+  /** Undefined: clients connect over TCP. */
+  readonly createClientDoor?: FrontEndOptions['createDoor'];
+  readonly memory: MemoryMeter;
+  readonly createIdentity: () => ServerIdentity;
+}
+
+/** The machine on which this process runs. */
+export function systemMachine(): Machine {
+  return {
+    runtime: new SystemRuntime(),
+    store: systemDevices,
+    peers: systemNetwork,
+    memory: new ProcessMemory(),
+    createIdentity: createServerIdentity,
+  };
+}
