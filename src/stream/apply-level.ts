@@ -10,7 +10,9 @@
  *    target; copied messages keep their time to live; deleting a consumer releases the messages below its start;
  *    consumers follow the stream's number of replicas; a full stream accepts a message that no consumer needs;
  *    streams and consumers may have settings in their metadata (base/setting-keys.ts).
- * 4: consumers without acks may reserve messages.
+ * 4: consumers without acks may reserve messages. Only leaders of version 0.1 do that.
+ * 5: consumers record the worker of a message, the end of a delay, and why a message died; a wider filter rewinds the
+ *    consumer of a work queue; redrives are recorded; further job settings (consumer/config/job-settings.ts).
  *
  * The rules of level 3 change what existing kinds of entries do. So the header of every entry says whether they apply
  * (entry-format.ts), and code that applies it asks `ReplicatedState.entryLevel`. An entry names a rule of another level
@@ -19,7 +21,8 @@
 export const LEVEL_2 = 2;
 export const LEVEL_3 = 3;
 export const LEVEL_4 = 4;
+export const LEVEL_5 = 5;
 /** The newest level that this version knows. */
-export const APPLY_LEVEL = LEVEL_4;
+export const APPLY_LEVEL = LEVEL_5;
 /** The level in the header of entries that all versions can apply. */
 export const FIRST_LEVEL = 1;

@@ -1,6 +1,6 @@
 /** Public interface of router/, which decides who receives a message. message-path.ts shows the whole way. */
 export { AccountSubjects, type Announce, type InterestWatcher, type MatchStatistics } from './account-subjects.ts';
-export type { ServerNames } from './imports/request-info.ts';
+export { ImportedPublisher, type ServerNames } from './imports/request-info.ts';
 export type { Interest, QueueGroup } from './interest.ts';
 export { LeafPeer, type LeafPort } from './leaf-peer.ts';
 export type { MatchResult } from './match/match-result.ts';

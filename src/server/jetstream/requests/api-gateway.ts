@@ -10,6 +10,7 @@ import type { Publication, Publisher, Router, ServiceHandler } from '../../route
 import type { Advisories } from '../upkeep/advisories.ts';
 import { decodeApiResponse, encodeApiRequest } from './api-frames.ts';
 import type { ConsumerGateway } from '../consume/consumer-gateway.ts';
+import { WorkerNames } from '../consume/worker-names.ts';
 import { callLeader } from '../leader-call.ts';
 import { PATIENCE_MS, type LeaderRoute } from '../leader-route.ts';
 import { DirectGetGateway } from './direct-get-gateway.ts';
@@ -39,6 +40,7 @@ export class ApiGateway implements ServiceHandler {
   readonly #logger: Logger;
   readonly #advisories: Advisories;
   readonly #consumers: ConsumerGateway;
+  readonly #workers: WorkerNames;
   readonly #directGets: DirectGetGateway;
   readonly #captures: StreamCaptures;
   readonly #seen: SeenIndexes;
@@ -64,6 +66,7 @@ export class ApiGateway implements ServiceHandler {
     this.#logger = options.logger;
     this.#advisories = options.advisories;
     this.#consumers = options.consumers;
+    this.#workers = new WorkerNames(options.backend.runtime);
     this.#captures = options.captures;
     this.#seen = options.seen;
     this.#directGets = new DirectGetGateway({
@@ -76,7 +79,9 @@ export class ApiGateway implements ServiceHandler {
 
   handle(publication: Publication, publisher: Publisher): boolean {
     const { buffer, subjectStart, subjectEnd } = publication;
-    if (hasPrefix(buffer, subjectStart, subjectEnd, NEXT_PREFIX)) return this.#consumers.handle(publication, publisher);
+    if (hasPrefix(buffer, subjectStart, subjectEnd, NEXT_PREFIX)) {
+      return this.#consumers.handle(this.#workers.named(publication, publisher), publisher);
+    }
     return this.#directGets.answer(publication, publisher) || this.#start(publication, publisher);
   }
 
