@@ -8,9 +8,7 @@ import {
   isDeadLetterHeader,
   ORIGINAL_PREFIX,
 } from '../base/dead-letter-headers.ts';
-
-/** Name and value, as byte strings. */
-export type Header = readonly [name: string, value: string];
+import { type Header, headersIn, headerValue } from '../base/headers/header-block.ts';
 
 export interface StreamMessage {
   readonly seq: number;
@@ -27,12 +25,12 @@ export class StoredDeadLetter {
 
   private constructor(message: StreamMessage) {
     this.message = message;
-    this.#headers = headersOf(message);
+    this.#headers = headersIn(message.headers);
   }
 
   /** Undefined: `message` is no dead letter. */
   static from(message: StreamMessage): StoredDeadLetter | undefined {
-    return message.headers.includes(`\n${DEAD_SUBJECT}:`) ? new StoredDeadLetter(message) : undefined;
+    return headerValue(message.headers, DEAD_SUBJECT) === undefined ? undefined : new StoredDeadLetter(message);
   }
 
   get originalSubject(): string {
@@ -54,12 +52,4 @@ export class StoredDeadLetter {
       .filter(([name]) => !name.startsWith('Nats-') && !name.startsWith(DEAD_PREFIX))
       .map(([name, value]) => [isDeadLetterHeader(name) ? name.slice(ORIGINAL_PREFIX.length) : name, value]);
   }
-}
-
-export function headersOf({ headers }: StreamMessage): Header[] {
-  const lines = headers.toString('latin1').split('\r\n').slice(1);
-  return lines.flatMap((line): Header[] => {
-    const colon = line.indexOf(':');
-    return colon > 0 ? [[line.slice(0, colon), line.slice(colon + 1).replace(/^[ \t]+/, '')]] : [];
-  });
 }

@@ -4,9 +4,10 @@
  * If a run ends between the two steps, the next run finds the id in the duplicate window or among the latest messages.
  */
 import { byteString } from '../base/byte-string.ts';
+import { type Header, headersIn } from '../base/headers/header-block.ts';
 import { messageRange, type MessageQuery } from '../base/message-range.ts';
 import { isLiteralSubject, isSubjectSubset } from '../base/subjects.ts';
-import { StoredDeadLetter, headersOf, type Header, type StreamMessage } from './dead-letter.ts';
+import { StoredDeadLetter, type StreamMessage } from './dead-letter.ts';
 
 const MSG_ID = 'Nats-Msg-Id';
 const EXPECTED_STREAM = 'Nats-Expected-Stream';
@@ -128,7 +129,7 @@ export class Redriver {
     const first = await this.#client.get(config.name, { start_time: new Date(sinceMs).toISOString() });
     const from = Math.max(first?.seq ?? Infinity, state.last_seq + 1 - MAX_SEARCHED);
     for await (const messages of this.#messages(config.name, from, this.#searchedFrom - 1)) {
-      for (const [name, value] of messages.flatMap(headersOf)) {
+      for (const [name, value] of messages.flatMap(({ headers }) => headersIn(headers))) {
         if (name === MSG_ID && value.startsWith(ID_PREFIX)) this.#sentEarlier.add(value);
       }
     }

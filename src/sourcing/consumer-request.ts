@@ -4,10 +4,10 @@
  */
 import { apiError, type ApiError } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
+import { headerValue } from '../base/headers/header-block.ts';
 import { parseObject } from '../base/json-fields.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
 import type { StreamSource } from '../stream/index.ts';
-import { headerText } from './header-lines.ts';
 import { filtersOf, type OriginKind, type Taker } from './origin.ts';
 
 const API_PREFIX = '$JS.API';
@@ -154,7 +154,7 @@ export function readAnswer(answer: { readonly headers: Buffer; readonly payload:
   return {
     kind: 'made',
     name,
-    identity: headerText(answer.headers, IDENTITY_HEADER) ?? '',
+    identity: headerValue(answer.headers, IDENTITY_HEADER, 'latin1') ?? '',
     pending: typeof pending === 'number' ? pending : 0,
     behind: Number.isSafeInteger(behind) ? (behind as number) : 0,
     acksByFlowControl: config?.ack_policy === 'flow_control',

@@ -53,7 +53,7 @@ export class SourcedBatchWriter {
     const original = subjectBuffer.toString('latin1', subjectStart, subjectEnd);
     const identity = from.identity === '' ? '' : ` ${from.identity}`;
     const value = `${this.#word} ${from.seq} ${this.#mapping} ${original}${identity}`;
-    const line = Buffer.from(`${SOURCE_HEADER}: ${value}\r\n`, 'latin1');
+    const line = `${SOURCE_HEADER}: ${value}`;
     const headers = raisedTtl(sourcedHeaders(buffer, headersStart, payloadStart, line), this.#leastTtl());
     const lengths = { subject: subject.length, headers: headers.length, payload: payloadEnd - payloadStart };
     this.#reserve(storedMessageBytes(lengths.subject, lengths.headers, lengths.payload));

@@ -14,6 +14,7 @@ import {
   sourceConsumerFailed,
   type ApiError,
 } from '../base/api-errors.ts';
+import { headerValue } from '../base/headers/header-block.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import { randomToken } from '../base/random-token.ts';
@@ -29,7 +30,6 @@ import {
   type ConsumerRequest,
   type OriginStart,
 } from './consumer-request.ts';
-import { headerText } from './header-lines.ts';
 import { EarlyDeliveries } from './early-deliveries.ts';
 import { FlowStall } from './flow-stall.ts';
 import type { OriginKind, Taker } from './origin.ts';
@@ -361,12 +361,12 @@ export class Upstream implements DeliveryReceiver {
       return;
     }
     const headers = buffer.subarray(headersStart, payloadStart);
-    const delivered = headerText(headers, 'Nats-Last-Consumer');
+    const delivered = headerValue(headers, 'Nats-Last-Consumer', 'latin1');
     if (delivered !== undefined && Number(delivered) !== this.#deliverySeq) {
       this.#lost('a heartbeat reports more messages');
       return;
     }
-    const stalled = headerText(headers, 'Nats-Consumer-Stalled');
+    const stalled = headerValue(headers, 'Nats-Consumer-Stalled', 'latin1');
     this.#patienceMs = PATIENCE_MS;
     if (!this.#stall.isStalled(stalled, this.#options.runtime.monotonicMs())) this.error = undefined;
     else if (this.error === undefined) this.#reportStall();

@@ -15,7 +15,7 @@
  * something changes that may allow a delivery: see `ConsumerEffects.turn`, and `retryAtMs` for the passing of time.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
-import { withReadableSource } from '../../base/header-block.ts';
+import { withReadableSource } from '../../base/headers/added-headers.ts';
 import { emptyStoredMessage, type StoredMessage } from '../../stream/index.ts';
 import type { AckSampling } from '../acks/ack-sampling.ts';
 import { AckReplyWriter } from '../acks/ack-subject.ts';

@@ -11,7 +11,8 @@ import {
   ORIGINAL_PREFIX,
 } from '../../base/dead-letter-headers.ts';
 import { byteString } from '../../base/byte-string.ts';
-import { withReadableSource } from '../../base/header-block.ts';
+import { withReadableSource } from '../../base/headers/added-headers.ts';
+import { type Header, headersIn } from '../../base/headers/header-block.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { encodeMessage, type MessageView, type StoredMessage } from '../../stream/index.ts';
 import { wholeMessage } from '../delivery/message-parts.ts';
@@ -42,8 +43,8 @@ export function deadLetterOf(
   prefix: string,
 ): Buffer | string {
   const original = wholeMessage(message);
-  const lines = withReadableSource(original.headers).toString('latin1').split(CRLF).slice(1).filter(Boolean);
-  const hops = lines.map(nameOf).filter((name) => isDeadLetterHeader(name) && name.endsWith(DEAD_STREAM)).length;
+  const headers = headersIn(withReadableSource(original.headers));
+  const hops = headers.filter(([name]) => isDeadLetterHeader(name) && name.endsWith(DEAD_STREAM)).length;
   if (hops >= MAX_HOPS) return `the message has been a dead letter ${hops} times, so its consumers may form a cycle`;
   const subject = Buffer.concat([Buffer.from(`${prefix}.`), original.subject]);
   if (subject.length > MAX_SUBJECT_BYTES) return 'the subject of the dead letter is too long';
@@ -56,26 +57,22 @@ export function deadLetterOf(
     `${DEAD_TIME}: ${formatRfc3339(message.timestampUs)}`,
     `${DEAD_DELIVERIES}: ${dead.deliveries}`,
     `${DEAD_REASON}: ${dead.reason}`,
-    ...withoutEffect(lines),
+    ...withoutEffect(headers),
     CRLF,
   ];
   return encodeMessage({ subject, headers: Buffer.from(block.join(CRLF), 'latin1'), payload: original.payload });
 }
 
 /** Renames the header lines that would steer the target stream, or contradict the dead letter's own. */
-function withoutEffect(lines: readonly string[]): string[] {
-  const names = new Set(lines.map(nameOf));
-  return lines.flatMap((line) => {
-    const name = nameOf(line);
+function withoutEffect(headers: readonly Header[]): string[] {
+  const names = new Set(headers.map(([name]) => name));
+  return headers.flatMap(([name, value]) => {
+    const line = `${name}: ${value}`;
     if (isDeadLetterHeader(name)) return [ORIGINAL_PREFIX + line];
     if (!name.startsWith(STEERING_PREFIX)) return [line];
     // A message that was redriven has the publisher's header already, so the block doesn't grow with each round.
     return names.has(ORIGINAL_PREFIX + name) ? [] : [ORIGINAL_PREFIX + line];
   });
-}
-
-function nameOf(line: string): string {
-  return line.split(':', 1)[0]!;
 }
 
 function blockStartOf(origin: string): string {

@@ -1,11 +1,11 @@
 /**
  * Owns the changes to a stored message before its delivery: added headers, and the omitted payload of `headers_only`.
  */
-import { AddedHeaders } from '../../base/header-block.ts';
+import { AddedHeaders } from '../../base/headers/added-headers.ts';
+import { withHeader as blockWithHeader } from '../../base/headers/header-block.ts';
 import type { MessageView } from '../../stream/index.ts';
 
 const EMPTY = Buffer.alloc(0);
-const LINE_END_BYTES = 2;
 const SIZE_HEADER = 'Nats-Msg-Size';
 const ADDED = new AddedHeaders([SIZE_HEADER]);
 
@@ -35,9 +35,5 @@ export function headersOnly(message: MessageView): MessageParts {
 
 /** Adds one header line. */
 export function withHeader(parts: MessageParts, line: string): MessageParts {
-  const { headers } = parts;
-  if (headers.length === 0) return { ...parts, headers: Buffer.from(`NATS/1.0\r\n${line}\r\n\r\n`) };
-  // The header block ends with a blank line: the new header goes before it.
-  const before = headers.subarray(0, headers.length - LINE_END_BYTES);
-  return { ...parts, headers: Buffer.concat([before, Buffer.from(`${line}\r\n\r\n`)]) };
+  return { ...parts, headers: blockWithHeader(parts.headers, line) };
 }

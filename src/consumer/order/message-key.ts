@@ -2,16 +2,16 @@
  * Owns the key of a message, as `order_by` defines it. A missing header or token counts as empty, so messages without
  * one share a key and keep their order.
  */
+import { HeaderCursor } from '../../base/headers/header-cursor.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import type { MessageView } from '../../stream/index.ts';
 import type { OrderKey } from '../types.ts';
 
 const DOT = 0x2e;
-const COLON = 0x3a;
-const LF = 0x0a;
 const SPACE = 0x20;
 /** A longer key is kept as its beginning and a hash. Two keys with the same hash would only wait for each other. */
 const MAX_KEY_BYTES = 256;
+const cursor = new HeaderCursor();
 
 /** The parts of a message in which a key may be. */
 export type KeyParts = Pick<MessageView, 'buffer' | 'subjectStart' | 'headersStart' | 'payloadStart'>;
@@ -47,21 +47,12 @@ function token({ buffer, subjectStart, headersStart: end }: KeyParts, position: 
 
 /** The first value of the header `name`, without the space around it. Names are case-sensitive. */
 function headerValue({ buffer, headersStart, payloadStart: end }: KeyParts, name: string): string {
-  for (let line = find(buffer, LF, headersStart, end) + 1; line < end; line = find(buffer, LF, line, end) + 1) {
-    const colon = line + name.length;
-    if (colon >= end || buffer[colon] !== COLON || !standsAt(buffer, line, name)) continue;
-    let from = colon + 1;
-    let to = find(buffer, LF, from, end);
-    while (from < to && buffer[from]! <= SPACE) from++;
-    while (to > from && buffer[to - 1]! <= SPACE) to--;
-    return buffer.toString('latin1', from, to);
-  }
-  return '';
-}
-
-function standsAt(buffer: Buffer, start: number, name: string): boolean {
-  for (let at = 0; at < name.length; at++) if (buffer[start + at] !== name.charCodeAt(at)) return false;
-  return true;
+  if (!cursor.open(buffer, headersStart, end).find(name)) return '';
+  cursor.close();
+  let { valueStart: from, valueEnd: to } = cursor;
+  while (from < to && buffer[from]! <= SPACE) from++;
+  while (to > from && buffer[to - 1]! <= SPACE) to--;
+  return buffer.toString('latin1', from, to);
 }
 
 /** Position of the first `byte` in buffer[start, end); `end` if there is none. */

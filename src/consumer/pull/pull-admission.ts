@@ -3,6 +3,7 @@
  * order.
  */
 import { isSupportedLevel } from '../../base/api-level.ts';
+import { headerValue } from '../../base/headers/header-block.ts';
 import type { ConsumerConfig } from '../types.ts';
 import { groupRefusal } from './priority-rule.ts';
 import { parsePullRequest, type PullRequestBody } from './pull-request.ts';
@@ -18,7 +19,7 @@ import {
   exceededMaxBytes,
 } from './status-messages.ts';
 
-const LEVEL_HEADER = '\r\nNats-Required-Api-Level:';
+const LEVEL_HEADER = 'Nats-Required-Api-Level';
 
 export type PullAdmission =
   | { readonly kind: 'taken'; readonly body: PullRequestBody }
@@ -78,9 +79,6 @@ function refused(status: Buffer): PullAdmission {
 }
 
 function levelSuffices(headers: Buffer): boolean {
-  const text = headers.toString('latin1');
-  const at = text.indexOf(LEVEL_HEADER);
-  if (at < 0) return true;
-  const start = at + LEVEL_HEADER.length;
-  return isSupportedLevel(text.slice(start, text.indexOf('\r\n', start)).trimStart());
+  const level = headerValue(headers, LEVEL_HEADER);
+  return level === undefined || isSupportedLevel(level);
 }

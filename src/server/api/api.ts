@@ -12,6 +12,7 @@ import {
 import { isSupportedLevel } from '../../base/api-level.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
+import { headerValue } from '../../base/headers/header-block.ts';
 import { silentLogger, type Logger } from '../../base/logger.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import { statusReply } from '../../kv/index.ts';
@@ -21,7 +22,6 @@ import { AccountTurns } from './account-turns.ts';
 import type { ApiBackend, ApiRequest, ApiResponse } from './backend.ts';
 import { failure } from './call.ts';
 import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
-import { headerValue } from './headers.ts';
 import { findEndpoint } from './routes.ts';
 import { assignedConfig } from './streams/stream-info-json.ts';
 

@@ -2,6 +2,8 @@
  * Owns a published message that the leader may still change before it proposes it. Unchanged parts are views of what
  * the client sent, and an unchanged message is stored without being copied here.
  */
+import { hasHeaders, headerValue, withHeader, withoutHeaders } from '../../base/headers/header-block.ts';
+import { HeaderCursor } from '../../base/headers/header-cursor.ts';
 import {
   copyMessageFlags,
   emptyMessageView,
@@ -12,11 +14,6 @@ import {
 import { PublishHeaders } from './publish-headers.ts';
 
 const NO_BYTES = Buffer.alloc(0);
-const VERSION_LINE = 'NATS/1.0\r\n';
-const CRLF = '\r\n';
-const LF = 0x0a;
-/** Length of a header block with only a version line and a blank line. */
-const BARE_BLOCK_BYTES = VERSION_LINE.length + CRLF.length;
 
 export class MessageDraft {
   readonly #view: MessageView = emptyMessageView();
@@ -81,8 +78,7 @@ export class MessageDraft {
 
   /** Value of any other header; undefined if it is missing. */
   header(name: string): string | undefined {
-    const line = findLine(this.#headers, name);
-    return line && this.#headers.toString('utf8', line.start + name.length + 1, line.end).trim();
+    return headerValue(this.#headers, name);
   }
 
   /** Size of the message in stored form. */
@@ -92,19 +88,17 @@ export class MessageDraft {
 
   /** Replaces the value of a header, or adds the header at the end. */
   setHeader(name: string, value: string): void {
-    const line = findLine(this.#headers, name);
-    const added = `${name}: ${value}${CRLF}`;
-    if (line !== undefined) this.#replaceHeaders(line.start, line.end, added);
-    else if (this.#headers.length === 0) this.#setHeaders(Buffer.from(`${VERSION_LINE}${added}${CRLF}`));
-    else this.#replaceHeaders(this.#headers.length - CRLF.length, this.#headers.length - CRLF.length, added);
+    const found = new HeaderCursor().open(this.#headers);
+    const line = `${name}: ${value}`;
+    if (found.find(name)) this.#replaceHeaders(found.start, found.valueEnd, line);
+    else this.#setHeaders(withHeader(this.#headers, line));
   }
 
   /** Removes all headers of that name. If no headers are left, the whole block is removed. */
   removeHeader(name: string): void {
-    for (let line = findLine(this.#headers, name); line !== undefined; line = findLine(this.#headers, name)) {
-      this.#replaceHeaders(line.start, line.end, '');
-    }
-    if (this.#isChanged && this.#headers.length <= BARE_BLOCK_BYTES) this.#setHeaders(NO_BYTES);
+    const rest = withoutHeaders(this.#headers, (header) => header.isNamed(name));
+    if (rest !== this.#headers) this.#setHeaders(rest);
+    if (this.#isChanged && !hasHeaders(rest)) this.#setHeaders(NO_BYTES);
   }
 
   /** The message in stored form: the original bytes, or a copy with the changes. */
@@ -130,12 +124,4 @@ export class MessageDraft {
     this.#isScanned = false;
     this.#isChanged = true;
   }
-}
-
-/** Finds the first header line with that name, including its line end. Names are case-sensitive. */
-function findLine(headers: Buffer, name: string): { readonly start: number; readonly end: number } | undefined {
-  const before = headers.indexOf(`\n${name}:`);
-  if (before < 0) return undefined;
-  const end = headers.indexOf(LF, before + 1);
-  return { start: before + 1, end: end < 0 ? headers.length : end + 1 };
 }

@@ -1,4 +1,5 @@
 /** Owns parsed header blocks, for the few messages that the stream itself creates. */
+import { HeaderCursor } from '../../base/headers/header-cursor.ts';
 import { MESSAGE_PREFIX_BYTES, storedMessageBytes, writeMessagePrefix } from './message-format.ts';
 import type { MessageCopy } from '../records/message-reader.ts';
 
@@ -13,10 +14,9 @@ export class MessageHeaders {
 
   static parse(block: Buffer): MessageHeaders {
     const headers = new MessageHeaders();
-    const [, ...lines] = block.toString('latin1').split(CRLF);
-    for (const line of lines) {
-      const colon = line.indexOf(':');
-      if (colon > 0) headers.#lines.push({ name: line.slice(0, colon), line });
+    for (const at = new HeaderCursor().open(block); at.next();) {
+      const line = block.toString('latin1', at.start, at.valueEnd);
+      headers.#lines.push({ name: line.slice(0, at.nameEnd - at.start), line });
     }
     return headers;
   }

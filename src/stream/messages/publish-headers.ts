@@ -2,11 +2,8 @@
  * Owns the search for headers of a publish that streams interpret, without copying them. Names are case-sensitive, and
  * the first header of a name wins.
  */
+import { HeaderCursor } from '../../base/headers/header-cursor.ts';
 
-const CR = 0x0d;
-const LF = 0x0a;
-const COLON = 0x3a;
-const SPACE = 0x20;
 const ZERO = 0x30;
 const NINE = 0x39;
 
@@ -38,9 +35,8 @@ const NAMES = [
 export type PublishHeader = (typeof NAMES)[number];
 
 const NO_BUFFER = Buffer.alloc(0);
-const ENCODED = NAMES.map((name) => Buffer.from(name));
 /** All these names start with this prefix, which quickly excludes most other headers. */
-const COMMON = Buffer.from('Nats-');
+const COMMON = 'Nats-';
 const SLOT: Readonly<Record<PublishHeader, number>> = Object.fromEntries(
   NAMES.map((name, slot) => [name, slot]),
 ) as Record<PublishHeader, number>;
@@ -71,6 +67,7 @@ export const REQUIRED_API_LEVEL = SLOT['Nats-Required-Api-Level'];
 /** Positions of the interpreted headers of one message. One object is reused for many messages. */
 export class PublishHeaders {
   #buffer: Buffer = NO_BUFFER;
+  readonly #cursor = new HeaderCursor();
   readonly #starts = new Int32Array(NAMES.length);
   readonly #ends = new Int32Array(NAMES.length);
   /** True if the message has at least one of these headers. */
@@ -99,13 +96,8 @@ export class PublishHeaders {
     this.any = false;
     this.hasEmptyTimeZone = false;
     this.#buffer = buffer;
-    let line = start;
-    while (line < end) {
-      let lineEnd = buffer.indexOf(LF, line);
-      if (lineEnd < 0 || lineEnd >= end) lineEnd = end;
-      if (buffer[line] === COMMON[0] && buffer[line + 4] === COMMON[4]) this.#readLine(line, lineEnd);
-      line = lineEnd + 1;
-    }
+    const header = this.#cursor.open(buffer, start, end);
+    while (header.next()) if (header.nameStartsWith(COMMON)) this.#note(header);
   }
 
   /** False if the header is missing or empty. */
@@ -138,18 +130,10 @@ export class PublishHeaders {
     return Number.isSafeInteger(value) ? value : -1;
   }
 
-  #readLine(start: number, lineEnd: number): void {
-    const buffer = this.#buffer;
-    let colon = start;
-    while (colon < lineEnd && buffer[colon] !== COLON) colon++;
-    const length = colon - start;
-    for (let slot = 0; slot < ENCODED.length; slot++) {
-      const name = ENCODED[slot]!;
-      if (name.length !== length || buffer.compare(name, 0, length, start, colon) !== 0) continue;
-      let from = colon + 1;
-      let to = lineEnd;
-      if (to > from && buffer[to - 1] === CR) to--;
-      while (from < to && buffer[from] === SPACE) from++;
+  #note(header: HeaderCursor): void {
+    const { valueStart: from, valueEnd: to } = header;
+    for (let slot = 0; slot < NAMES.length; slot++) {
+      if (!header.isNamed(NAMES[slot]!)) continue;
       if (from >= to && slot === SCHEDULE_TIME_ZONE) this.any = this.hasEmptyTimeZone = true;
       if (from >= to || this.#ends[slot] !== 0) return;
       this.#starts[slot] = from;

@@ -11,6 +11,7 @@ import {
   S2Encoder,
   type ArchivedMessage,
 } from '../../archive/index.ts';
+import { HeaderCursor } from '../../base/headers/header-cursor.ts';
 import { ToolError } from '../failure.ts';
 
 /** Largest message that servers accept. */
@@ -95,9 +96,9 @@ function write(writer: ArchiveWriter, { seq, timestampUs, subject, headers, payl
   writer.message({ seq, timestampUs, buffer, subjectStart: 0, headersStart, payloadStart, end: buffer.length });
 }
 
-const SOURCE_HEADER = 'Nats-Stream-Source: ';
-/** Matches a header up to the subject, and after it the identity of the source stream. */
-const IDENTIFIED = /(\r\nNats-Stream-Source: (?:[^ \r\n]+ ){4}[^ \r\n]+) [^ \r\n]+(?=\r\n)/;
+const SOURCE_HEADER = 'Nats-Stream-Source';
+/** Matches the header's value up to the subject, and after it the identity of the source stream. */
+const IDENTIFIED = /^((?:[^ ]+ ){4}[^ ]+) [^ ]+$/;
 
 /**
  * Removes the identity of the source stream. A server compares it before it continues with the next sequence. A
@@ -105,6 +106,12 @@ const IDENTIFIED = /(\r\nNats-Stream-Source: (?:[^ \r\n]+ ){4}[^ \r\n]+) [^ \r\n
  */
 export function withoutOrigin(message: ArchivedMessage): ArchivedMessage {
   const { headers } = message;
-  if (!headers.includes(SOURCE_HEADER)) return message;
-  return { ...message, headers: Buffer.from(headers.toString('latin1').replace(IDENTIFIED, '$1'), 'latin1') };
+  const source = new HeaderCursor().open(headers);
+  if (!source.find(SOURCE_HEADER)) return message;
+  const { valueStart, valueEnd } = source;
+  const kept = headers.toString('latin1', valueStart, valueEnd).replace(IDENTIFIED, '$1');
+  return {
+    ...message,
+    headers: Buffer.concat([headers.subarray(0, valueStart + kept.length), headers.subarray(valueEnd)]),
+  };
 }

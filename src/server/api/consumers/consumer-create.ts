@@ -19,6 +19,7 @@ import {
   SUBJECT_FILTER_WITH_MANY,
 } from '../../../base/api-errors.ts';
 import type { ApiError } from '../../../base/api-errors.ts';
+import { headerValue } from '../../../base/headers/header-block.ts';
 import { NOTHING_HELD } from '../../../base/setting-keys.ts';
 import {
   checkConsumerUpdate,
@@ -43,7 +44,6 @@ import type { Answer, Call, Endpoint, StreamCall } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';
 import { CONSUMER_CREATE_REQUEST, sentTimesOf, toConsumerConfigRequest } from './consumer-wire.ts';
 import type { ConsumerConfigJson } from './consumer-wire.ts';
-import { headerValue } from '../headers.ts';
 
 const GENERATED_NAME_LENGTH = 8;
 const NAME_ALPHABET = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
@@ -131,7 +131,7 @@ async function create(call: StreamCall): Promise<Answer> {
   const sentTimes = sentTimesOf(body.value.config ?? {});
   const sourcing = isSourcing(asked);
   const identity = sourcing ? await call.stream.identity() : '';
-  const expected = headerValue(call.request.headers, IDENTITY_HEADER);
+  const expected = headerValue(call.request.headers, IDENTITY_HEADER) || undefined;
   // A stream that began as a mirror has the messages and sequences of its origin, and takes its place after a move.
   const isKnown = expected === undefined || expected === identity || expected === call.stream.originIdentity;
   if (sourcing && !isKnown) return failure(streamIdentityMismatch(identity));

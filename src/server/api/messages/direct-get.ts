@@ -1,12 +1,12 @@
 /** Owns both forms of DIRECT.GET: translates requests for the reads in kv/, and their results to raw messages. */
 import { decodeRequest, strings } from '../../../base/api-decoder.ts';
 import { isSupportedLevel } from '../../../base/api-level.ts';
+import { headerValue } from '../../../base/headers/header-block.ts';
 import { directGet, statusReply } from '../../../kv/index.ts';
 import type { DirectGetRequest } from '../../../kv/index.ts';
 import { isEmptyBody } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
 import { GET_FIELDS, selectorOf } from './get-request.ts';
-import { headerValue } from '../headers.ts';
 
 const REQUEST = { rootType: 'JSApiMsgGetRequest', fields: GET_FIELDS } as const;
 

@@ -1,6 +1,6 @@
 /** Owns STREAM.MSG.GET: reads on the leader, which include every message that was acknowledged before. */
 import { BAD_REQUEST, MESSAGE_NOT_FOUND, streamFailed } from '../../../base/api-errors.ts';
-import { withReadableSource } from '../../../base/header-block.ts';
+import { withReadableSource } from '../../../base/headers/added-headers.ts';
 import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import { lookUpMessage } from '../../../kv/index.ts';
 import type { StoredMessage } from '../../../stream/index.ts';

@@ -2,7 +2,8 @@
  * Owns republishing: stored messages are published again to another subject, with headers that say where they are
  * stored.
  */
-import { AddedHeaders } from '../../../base/header-block.ts';
+import { AddedHeaders } from '../../../base/headers/added-headers.ts';
+import { withHeader } from '../../../base/headers/header-block.ts';
 import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { isLiteralSubject } from '../../../base/subjects.ts';
@@ -10,8 +11,6 @@ import type { SubjectTransform } from '../../../base/matching/subject-transform.
 import { transformOf, type MessageView, type StoredWatcher, type StreamConfig } from '../../../stream/index.ts';
 import type { Router } from '../../router/types.ts';
 
-const VERSION_LINE = Buffer.from('NATS/1.0\r\n');
-const LINE_END_BYTES = 2;
 const OF_MESSAGE = ['Nats-Stream', 'Nats-Subject', 'Nats-Sequence', 'Nats-Time-Stamp', 'Nats-Last-Sequence'];
 const ADDED = new AddedHeaders(OF_MESSAGE);
 const ADDED_WITH_SIZE = new AddedHeaders([...OF_MESSAGE, 'Nats-Msg-Size']);
@@ -78,6 +77,5 @@ function headersOf(
   const own = added.mustChange(buffer, headersStart, payloadStart)
     ? added.changed(buffer, headersStart, payloadStart)
     : buffer.subarray(headersStart, payloadStart);
-  const before = own.length > 0 ? own.subarray(0, -LINE_END_BYTES) : VERSION_LINE;
-  return Buffer.concat([before, Buffer.from(`${lines.join('\r\n')}\r\n\r\n`)]);
+  return withHeader(own, lines.join('\r\n'));
 }

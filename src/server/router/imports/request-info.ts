@@ -1,11 +1,12 @@
 /** Owns what a service learns about a client from another account: its publisher, and the header `Nats-Request-Info`. */
+import { withOnlyHeader, withoutHeaders } from '../../../base/headers/header-block.ts';
+import type { HeaderCursor } from '../../../base/headers/header-cursor.ts';
 import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import { signedUserJson } from '../../../base/signed-user.ts';
-import { HeaderLine } from '../header-line.ts';
 import type { Publisher } from '../types.ts';
 import type { ReplyTable } from './reply-table.ts';
 
-const REQUEST_INFO = new HeaderLine('Nats-Request-Info');
+const REQUEST_INFO = 'Nats-Request-Info';
 const NS_PER_MS = 1e6;
 
 /** Names of the server, for services that may know more than the client's account. */
@@ -53,12 +54,16 @@ export class ImportedPublisher implements Publisher {
 
 /** Returns the headers with the real information about `publisher`, in place of any that the client itself sent. */
 export function withRequestInfo(headers: Buffer, publisher: Publisher, share: ServerNames | undefined): Buffer {
-  return REQUEST_INFO.setIn(headers, JSON.stringify(infoOf(publisher, share)));
+  return withOnlyHeader(headers, REQUEST_INFO, JSON.stringify(infoOf(publisher, share)));
 }
 
 /** Returns the header block without any such header, or the same buffer if it contains none. */
 export function withoutRequestInfo(headers: Buffer): Buffer {
-  return REQUEST_INFO.removedFrom(headers);
+  return withoutHeaders(headers, isRequestInfo);
+}
+
+function isRequestInfo(header: HeaderCursor): boolean {
+  return header.isNamed(REQUEST_INFO);
 }
 
 function infoOf(publisher: Publisher, share: ServerNames | undefined): object {

@@ -4,9 +4,9 @@
  * reads. An account does not learn who receives the message in another account, unless that account allows it.
  */
 import type { NodeId } from '../../../base/brand.ts';
+import { withOnlyHeader, withoutHeaders } from '../../../base/headers/header-block.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { Message } from '../../protocol/index.ts';
-import { HeaderLine } from '../header-line.ts';
 import type { Hop, Sender, StreamImport, Subscription, Trace } from '../subscription.ts';
 import type { Publisher } from '../types.ts';
 
@@ -15,9 +15,9 @@ const ROUTE = 1;
 const LEAF = 4;
 const NO_ECHO = 'Not delivered because of no echo';
 const NOT_TAKEN = 'Not delivered because the client is closing or may not receive it';
-const DESTINATION = new HeaderLine('Nats-Trace-Dest');
-const HOP = new HeaderLine('Nats-Trace-Hop');
-const ORIGIN = new HeaderLine('Nats-Trace-Origin-Account');
+const DESTINATION = 'Nats-Trace-Dest';
+const HOP = 'Nats-Trace-Hop';
+const ORIGIN = 'Nats-Trace-Origin-Account';
 
 export class MessageTrace implements Trace {
   readonly events: object[] = [];
@@ -98,10 +98,14 @@ export class MessageTrace implements Trace {
     this.hops++;
     const hop = this.#hop === '' ? String(this.hops) : `${this.#hop}.${this.hops}`;
     this.#note('eg', { kind: ROUTE, name: peer.node, hop });
-    const headers = HOP.setIn(message.buffer.subarray(message.headersStart, message.headersEnd), hop);
+    const headers = withOnlyHeader(message.buffer.subarray(message.headersStart, message.headersEnd), HOP, hop);
     // The origin header names the account that gets the trace, so a client's own value is replaced or removed.
     const isElsewhere = source.account.name !== this.#origin;
-    const forwarded = message.copy(isElsewhere ? ORIGIN.setIn(headers, this.#origin) : ORIGIN.removedFrom(headers));
+    const forwarded = message.copy(
+      isElsewhere
+        ? withOnlyHeader(headers, ORIGIN, this.#origin)
+        : withoutHeaders(headers, (header) => header.isNamed(ORIGIN)),
+    );
     if (!this.only) return peer.send(forwarded, source, groups, plain);
     peer.ask(forwarded, source, groups, plain);
     return true;
@@ -114,7 +118,7 @@ export class MessageTrace implements Trace {
 
 /** Returns the headers for an account that must not learn where the trace is published. */
 export function untraced({ buffer, headersStart, headersEnd }: Message): Buffer {
-  return DESTINATION.setIn(buffer.subarray(headersStart, headersEnd), 'trace disabled');
+  return withOnlyHeader(buffer.subarray(headersStart, headersEnd), DESTINATION, 'trace disabled');
 }
 
 function textOf({ subjectBuffer, subjectStart, subjectEnd }: Message): string {

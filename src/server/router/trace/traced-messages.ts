@@ -75,7 +75,7 @@ export class TracedMessages {
 
   #tell(account: string, destination: string, message: Message, { events, hops }: MessageTrace): void {
     const { buffer, headersStart, headersEnd, bodyBytes } = message;
-    const header = Object.fromEntries(headerValues(buffer.toString('utf8', headersStart, headersEnd)));
+    const header = Object.fromEntries(headerValues(buffer.subarray(headersStart, headersEnd)));
     const request = { header, msgsize: bodyBytes };
     const document = { server: this.#options.server(), request, hops: hops || undefined, events };
     this.#options.publish(account, { subject: destination, payload: Buffer.from(JSON.stringify(document)) });

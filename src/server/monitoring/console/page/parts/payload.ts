@@ -1,4 +1,5 @@
 /** Owns showing bytes truly: as text only if all of them are text, otherwise in hexadecimal. */
+import { HeaderCursor } from '../../../../../base/headers/header-cursor.ts';
 
 const HEX_PER_LINE = 16;
 /** Deeper levels of JSON get no further indentation, which would grow with the square of the length. */
@@ -75,12 +76,12 @@ export function parsed(text: string): unknown {
 
 /** Returns the lines of a header block as names and values. Its first line is left out, unless it has a status. */
 export function headerLines(block: Uint8Array): (readonly [name: string, value: string])[] {
-  const bytesOf = (part: string): Uint8Array => Uint8Array.from(part, (character) => character.charCodeAt(0));
-  const lines = String.fromCharCode(...block).split('\r\n');
-  return lines
-    .filter((line, at) => line !== '' && (at > 0 || line !== 'NATS/1.0'))
-    .map((line) => {
-      const [name = '', ...rest] = line.split(':');
-      return [readable(bytesOf(name)), readable(bytesOf(rest.join(':').replace(/^ /, '')))];
-    });
+  const [status = ''] = new TextDecoder().decode(block).split(/\r?\n/, 1);
+  const lines: (readonly [string, string])[] = status.startsWith('NATS/1.0 ')
+    ? [[readable(new TextEncoder().encode(status)), '']]
+    : [];
+  for (const at = new HeaderCursor().open(block); at.next();) {
+    lines.push([readable(block.subarray(at.start, at.nameEnd)), readable(block.subarray(at.valueStart, at.valueEnd))]);
+  }
+  return lines;
 }
