@@ -7,9 +7,6 @@
  *     publish a b a [Key=k]  stores a message for each subject, with these headers
  *     limit 3                removes all messages below this sequence
  *     failover               a new leader continues from a checkpoint of the recorded state
- *     busy 8 [workers=2]     so many rounds, not shown, in which each worker pulls one message and acks it
- *     fetch 4 [batch=10]     so many rounds, not shown, in which a client pulls a batch and its delivery is recorded
- *     handover               the leader is about to hand over
  *     dead | copied 1 ..     takes the dead messages to send, or reports their dead letters as stored
  *     info                   shows the numbers of a consumer info
  *     pull inbox [batch=5] [expires=1000] [heartbeat=100] [max_bytes=200] [no_wait=true] [group=g] [id=pin]
@@ -114,7 +111,9 @@ export class ConsumerScript implements ScriptRun {
   #failOver(former: ConsumerCore): ConsumerCore {
     former.close();
     this.#effects.recordWithinMs = Infinity;
-    return this.#lead(decodeConsumer(encodeConsumer(former.ledger.replicated)).state);
+    const core = this.#lead(decodeConsumer(encodeConsumer(former.ledger.replicated)).state);
+    core.inherited();
+    return core;
   }
 
   #lead(replicated: ReplicatedConsumer): ConsumerCore {
@@ -130,7 +129,6 @@ export class ConsumerScript implements ScriptRun {
       replies: { ack: '$JS.ACK.S.', flowControl: '$JS.FC.S.' },
       congested: () => false,
       watchWorker: (worker: string, onChange: () => void) => Object.assign(this.#target(worker), { onChange }),
-      mayReserve: () => true,
       terminationsHeard: () => true,
     };
     const onReady = (): void => {
@@ -174,15 +172,6 @@ export class ConsumerScript implements ScriptRun {
         return;
       case 'limit':
         this.#apply({ kind: 'removeBelow', seq: Number(first) });
-        return;
-      case 'busy':
-        for (let round = 0; round < Number(first); round++) this.#busyRound(core, Number(options.get('workers')));
-        return;
-      case 'fetch':
-        for (let round = 0; round < Number(first); round++) this.#fetchRound(core, options);
-        return;
-      case 'handover':
-        core.revokeUnsent();
         return;
       case 'dead':
         this.#events.push(`dead: ${JSON.stringify(core.takeDead())}`);
@@ -242,26 +231,6 @@ export class ConsumerScript implements ScriptRun {
       default:
         assert.fail(`unknown command ${name}`);
     }
-  }
-
-  #busyRound(core: ConsumerCore, workers: number): void {
-    const shown = this.#events.length;
-    const known = this.#delivered.size;
-    for (let worker = 0; worker < workers; worker++) core.pull(this.#target(`inbox${worker}`), NOTHING, NOTHING);
-    this.#turn(core);
-    this.#record(core);
-    this.#turn(core);
-    for (const seq of [...this.#delivered.keys()].slice(known)) this.#ack(core, seq, '');
-    this.#events.length = shown;
-  }
-
-  #fetchRound(core: ConsumerCore, options: ReadonlyMap<string, string>): void {
-    const shown = this.#events.length;
-    this.#act(core, 'pull', ['inbox'], options);
-    this.#turn(core);
-    this.#record(core);
-    this.#turn(core);
-    this.#events.length = shown;
   }
 
   #store(subjects: readonly string[], headers: ReadonlyMap<string, string>): void {

@@ -52,7 +52,7 @@ test('the first delivery of a new leader already says how many messages remain',
   assert.equal(group.info().numPending, 2);
 });
 
-test('a delivery that was not recorded before a failover is repeated, and an ack for the old one is not answered', async () => {
+test('a delivery that was not recorded before a failover is repeated, unless its ack comes first', async () => {
   const group = await groupWith({}, 2, { replicas: 3 });
   group.quorum = false;
   group.pull({ batch: 2 });
@@ -62,9 +62,12 @@ test('a delivery that was not recorded before a failover is repeated, and an ack
   group.quorum = true;
   group.failOver({ lose: true });
   group.ack(sent[0]!.reply, '', 'answer');
-  assert.deepEqual(await group.run(20), []);
+  assert.deepEqual(
+    (await group.run(20)).map(({ to }) => to),
+    ['answer'],
+  );
   group.pull({ batch: 2 });
-  assert.deepEqual(attempts(await group.run(5)), ['1#1', '2#1']);
+  assert.deepEqual(attempts(await group.run(5)), ['2#1']);
 });
 
 test('pull requests that were waiting get "409 Leadership Change" from the new leader', async () => {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq } from '../../src/base/brand.ts';
+import { Dispatcher } from '../../src/consumer/core/dispatcher.ts';
 import type { ArchivedConsumerState, ConsumerConfig, JobSettings } from '../../src/consumer/index.ts';
-import { JobState } from '../../src/consumer/state/job-state.ts';
 import { Random } from '../sim/random.ts';
 import { consumerConfig } from './configs.ts';
 import { FakeGroup } from './fake-group.ts';
@@ -78,7 +78,7 @@ class OrderedLife {
     await this.#pass(dice < 84 ? 0 : random.integer(1, 40));
   }
 
-  /** Keeps workers busy until messages are cleared ahead, and lets the leader fail right after a delivery. */
+  /** Keeps workers busy, and lets the leader fail right after a delivery. */
   async #rushAndFail(): Promise<void> {
     this.#store(50);
     for (let round = 0; round < 12; round++) {
@@ -213,14 +213,9 @@ test('each key keeps its order, and no message is in two hands, in any history o
   for (const seed of seeds) await t.test(`SIM_SEED=${seed}`, () => new OrderedLife(seed).run());
 });
 
-test('the histories reveal a planted bug: a new leader that forgets the cleared messages', async (t) => {
-  const clone = Reflect.get(JobState.prototype, 'clone');
-  t.mock.method(JobState.prototype, 'clone', function (this: JobState): JobState {
-    const copy = clone.call(this);
-    copy.cleared.clear();
-    return copy;
-  });
+test('the histories reveal a planted bug: a message that is sent before its delivery is recorded', async (t) => {
+  t.mock.getter(Dispatcher.prototype, 'recordsFirst', () => false);
   await assert.rejects(async () => {
     for (let seed = 1; seed <= RUNS; seed++) await new OrderedLife(seed).run();
-  }, /in two hands/);
+  }, /in two hands|was committed/);
 });

@@ -151,7 +151,7 @@ export class ConsumerClient {
   }
 
   /**
-   * With limited attempts or order by key, each attempt is committed before its delivery, unless its message is cleared.
+   * With limited attempts or order by key, each attempt is committed before its delivery.
    * Otherwise it is committed after the delivery, and all committed attempts count.
    */
   #checkAgainstLog(seq: number, attempts: number): void {
@@ -162,13 +162,11 @@ export class ConsumerClient {
     }
     const recorded = reference.pending.get(seq)?.attempts ?? 0;
     if (this.#isOrdered) this.#checkOrder(reference, seq, attempts);
-    const isCleared = reference.jobs?.cleared.has(seq) === true;
-    const isLimited =
-      this.config.ackPolicy !== 'none' && (this.config.maxDeliver > 0 || (this.#isOrdered && !isCleared));
+    const isLimited = this.config.ackPolicy !== 'none' && (this.config.maxDeliver > 0 || this.#isOrdered);
     if (isLimited ? recorded !== attempts : recorded >= attempts) {
       this.#complain(`${seq} came as attempt ${attempts}, and the log says ${recorded}`);
     }
-    if (this.#isAtMostOnce && seq > Math.max(reference.delivered.streamSeq, reference.reservedThrough))
+    if (this.#isAtMostOnce && seq > reference.delivered.streamSeq)
       this.#complain(`${seq} came before it was in the log`);
     if (!isLimited && !this.#isAtMostOnce && reference.config.pauseUntilUs !== undefined)
       this.#complain(`${seq} came during a pause`);

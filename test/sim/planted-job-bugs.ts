@@ -1,7 +1,7 @@
 /** Owns artificial bugs in order by key and in retries. They lie deep in a consumer's core, so each replaces a method. */
 import { WorkerWatch } from '../../src/consumer/acks/worker-watch.ts';
+import { Dispatcher } from '../../src/consumer/core/dispatcher.ts';
 import type { JobSettings } from '../../src/consumer/index.ts';
-import { Clearance } from '../../src/consumer/order/clearance.ts';
 import { KeyLanes } from '../../src/consumer/order/key-lanes.ts';
 import { JobState } from '../../src/consumer/state/job-state.ts';
 import { Ledger } from '../../src/consumer/state/ledger.ts';
@@ -38,7 +38,11 @@ export const PLANTED_JOB_BUGS: readonly PlantedJobBug[] = [
     what: 'a message that is sent before the ack ahead of it is committed',
     seed: 5,
     jobs: BY_SUBJECT,
-    faulty: faulty(Clearance, { allows: () => true }),
+    faulty: faulty(Dispatcher, {
+      get recordsFirst() {
+        return false;
+      },
+    }),
   },
   {
     what: 'a second message of a key that is out',

@@ -3,7 +3,6 @@
  * floor. It applies the consumer's steps from the committed log, and reports invalid ones.
  */
 import type { ArchivedConsumerState, ConsumerConfig } from '../../src/consumer/index.ts';
-import { MAX_RESERVED } from '../../src/consumer/delivery/reservation.ts';
 import { subjectFilter, type SubjectFilter } from '../../src/stream/index.ts';
 import type { Complain } from './checkers.ts';
 import { keyOf, ReferenceJobs } from './reference-jobs.ts';
@@ -32,8 +31,6 @@ export class ReferenceConsumer {
   readonly exhausted = new Map<number, number>();
   readonly delivered: Place;
   readonly floor: Place;
-  /** Messages up to this sequence may be sent before their delivery is in the log. */
-  reservedThrough = 0;
   /** Undefined until a step has needed it. */
   jobs: ReferenceJobs | undefined;
   readonly #stream: StreamModel;
@@ -133,9 +130,8 @@ export class ReferenceConsumer {
   deliver(seq: number): void {
     const { ackPolicy, maxAckPending } = this.config;
     const { jobs } = this;
-    const wasCleared = jobs?.cleared.has(seq) === true;
     if (jobs?.undefer(seq) !== true) this.#checkOrder(seq);
-    this.#checkKey(seq, 'delivered');
+    this.#checkKey(seq);
     if (jobs !== undefined) jobs.highestDelivered = Math.max(jobs.highestDelivered, seq);
     const consumerSeq = ++this.delivered.consumerSeq;
     this.delivered.streamSeq = Math.max(this.delivered.streamSeq, seq);
@@ -145,36 +141,15 @@ export class ReferenceConsumer {
     }
     this.pending.set(seq, { first: consumerSeq, attempts: 1 });
     if (!this.#stream.messages.has(seq)) this.finish(seq);
-    // Delayed messages that came again since a clearance may have taken its room.
     const maxDelayed = this.config.jobs?.maxDelayed ?? 0;
-    const uncounted = wasCleared ? maxDelayed : Math.min(maxDelayed, jobs?.delayed.size ?? 0);
+    const uncounted = Math.min(maxDelayed, jobs?.delayed.size ?? 0);
     if (maxAckPending > 0 && this.pending.size - uncounted > maxAckPending)
       this.#complain(`${this.pending.size} are pending`);
   }
 
-  reserve(through: number): void {
-    if (this.config.ackPolicy !== 'none') this.#complain('it has acks, and reserves messages');
-    const size = through - this.delivered.streamSeq;
-    if (size > MAX_RESERVED) this.#complain(`${size} sequences are reserved`);
-    this.reservedThrough = through;
-  }
-
-  /** The leader has counted earlier, so `count` may include messages that are removed by now. */
-  skipReserved(count: number, lastSeq: number): void {
-    const { delivered } = this;
-    const most = Math.max(delivered.streamSeq, Math.min(this.reservedThrough, this.#stream.lastSeq));
-    if (lastSeq > most) this.#complain(`${lastSeq} is skipped, and only ${most} may have been sent`);
-    const stored = this.ahead.filter((seq) => seq <= lastSeq).length;
-    if (count < stored) this.#complain(`${stored} are skipped, and counted as ${count}`);
-    this.reservedThrough = 0;
-    delivered.consumerSeq += count;
-    delivered.streamSeq = Math.max(delivered.streamSeq, lastSeq);
-    Object.assign(this.floor, delivered);
-  }
-
-  #checkKey(seq: number, verb: string): void {
+  #checkKey(seq: number): void {
     const other = this.aheadInKey(seq);
-    if (other !== undefined) this.#complain(`${seq} is ${verb} before ${other} of the same key has ended`);
+    if (other !== undefined) this.#complain(`${seq} is delivered before ${other} of the same key has ended`);
   }
 
   defer(seq: number): void {
@@ -184,11 +159,6 @@ export class ReferenceConsumer {
     this.delivered.streamSeq = Math.max(this.delivered.streamSeq, seq);
     if (!this.#stream.messages.has(seq)) this.remove(seq);
     if (deferred.size > (this.config.jobs?.order?.window ?? 0)) this.#complain(`${deferred.size} are deferred`);
-  }
-
-  clear(seq: number): void {
-    this.#checkKey(seq, 'cleared');
-    if (this.jobs?.deferred.has(seq) === true) this.jobs.cleared.add(seq);
   }
 
   delay(seq: number): void {

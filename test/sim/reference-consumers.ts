@@ -116,6 +116,9 @@ export class ReferenceConsumers {
     const unexpected = (seq: number): void => {
       this.#complain(`${name} has neither dead letters nor a new filter, and the log ends ${seq} as if it had`);
     };
+    const sentAhead = (): void => {
+      this.#complain(`${name} sends messages ahead of the log`);
+    };
     replaySteps(reader, {
       deliver: (seq, count) => {
         for (let next = seq; next < seq + count; next++) {
@@ -146,24 +149,16 @@ export class ReferenceConsumers {
       defer: (seq, count) => {
         for (let next = seq; next < seq + count; next++) consumer.defer(next);
       },
-      clearMessage: (seq) => {
-        consumer.clear(seq);
-      },
-      revokeCleared: () => consumer.jobs?.cleared.clear(),
       delay: (seq) => {
         consumer.delay(seq);
       },
       assign: (seq, worker) => {
         consumer.assign(seq, worker);
       },
-      reserve: (through) => {
-        consumer.reserve(through);
-      },
-      skipReserved: (count, lastSeq) => {
-        const firstSeq = consumer.delivered.streamSeq + 1;
-        consumer.skipReserved(count, lastSeq);
-        for (let seq = firstSeq; seq <= lastSeq; seq++) this.#release(seq);
-      },
+      clearMessage: sentAhead,
+      revokeCleared: sentAhead,
+      reserve: sentAhead,
+      skipReserved: sentAhead,
       markDead: unexpected,
       endDead: unexpected,
       skip: unexpected,
@@ -210,7 +205,7 @@ export class ReferenceConsumers {
   #reset(name: string, seq: number): void {
     const before = this.#consumers.get(name);
     if (before === undefined) return;
-    const done = Math.max(before.floor.streamSeq, Math.min(before.reservedThrough, this.#stream.lastSeq));
+    const done = before.floor.streamSeq;
     this.#begin(before.config, { start: seq === 0 ? done + 1 : seq, initial: before.initial });
     this.#releaseAfter(before);
   }

@@ -5,7 +5,6 @@ import type { ModelMessage } from './stream-model.ts';
 export class ReferenceJobs {
   /** In ascending order. */
   readonly deferred = new Set<number>();
-  readonly cleared = new Set<number>();
   readonly delayed = new Set<number>();
   readonly workers = new Map<number, string>();
   highestDelivered: number;
@@ -16,7 +15,6 @@ export class ReferenceJobs {
 
   /** Returns false if message `seq` was not deferred. */
   undefer(seq: number): boolean {
-    this.cleared.delete(seq);
     return this.deferred.delete(seq);
   }
 

@@ -16,14 +16,13 @@ import { expireAcks, lastAckMs } from '../acks/ack-deadlines.ts';
 import { AckSampling } from '../acks/ack-sampling.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
 import { Acks } from '../acks/acks.ts';
+import { EarlyAcks, type EarlyAck } from '../acks/early-acks.ts';
 import { isOfFormerLife } from '../acks/former-life.ts';
 import { WorkerWatch } from '../acks/worker-watch.ts';
 import type { AttemptFacts } from '../advisories.ts';
 import { consumerInfo } from '../consumer-info.ts';
 import { MessageSource } from '../delivery/message-source.ts';
 import { PushTarget } from '../delivery/push-target.ts';
-import { skipReserved } from '../delivery/reservation.ts';
-import { assumeClearedSent } from '../order/clearance.ts';
 import { changesOrder, endOrder, needsOrder, startOrder } from '../order/ordering.ts';
 import { PriorityRule } from '../pull/priority-rule.ts';
 import { admitPull } from '../pull/pull-admission.ts';
@@ -32,6 +31,7 @@ import { LEADERSHIP_CHANGE } from '../pull/status-messages.ts';
 import { recordInboxes } from '../pull/waiting-inboxes.ts';
 import { Ledger } from '../state/ledger.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
+import { assumeSent } from '../state/sent-ahead.ts';
 import type {
   ConsumerConfig,
   ConsumerInfo,
@@ -51,6 +51,7 @@ import type { CoreEnvironment } from './environment.ts';
 const MESSAGE_DELETED = 'Unacknowledged message was deleted';
 /** If more deferred messages than this leave the stream at once, the keys of the others are looked up again. */
 const MAX_LEAVING_LANES = 8192;
+const NO_ACKS: readonly EarlyAck[] = [];
 
 interface CoreHost {
   readonly effects: ConsumerEffects;
@@ -86,7 +87,7 @@ export class ConsumerCore {
     const ledger = new Ledger(replicated, environment.stream, effects);
     const { config, waiting } = ledger.state;
     const filter = subjectFilter(config.filterSubjects);
-    skipReserved(ledger, environment.stream, filter);
+    assumeSent(ledger, environment, filter);
     const source = new MessageSource(environment.stream, {
       position: ledger.state.deliveredStreamSeq + 1,
       initial: replicated.initial,
@@ -137,11 +138,10 @@ export class ConsumerCore {
 
   /** The consumer's earliest deadline, at which the caller must call `time()`. */
   get wakeAtMs(): number {
-    const { retryAtMs, push, clearance, reservation } = this.dispatcher;
-    const jobsMs = Math.min(this.#acks.workers?.dueMs ?? Infinity, clearance?.dueMs ?? Infinity);
-    const deliveryMs = Math.min(this.ledger.ackDueMs, jobsMs, retryAtMs, (push ?? this.#pulls).dueMs);
-    const idleMs = Math.min(reservation?.dueMs ?? Infinity, this.#inactivity.dueMs);
-    return Math.min(deliveryMs, idleMs, this.#pause.dueMs, this.#priority.dueMs);
+    const { retryAtMs, push } = this.dispatcher;
+    const acksMs = Math.min(this.ledger.ackDueMs, this.#acks.workers?.dueMs ?? Infinity);
+    const deliveryMs = Math.min(acksMs, retryAtMs, (push ?? this.#pulls).dueMs);
+    return Math.min(deliveryMs, this.#inactivity.dueMs, this.#pause.dueMs, this.#priority.dueMs);
   }
 
   // ---- begin and end --------------------------------------------------------------------------------------------
@@ -152,12 +152,17 @@ export class ConsumerCore {
     if (this.ledger.state.waiting.size > 0) this.#effects.record(RECORD_ENDED_PULLS_MS);
     // With order by key, no message may be in two hands within its ack wait.
     if (this.config.jobs?.order !== undefined) this.ledger.allowForUnnotedHolds();
-    assumeClearedSent(this.ledger, this.#environment.nowMs());
     this.#startOrder();
     this.#followWorkers();
     this.#followDead();
     this.#recheckAcks();
     this.#used();
+  }
+
+  /** An earlier leader had this consumer, and may have made deliveries that it did not record. Call it after `start`. */
+  inherited(): void {
+    if (this.dispatcher.recordsFirst || this.config.ackPolicy === 'none') return;
+    this.dispatcher.earlyAcks = new EarlyAcks(this.#environment.stream, this.ledger.state.deliveredConsumerSeq);
   }
 
   /**
@@ -190,15 +195,8 @@ export class ConsumerCore {
     this.close();
   }
 
-  /** Revokes what was cleared or reserved, so that the log shows exactly which messages were sent. */
-  revokeUnsent(): void {
-    this.dispatcher.clearance?.revoke();
-    this.dispatcher.reservation?.revoke();
-  }
-
   /** The node is about to stop. */
   serverStopping(): void {
-    this.revokeUnsent();
     if (this.config.numReplicas <= 1) this.#pulls.serverStops();
   }
 
@@ -240,12 +238,23 @@ export class ConsumerCore {
 
   /** Handles an ack whose kind is in payload[start, end). `reply` is empty if the client wants no answer. */
   ack(tokens: AckTokens, payload: Buffer, start: number, end: number, reply: string): void {
-    // According to the log, this message was never delivered: the ack gets no answer.
     const { deliveredStreamSeq, pending } = this.ledger.state;
-    if (tokens.seq === 0 || tokens.seq > deliveredStreamSeq) return;
-    if (isOfFormerLife(tokens, pending, this.#environment.stream)) return;
-    this.#used();
-    this.#acks.handle(tokens, payload, start, end, reply);
+    if (tokens.seq === 0 || isOfFormerLife(tokens, pending, this.#environment.stream)) return;
+    if (tokens.seq <= deliveredStreamSeq) {
+      this.#used();
+      this.#acks.handle(tokens, payload, start, end, reply);
+      return;
+    }
+    // According to the log, this message was never delivered. Unless a failed leader sent it, the ack gets no answer.
+    const { earlyAcks } = this.dispatcher;
+    earlyAcks?.add({ tokens, payload: payload.subarray(start, end), reply }, this.#source.filter);
+    if (earlyAcks?.isEmpty === false) this.#effects.turn = true;
+  }
+
+  /** Returns the early acks whose deliveries are noted now. Call it after each turn, and pass them to `ack`. */
+  takeEarlyAcks(): readonly EarlyAck[] {
+    const { earlyAcks } = this.dispatcher;
+    return earlyAcks?.isEmpty === false ? earlyAcks.take(this.#source.position - 1) : NO_ACKS;
   }
 
   /**
@@ -287,8 +296,11 @@ export class ConsumerCore {
     if (before.filterSubjects.join(' ') !== config.filterSubjects.join(' ')) {
       this.#source.setFilter(subjectFilter(config.filterSubjects));
     }
-    this.revokeUnsent();
-    if (changesOrder(before, config)) this.#startOrder();
+    if (changesOrder(before, config)) {
+      // An early ack no longer tells which messages before its own were sent.
+      this.dispatcher.earlyAcks = undefined;
+      this.#startOrder();
+    }
     this.#followWorkers();
     this.#followDead();
     if (before.deliverSubject !== config.deliverSubject || before.deliverGroup !== config.deliverGroup) {
@@ -317,8 +329,7 @@ export class ConsumerCore {
   drain(draining: boolean): void {
     if (this.#draining === draining) return;
     this.#draining = draining;
-    if (draining) this.revokeUnsent();
-    else this.#effects.turn = true;
+    if (!draining) this.#effects.turn = true;
   }
 
   info(): ConsumerInfo {
@@ -419,8 +430,6 @@ export class ConsumerCore {
   beforeRecord(): void {
     const { held, state, log } = this.ledger;
     held.beforeRecord();
-    this.dispatcher.clearance?.beforeRecord();
-    this.dispatcher.reservation?.beforeRecord();
     this.#priority.beforeRecord();
     if (this.#hasFollowers() || state.waiting.size > 0) recordInboxes(state.waiting, this.#pulls.inboxes(), log);
   }
@@ -429,9 +438,8 @@ export class ConsumerCore {
   recorded(): void {
     this.ledger.followFloor();
     this.#priority.afterRecord();
-    this.ledger.held.afterRecord(this.dispatcher.reservation?.through);
+    this.ledger.held.afterRecord();
     this.#followDead();
-    this.dispatcher.clearance?.afterRecord();
     if (!needsOrder(this.ledger)) endOrder(this.dispatcher, this.ledger);
     if (this.#isAwaited()) this.#effects.turn = true;
   }
@@ -442,8 +450,6 @@ export class ConsumerCore {
     if (ledger.ackDueMs <= nowMs && expireAcks(ledger, nowMs)) this.#effects.turn = true;
     const { workers } = this.#acks;
     if (workers !== undefined && workers.dueMs <= nowMs) workers.release(nowMs);
-    if (dispatcher.clearance !== undefined && dispatcher.clearance.dueMs <= nowMs) dispatcher.clearance.revoke();
-    if (dispatcher.reservation !== undefined && dispatcher.reservation.dueMs <= nowMs) dispatcher.reservation.revoke();
     if (dispatcher.retryAtMs <= nowMs) {
       dispatcher.retryAtMs = Infinity;
       this.#effects.turn = true;
@@ -485,14 +491,7 @@ export class ConsumerCore {
 
   #startOrder(): void {
     const { ledger, dispatcher } = this;
-    startOrder({
-      environment: this.#environment,
-      effects: this.#effects,
-      ledger,
-      source: this.#source,
-      dispatcher,
-      onReady: this.#onReady,
-    });
+    startOrder(this.#environment, this.#effects, { ledger, dispatcher, onReady: this.#onReady });
   }
 
   /** True if a client waits for a message. */

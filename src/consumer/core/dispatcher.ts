@@ -11,7 +11,7 @@
  * 4. Not too much earlier progress waits to be recorded.
  *
  * If attempts are limited (`max_deliver`), the consumer has order by key, or it is durable and has no acks, the attempt
- * is recorded first, and the message is sent after that, unless it was cleared or reserved. A turn comes as soon as
+ * is recorded first, and the message is sent after that. A turn comes as soon as
  * something changes that may allow a delivery: see `ConsumerEffects.turn`, and `retryAtMs` for the passing of time.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
@@ -19,13 +19,12 @@ import { withReadableSource } from '../../base/headers/added-headers.ts';
 import { emptyStoredMessage, type StoredMessage } from '../../stream/index.ts';
 import type { AckSampling } from '../acks/ack-sampling.ts';
 import { AckReplyWriter } from '../acks/ack-subject.ts';
+import type { EarlyAcks } from '../acks/early-acks.ts';
 import { viewToKeep } from '../delivery/held-deliveries.ts';
 import { headersOnly, wholeMessage, withHeader, type MessageParts } from '../delivery/message-parts.ts';
 import type { MessageSource } from '../delivery/message-source.ts';
 import { Pacing } from '../delivery/pacing.ts';
 import type { PushTarget } from '../delivery/push-target.ts';
-import { isAtMostOnce, Reservation } from '../delivery/reservation.ts';
-import type { Clearance } from '../order/clearance.ts';
 import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
@@ -70,10 +69,8 @@ export class Dispatcher {
   push: PushTarget | undefined;
   /** Undefined unless the consumer has order by key, or deferred messages from a time when it had. */
   order: KeyOrder | undefined;
-  /** Undefined unless the consumer has order by key, and may clear messages. */
-  clearance: Clearance | undefined;
-  /** Undefined unless the consumer is durable and has no acks. */
-  readonly reservation: Reservation | undefined;
+  /** Undefined unless an earlier leader may have sent messages without a record. */
+  earlyAcks: EarlyAcks | undefined;
   #pacing: Pacing | undefined;
   /** Time at which a postponed delivery may be tried again. */
   retryAtMs = Infinity;
@@ -116,7 +113,6 @@ export class Dispatcher {
     this.#pulls = parts.pulls;
     this.#sampling = parts.sampling;
     this.#onReady = parts.onReady;
-    if (isAtMostOnce(parts.ledger.state.config)) this.reservation = new Reservation(environment, effects, parts.ledger);
     this.#reply = new AckReplyWriter(environment.replies.ack, parts.ledger.state.name);
     const { buffer } = this.#reply;
     this.delivery = { target: undefined, message: this.#view, parts: undefined, reply: buffer, replyBytes: 0 };
@@ -142,9 +138,11 @@ export class Dispatcher {
 
   /**
    * Chooses the next delivery and notes it. `send`: send `delivery`, then call `sent`. `held`: the message is sent when
-   * its attempt is recorded. `deferred`: the next message waits for its key. `none`: nothing can be delivered now.
+   * its attempt is recorded. `deferred`: the next message was set aside. `none`: nothing can be delivered now.
    */
   next(): 'send' | 'held' | 'deferred' | 'none' {
+    if (this.earlyAcks !== undefined && this.#lacksDeliveries(this.earlyAcks))
+      return this.#noteUnrecorded(this.earlyAcks);
     if (!this.#hasClient()) return 'none';
     const attempt = this.#nextMessage();
     if (attempt <= 0) return attempt === DEFERRED ? 'deferred' : 'none';
@@ -153,6 +151,28 @@ export class Dispatcher {
     if (step !== 'none') this.#lastUs = this.#nowUs;
     else if (this.#isFromSource) this.#source.putBack();
     return step;
+  }
+
+  /** True if an early ack waits for deliveries to be noted, and the limit of pending acks allows another one. */
+  #lacksDeliveries({ highest }: EarlyAcks): boolean {
+    return highest > 0 && highest >= this.#source.position && !this.#ledger.full;
+  }
+
+  /**
+   * Notes the delivery of the next new message, which an early ack has proved. Without an ack of its own, the message is
+   * delivered again at once: its ack may have been lost with the leader.
+   */
+  #noteUnrecorded(acks: EarlyAcks): 'deferred' | 'none' {
+    const source = this.#source;
+    const step = source.next();
+    if (step === 'lost') this.#effects.lost(source.position);
+    if (step !== 'message') return step === 'lost' ? 'deferred' : 'none';
+    const { seq, timestampUs, subjectStart, end } = source.view;
+    this.#ledger.deliver(seq, this.#nowMs, timestampUs);
+    source.taken(source.numAfterNext());
+    this.bytes = end - subjectStart;
+    if (!acks.has(seq)) this.#ledger.redelivery.push(seq);
+    return 'deferred';
   }
 
   // ---- the client -----------------------------------------------------------------------------------------------
@@ -265,8 +285,6 @@ export class Dispatcher {
     if (request === undefined && this.push === undefined) return 'none';
     this.#request = request;
     this.bytes = bytes;
-    const isCleared = this.clearance !== undefined && this.#isCleared(this.clearance, seq, request!);
-    const isReserved = this.reservation?.take(seq, nowMs) === true;
     if (attempt === 1) ledger.deliver(seq, nowMs, timestampUs);
     else ledger.redeliver(seq, attempt, nowMs);
     if (isFromSource) {
@@ -275,7 +293,7 @@ export class Dispatcher {
     } else if (wasDeferred) {
       this.order?.deliveredFree(seq);
     }
-    if (isCleared || isReserved || !this.#needsRecord()) {
+    if (!this.recordsFirst) {
       this.#prepare(message, request, replyBytes);
       return 'send';
     }
@@ -346,13 +364,8 @@ export class Dispatcher {
 
   // ---- attempts that must be recorded first ---------------------------------------------------------------------
 
-  /** True if message `seq` may be sent to `request` at once. It must not overtake a held message of that request. */
-  #isCleared(clearance: Clearance, seq: number, request: WaitingPull): boolean {
-    if (request.delivered === 0) clearance.served();
-    return request.held === 0 && clearance.allows(seq);
-  }
-
-  #needsRecord(): boolean {
+  /** True if a message is sent only after its attempt is recorded. */
+  get recordsFirst(): boolean {
     const { ackPolicy, direct, durableName, maxDeliver, jobs } = this.#ledger.state.config;
     return !direct && (ackPolicy === 'none' ? durableName !== '' : maxDeliver > 0 || jobs?.order !== undefined);
   }

@@ -29,8 +29,6 @@ export interface CoreEnvironment {
   congested(target: DeliveryTarget): boolean;
   /** See `Outlet.watchWorker`. The core asks for the target to be closed as an effect. */
   watchWorker(worker: string, onChange: () => void): DeliveryTarget;
-  /** False while a node of an earlier version might read the log, and when this node is about to stop leading. */
-  mayReserve(): boolean;
   /** True if a client subscribes to this consumer's advisories about terminated messages. */
   terminationsHeard(consumer: string): boolean;
 }

@@ -1,7 +1,7 @@
 /**
  * Owns deliveries that wait until their attempt is recorded. With limited attempts, the record must come before the
  * message is sent: otherwise the next leader, which doesn't know of the attempt, would allow one too many. The same
- * holds for a durable consumer without acks, which delivers each message at most once, unless the message is reserved.
+ * holds for a durable consumer without acks, which delivers each message at most once.
  */
 import type { StoredMessage } from '../../stream/index.ts';
 import type { ConsumerEffects } from '../core/effects.ts';
@@ -76,9 +76,7 @@ export class HeldDeliveries {
     this.#inEntry = this.#waiting.length;
   }
 
-  /** `reservedThrough`: the messages up to this sequence need no record of their own. */
-  afterRecord(reservedThrough = 0): void {
-    while ((this.#waiting[this.#inEntry]?.seq ?? Infinity) <= reservedThrough) this.#inEntry++;
+  afterRecord(): void {
     this.#recorded.splice(0, this.#next);
     this.#next = 0;
     for (const held of this.#waiting.splice(0, this.#inEntry)) this.#recorded.push(held);

@@ -71,6 +71,10 @@ export class MessageSource {
     return this.#listed?.position ?? this.#cursorPosition();
   }
 
+  get filter(): SubjectFilter | undefined {
+    return this.#filter;
+  }
+
   get atEnd(): boolean {
     return this.#atEnd;
   }

@@ -39,6 +39,8 @@ export interface ConsumerServices {
   readonly newSender: ((owner: DeadLetterOwner) => DeadLetterSender) | undefined;
   /** True if no other node can lead the stream right now. */
   hasLeaderLease(): boolean;
+  /** False while this node hands over leadership: only messages whose delivery is noted already are sent. */
+  isServing(): boolean;
   /** No client used the consumer during its `inactive_threshold`: it should be deleted. */
   unused(consumer: Consumer): void;
   /** A subscriber returned that may have missed deliveries: the consumer must continue after the last recorded one. */
@@ -113,10 +115,17 @@ export class Consumer implements Delivering, Due, Recorded {
     return this.#core.draining;
   }
 
+  /** True if a delivery is noted, and its message is not sent yet. */
+  get hasUnsent(): boolean {
+    return !this.#core.ledger.held.isEmpty;
+  }
+
   // ---- begin and end --------------------------------------------------------------------------------------------
 
-  start(): void {
+  /** `isInherited`: an earlier leader had the consumer. */
+  start(isInherited = false): void {
     this.#core.start();
+    if (isInherited) this.#core.inherited();
     this.#bindDeadLetters();
     this.#carryOut();
   }
@@ -145,11 +154,6 @@ export class Consumer implements Delivering, Due, Recorded {
   close(): void {
     this.#core.close();
     this.#close();
-  }
-
-  revokeUnsent(): void {
-    this.#core.revokeUnsent();
-    this.#carryOut();
   }
 
   serverStopping(): void {
@@ -193,6 +197,11 @@ export class Consumer implements Delivering, Due, Recorded {
   unpin(): void {
     this.#core.unpin('admin');
     this.#carryOut();
+  }
+
+  /** The consumer may deliver again. */
+  wake(): void {
+    this.#onReady();
   }
 
   drain(draining: boolean): void {
@@ -263,8 +272,10 @@ export class Consumer implements Delivering, Due, Recorded {
     const { dispatcher } = this.#core;
     dispatcher.beginTurn();
     this.#sendRecorded();
-    const more = !this.paused && !this.draining && this.#deliverWithin(budget);
+    const more = !this.paused && !this.draining && this.#services.isServing() && this.#deliverWithin(budget);
     this.#carryOut();
+    for (const { tokens, payload, reply } of this.#core.takeEarlyAcks())
+      this.ack(tokens, payload, 0, payload.length, reply);
     return more;
   }
 

@@ -46,7 +46,6 @@ export class DeliveryTurns {
   /** Callers of `afterTurn`. */
   #waiters: (() => void)[] = [];
   #scheduled = false;
-  #paused = false;
   #closed = false;
 
   constructor(runtime: Runtime, leadership: LeaseHolder) {
@@ -78,18 +77,8 @@ export class DeliveryTurns {
     this.#releaseWaiters();
   }
 
-  /** Stops deliveries until `resume`. */
-  pause(): void {
-    this.#paused = true;
-  }
-
-  resume(): void {
-    this.#paused = false;
-    if (this.#ring.length > 0) this.#schedule();
-  }
-
   #schedule(): void {
-    if (this.#scheduled || this.#paused || this.#closed) return;
+    if (this.#scheduled || this.#closed) return;
     this.#scheduled = true;
     this.#runtime.defer(() => {
       this.#turnIfLeading();
@@ -128,7 +117,6 @@ export class DeliveryTurns {
     this.#scheduled = false;
     // They continue when this turn is over.
     this.#releaseWaiters();
-    if (this.#paused) return;
     const ring = this.#ring;
     const unserved: Delivering[] = [];
     this.#ring = unserved;

@@ -9,7 +9,7 @@ import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import { runInSlices, type Sliced } from '../../base/slices.ts';
 import type { Term } from '../../raft/index.ts';
-import { emptyStoredMessage, LEVEL_4, type ConsumerHost } from '../../stream/index.ts';
+import { emptyStoredMessage, type ConsumerHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
 import type { RegistryChange, ConsumerRegistry } from '../consumer-registry.ts';
@@ -28,6 +28,7 @@ import { UnrecordedProgress } from './unrecorded-progress.ts';
 const EMPTY = Buffer.alloc(0);
 /** Longest wait, before leadership is handed over, for the last acks to be replicated. */
 const HANDOVER_PATIENCE_MS = 2_000;
+const UNSENT_CHECK_MS = 1;
 /** Longest wait of an API call for earlier pull requests and acks. Without a quorum or disk space they stay open. */
 const SETTLE_PATIENCE_MS = 1_000;
 const ADVISORIES_PER_SLICE = 256;
@@ -62,8 +63,6 @@ export class LeaderTerm {
   readonly #view = emptyStoredMessage();
   /** True while this node still leads but is about to hand over. */
   #leaving = false;
-  /** True once the node has begun to stop. It still serves its clients for a moment. */
-  #stopping = false;
 
   constructor(number: Term, services: TermServices) {
     const { host, registry, outlet, deadLetters, runtime, advisories, nowMs } = services;
@@ -91,7 +90,6 @@ export class LeaderTerm {
         replies: services.replies,
         congested: (target) => outlet.congested(target),
         watchWorker: (worker, onChange) => outlet.watchWorker(worker, onChange),
-        mayReserve: () => !this.#leaving && !this.#stopping && host.rulesAreKnown(LEVEL_4),
         terminationsHeard: (consumer) => advisories.terminationsHeard(consumer),
       },
       outlet,
@@ -102,6 +100,7 @@ export class LeaderTerm {
       recorder: this.recorder,
       newSender: deadLetters && ((owner) => new DeadLetterSender(owner, host, deadLetters)),
       hasLeaderLease: () => host.hasLeaderLease(),
+      isServing: () => this.serving,
       unused: (consumer) => {
         this.#deleteUnused(consumer);
       },
@@ -118,7 +117,7 @@ export class LeaderTerm {
 
   /** Starts deliveries, and continues what the previous leader had not finished. */
   begin(): void {
-    for (const member of this.#services.registry.members()) this.#lead(member);
+    for (const member of this.#services.registry.members()) this.#lead(member, true);
     // Resume the filter changes for which the previous leader was still waiting for acks.
     for (const { replicated } of this.#services.registry.members()) {
       if (replicated.formerFilters === undefined) continue;
@@ -267,17 +266,16 @@ export class LeaderTerm {
   /** Proposes to restart delivery at stream sequence `seq` (0: after the ack floor). */
   async reset(name: string, seq: number): Promise<unknown> {
     const consumer = this.find(name);
-    if (consumer?.config.ackPolicy === 'none') consumer.revokeUnsent();
     // Acks received until now must be part of the ack floor, after which delivery may restart.
     if (consumer !== undefined) await this.recorder.recorded(consumer);
     return this.#services.host.proposeOperation(encodeOperation({ op: 'reset', name, seq }));
   }
 
-  #lead(member: Member): Consumer {
+  #lead(member: Member, isInherited = false): Consumer {
     const consumer = new Consumer(member.replicated, this.#consumerServices);
     if (consumer.tracksAny) this.#refiltered.add(member);
     this.#consumers.set(member, consumer);
-    consumer.start();
+    consumer.start(isInherited);
     return consumer;
   }
 
@@ -362,25 +360,31 @@ export class LeaderTerm {
   }
 
   /**
-   * Stops deliveries and acks, and resolves when all progress is replicated, so that the next leader starts from the
-   * full record.
+   * Stops new deliveries and acks. Resolves when all progress is replicated, and every message that the log counts as
+   * delivered is sent, so that the next leader starts from the full record and no attempt is used up.
    */
   beforeHandover(): Promise<void> {
     this.#leaving = true;
-    this.#turns.pause();
-    for (const consumer of this.#consumers.values()) consumer.revokeUnsent();
-    return waitAtMost(this.#services.runtime, HANDOVER_PATIENCE_MS, this.recorder.allRecorded());
+    return waitAtMost(this.#services.runtime, HANDOVER_PATIENCE_MS, this.#finishDeliveries());
+  }
+
+  /** A recorded message may still wait for a confirmation of leadership or for the disk, and sending it adds steps. */
+  async #finishDeliveries(): Promise<void> {
+    await this.recorder.allRecorded();
+    while (this.#leaving && [...this.#consumers.values()].some((each) => each.hasUnsent)) {
+      await new Promise<void>((resolve) => this.#services.runtime.after(UNSENT_CHECK_MS, resolve));
+    }
+    await this.recorder.allRecorded();
   }
 
   /** The node is about to stop. */
   serverStopping(): void {
-    this.#stopping = true;
     for (const consumer of this.replicated()) consumer.serverStopping();
   }
 
   /** The handover did not happen. */
   staysLeader(): void {
     this.#leaving = false;
-    this.#turns.resume();
+    for (const consumer of this.#consumers.values()) consumer.wake();
   }
 }

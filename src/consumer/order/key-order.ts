@@ -7,7 +7,7 @@
  *
  * A key is free as soon as the ledger has the ack. That is safe because a consumer with order records each delivery
  * before it sends the message: the log has the ack before the next delivery, so the ack is committed first. It also
- * tells the next leader of every message that a worker may have. clearance.ts has the one exception.
+ * tells the next leader of every message that a worker may have.
  */
 import type { Seq } from '../../base/brand.ts';
 import { emptyStoredMessage, subjectFilter, type StoredMessage, type SubjectFilter } from '../../stream/index.ts';
@@ -59,11 +59,6 @@ export class KeyOrder {
   /** The deferred messages whose key is free, in the order in which they are delivered. */
   get free(): Iterable<number> & { readonly size: number } {
     return this.#lanes.free;
-  }
-
-  /** True if new messages may be deferred although their keys are free. */
-  get mayReadAhead(): boolean {
-    return this.#unknown.length === 0 && this.#ledger.state.numDeferred < this.#window;
   }
 
   get #window(): number {

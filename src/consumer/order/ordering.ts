@@ -1,19 +1,14 @@
-/** Owns when a consumer's order by key begins, begins again and ends, together with its clearance. */
+/** Owns when a consumer's order by key begins, begins again and ends. */
 import type { Dispatcher } from '../core/dispatcher.ts';
 import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
-import type { MessageSource } from '../delivery/message-source.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { ConsumerConfig } from '../types.ts';
-import { Clearance, mayClear } from './clearance.ts';
 import { KeyOrder } from './key-order.ts';
 
 /** The parts of a consumer's core that take part in its order. */
 export interface OrderedParts {
-  readonly environment: CoreEnvironment;
-  readonly effects: ConsumerEffects;
   readonly ledger: Ledger;
-  readonly source: MessageSource;
   readonly dispatcher: Dispatcher;
   readonly onReady: () => void;
 }
@@ -25,13 +20,16 @@ export function needsOrder({ state }: Ledger): boolean {
 
 /** True if the keys of messages, or the messages that have one, differ between two configurations. */
 export function changesOrder(before: ConsumerConfig, after: ConsumerConfig): boolean {
-  const facts = (config: ConsumerConfig): string =>
-    JSON.stringify([config.jobs?.order?.by, config.filterSubjects, mayClear(config)]);
+  const facts = (config: ConsumerConfig): string => JSON.stringify([config.jobs?.order?.by, config.filterSubjects]);
   return facts(before) !== facts(after);
 }
 
 /** Starts with no key known, so that the keys of all messages are looked up. */
-export function startOrder({ environment, effects, ledger, source, dispatcher, onReady }: OrderedParts): void {
+export function startOrder(
+  environment: CoreEnvironment,
+  effects: ConsumerEffects,
+  { ledger, dispatcher, onReady }: OrderedParts,
+): void {
   endOrder(dispatcher, ledger);
   if (!needsOrder(ledger)) return;
   const order = new KeyOrder(environment, effects, { ledger, onReady });
@@ -39,13 +37,9 @@ export function startOrder({ environment, effects, ledger, source, dispatcher, o
   ledger.onEnded = (seq) => {
     order.ended(seq);
   };
-  if (mayClear(ledger.state.config))
-    dispatcher.clearance = new Clearance(environment, effects, { ledger, source, order });
 }
 
 export function endOrder(dispatcher: Dispatcher, ledger: Ledger): void {
-  dispatcher.clearance?.revoke();
-  dispatcher.clearance = undefined;
   dispatcher.order = undefined;
   ledger.onEnded = undefined;
 }

@@ -14,7 +14,7 @@ const VERSION_WITH_JOBS = 3;
  * Earlier versions keep it among the others, where it has no effect.
  */
 const ACTIVITY = 'active ';
-/** Prefix of the text with the end of a reservation. There is none while a node runs an earlier version. */
+/** Prefix of the text with the end of a reservation (sent-ahead.ts). */
 const RESERVED = 'reserved ';
 /** Number of sequences of an initial list per page. */
 export const LIST_PAGE_SEQS = 16_384;

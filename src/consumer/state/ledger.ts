@@ -190,36 +190,6 @@ export class Ledger {
     this.#noted();
   }
 
-  /** Clears the deferred message `seq` in the entry that is about to be made. Returns false if it was cleared before. */
-  clear(seq: number): boolean {
-    if (!this.state.clear(seq)) return false;
-    this.log.clearMessage(seq);
-    return true;
-  }
-
-  /** Notes that no message is cleared any more. */
-  revokeCleared(): void {
-    const cleared = this.state.jobs?.cleared;
-    if (cleared === undefined || cleared.size === 0) return;
-    cleared.clear();
-    this.log.revokeCleared();
-    this.#noted();
-  }
-
-  /** Reserves the sequences up to `through` in the entry that is about to be made; 0: none. */
-  reserve(through: number): void {
-    if (through === this.state.reservedThrough) return;
-    this.state.reservedThrough = through;
-    this.log.reserve(through);
-  }
-
-  /** Notes that no sequence is reserved any more. */
-  revokeReserved(): void {
-    if (this.state.reservedThrough === 0) return;
-    this.reserve(0);
-    this.#effects.record(RECORD_MS);
-  }
-
   /** Notes that the `count` reserved messages up to `lastSeq` count as delivered. */
   skipReserved(count: number, lastSeq: number): void {
     this.state.skipReserved(count, lastSeq);

@@ -34,9 +34,9 @@ const STEP = {
   defer: 13,
   skip: 14,
   assign: 15,
+  // Only leaders of version 0.1 take the next three steps (sent-ahead.ts).
   clearMessage: 16,
   revokeCleared: 17,
-  // A leader takes these steps only when all nodes know them.
   reserve: 18,
   skipReserved: 19,
 } as const;
@@ -177,20 +177,6 @@ export class ProgressLog {
     this.#step(STEP.assign);
     this.#seq(seq);
     this.#writer.text(worker);
-  }
-
-  clearMessage(seq: number): void {
-    this.#step(STEP.clearMessage);
-    this.#seq(seq);
-  }
-
-  revokeCleared(): void {
-    this.#step(STEP.revokeCleared);
-  }
-
-  reserve(through: number): void {
-    this.#step(STEP.reserve);
-    this.#seq(through);
   }
 
   skipReserved(count: number, lastSeq: number): void {

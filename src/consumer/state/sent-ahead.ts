@@ -1,0 +1,28 @@
+/**
+ * Owns the messages that a leader of version 0.1 may have sent before it recorded their delivery. It *reserved* a range
+ * of sequences for a consumer without acks, and *cleared* single messages for one with order by key. This version does
+ * neither, but may follow such a leader, or open its store.
+ */
+import type { Seq } from '../../base/brand.ts';
+import type { SubjectFilter } from '../../stream/index.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
+import type { Ledger } from './ledger.ts';
+
+/** Counts the reserved and the cleared messages as delivered, because it is unknown which of them were sent. */
+export function assumeSent(
+  ledger: Ledger,
+  { stream, nowMs }: CoreEnvironment,
+  filter: SubjectFilter | undefined,
+): void {
+  const { reservedThrough, deliveredStreamSeq, jobs } = ledger.state;
+  for (const seq of jobs?.cleared ?? []) ledger.deliver(seq, nowMs());
+  if (reservedThrough === 0) return;
+  const countAfter = (seq: number): number => {
+    const cursor = stream.openCursor({ position: (seq + 1) as Seq, filter, onReady: () => undefined });
+    const count = cursor.countPending();
+    cursor.close();
+    return count;
+  };
+  const lastSeq = Math.max(deliveredStreamSeq, Math.min(reservedThrough, stream.state().lastSeq));
+  ledger.skipReserved(countAfter(deliveredStreamSeq) - countAfter(lastSeq), lastSeq);
+}

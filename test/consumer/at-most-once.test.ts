@@ -1,0 +1,63 @@
+/** Tests that a durable consumer without acks neither repeats nor skips messages, and what version 0.1 may leave behind. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
+import type { FakeGroup } from './fake-group.ts';
+import { attempts, groupWith, place } from './scenario.ts';
+
+const UNACKED = { ackPolicy: 'none', maxAckPending: 0 } as const;
+
+/** Pulls batches one after another, and returns the stream sequences of their messages. */
+async function fetch(group: FakeGroup, rounds: number, batch: number): Promise<number[]> {
+  const seqs: number[] = [];
+  for (let round = 1; round <= rounds; round++) {
+    group.pull({ batch });
+    for (let waitedMs = 0; seqs.length < round * batch; waitedMs++) {
+      assert.ok(waitedMs < 1000, 'the batch arrives');
+      for (const sent of await group.run(1)) if (sent.kind === 'message') seqs.push(place(sent).seq);
+    }
+  }
+  return seqs;
+}
+
+/** Commits steps of the first consumer, in the bytes that version 0.1 wrote, and restarts the next leader. */
+async function failOverAfter(group: FakeGroup, steps: readonly number[]): Promise<void> {
+  const entry = new ByteWriter();
+  for (const versionClockAndId of [1, 0, 1]) entry.number(versionClockAndId);
+  entry.bytes(Buffer.from(steps));
+  group.propose({ kind: 'progress', body: entry.copy() });
+  group.heal();
+  await group.restart(1);
+  group.failOver({ lose: false });
+}
+
+test('after a crash, the next leader of a busy consumer without acks neither skips nor repeats a message', async () => {
+  const group = await groupWith(UNACKED, 2000, { replicas: 3 });
+  await fetch(group, 8, 50);
+  group.failOver({ lose: true });
+  assert.deepEqual(await fetch(group, 1, 1), [401]);
+});
+
+for (const retention of ['limits', 'interest'] as const) {
+  test(`messages that a leader of version 0.1 had reserved count as delivered (${retention})`, async () => {
+    const group = await groupWith(UNACKED, 30, { replicas: 3, stream: { retention } });
+    const reserveThroughTen = [18, 20];
+    await failOverAfter(group, reserveThroughTen);
+    assert.deepEqual(await fetch(group, 1, 1), [11]);
+    const { delivered, numPending } = group.info();
+    assert.deepEqual([delivered.consumerSeq, numPending], [11, 19]);
+    assert.equal(group.leader.stream.state().messages, retention === 'interest' ? 19 : 30);
+    assert.equal(new Set(group.replicas.map(({ consumers }) => consumers.digest())).size, 1);
+  });
+}
+
+test('a message that a leader of version 0.1 had cleared holds its key until its ack wait ends', async () => {
+  const order = { by: { kind: 'subject' }, window: 10 } as const;
+  const jobs = { nakDelaysMs: [], maxDelayed: 0, releaseAfterDisconnectMs: 0, order };
+  const group = await groupWith({ ackWaitMs: 1000, jobs }, 2, { replicas: 3 });
+  const deferAndClearFirst = [13, 2, 1, 16, 1];
+  await failOverAfter(group, deferAndClearFirst);
+  group.pull({ batch: 5 });
+  assert.deepEqual(attempts(await group.run(900)), []);
+  assert.deepEqual(attempts(await group.run(200)), ['1#2']);
+});
