@@ -110,6 +110,8 @@ export interface StateMachine {
    * of the last one. An exception stops the group on this node.
    */
   apply(entries: readonly Entry[]): void;
+  /** All entries up to `index` are applied, and the last one is Raft's own, which `apply` doesn't get. */
+  passed?(index: LogIndex): void;
 
   /**
    * Leadership, readiness, membership or the known leader changed. Called after the change, never from within

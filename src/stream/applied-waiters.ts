@@ -17,9 +17,13 @@ export class AppliedWaiters {
     this.#runtime = runtime;
   }
 
+  has(index: LogIndex): boolean {
+    return index <= this.#appliedIndex;
+  }
+
   /** Resolves with true once the entry at `index` is applied; with false after `timeoutMs`, or after `close`. */
   wait(index: LogIndex, timeoutMs: number): Promise<boolean> {
-    if (index <= this.#appliedIndex) return Promise.resolve(true);
+    if (this.has(index)) return Promise.resolve(true);
     if (this.#closed) return Promise.resolve(false);
     return new Promise((resolve) => {
       const finish = (applied: boolean): void => {

@@ -44,9 +44,11 @@ export class StreamAccess extends StreamReads implements StreamInstance {
     return this.roles.replica.state.sources.get(index);
   }
 
+  hasApplied(index: LogIndex): boolean {
+    return this.#waiters.has(index);
+  }
+
   whenApplied(index: LogIndex, timeoutMs: number): Promise<boolean> {
-    // The stream never sees Raft's own entries. Another replica names one of them if its checkpoint ends there.
-    if (index > this.appliedIndex && index <= this.status.lastApplied) return Promise.resolve(true);
     return this.#waiters.wait(index, timeoutMs);
   }
 

@@ -11,6 +11,7 @@ import type {
   GroupStatus,
   KeptRecords,
   LastingPages,
+  LogIndex,
   PageSink,
   StateMachine,
 } from '../raft/index.ts';
@@ -166,6 +167,11 @@ class Stream implements StateMachine {
     this.#noteHeld();
     this.#waiters.applied(replica.state.appliedIndex);
     leader?.applied();
+  }
+
+  /** A replica whose checkpoint ends at one of Raft's own entries names that index to readers. */
+  passed(index: LogIndex): void {
+    this.#waiters.applied(index);
   }
 
   statusChanged(status: GroupStatus): void {

@@ -204,6 +204,8 @@ export interface StreamInstance extends StreamReader {
   readonly configRevision: number;
   /** Index of the latest entry that this replica has applied. */
   readonly appliedIndex: LogIndex;
+  /** True if the entry is applied. Unlike `appliedIndex`, this counts Raft's own entries. */
+  hasApplied(index: LogIndex): boolean;
   /**
    * Resolves with true once this replica has applied the entry at `index`; with false if the time is over or the stream
    * is closed.

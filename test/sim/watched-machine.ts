@@ -25,6 +25,10 @@ export class WatchedMachine implements StateMachine {
     }
   }
 
+  passed(index: LogIndex): void {
+    this.#inner.passed?.(index);
+  }
+
   statusChanged(status: GroupStatus): void {
     this.#watch.statusChanged(status);
     this.#inner.statusChanged(status);

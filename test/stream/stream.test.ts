@@ -46,6 +46,17 @@ test('a stream restored from a checkpoint equals the original, and still does af
   assert.deepEqual(readAll(restored.stream), readAll(live.stream));
 });
 
+test("waiting for one of Raft's own entries ends when the group has passed it", async () => {
+  const { stream, machine, submit, group } = openFixture();
+  submit([{ subject: 'a' }]);
+  group.run();
+  const own = (stream.appliedIndex + 1) as LogIndex;
+  const waiting = stream.whenApplied(own, 1000);
+  assert.equal(stream.hasApplied(own), false);
+  machine.passed!(own);
+  assert.deepEqual([await waiting, stream.hasApplied(own)], [true, true]);
+});
+
 test('waiting for a log entry ends when it is applied or restored, or after a timeout', async () => {
   const { stream, machine, submit, group, runtime } = openFixture();
   const wait = async (index: number): Promise<string> => {

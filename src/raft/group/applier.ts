@@ -67,6 +67,7 @@ export class Applier {
       this.#head = 0;
     }
     if (normal.length > 0) this.#machine.apply(normal);
+    if (normal.at(-1)?.index !== last) this.#machine.passed?.(last);
     this.bytesSinceCheckpoint += bytes;
     this.entriesSinceCheckpoint += last - this.#lastApplied;
     this.#lastApplied = last;

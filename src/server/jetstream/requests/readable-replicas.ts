@@ -73,7 +73,7 @@ export class ReadableReplicas implements ApiReplicas {
     const local = this.#streams.find(account, name);
     if (local === undefined) return this.#mirrors.local(account, name);
     const { assignment, instance } = local;
-    const isCurrent = instance.appliedIndex >= this.#seen.of(assignment.group);
+    const isCurrent = instance.hasApplied(this.#seen.of(assignment.group));
     return isCurrent && this.#answersDirectGets(local) && !readsLinearizably(local) ? instance : undefined;
   }
 

@@ -112,7 +112,7 @@ export class RemoteGets {
     const stream = replicas.currentReplica(account, name);
     // The stream may have left this node meanwhile, or have been created again. A mirror's indexes are its own.
     const isSame = stream?.config.name === name && cluster.catalogue.stream(account, name)?.group === group;
-    return isSame && stream.appliedIndex >= index ? this.#answersOf(stream, question) : NO_ANSWERS;
+    return isSame && stream.hasApplied(index) ? this.#answersOf(stream, question) : NO_ANSWERS;
   }
 
   #answersOf(stream: StreamReader, question: Buffer): Buffer {
