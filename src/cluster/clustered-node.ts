@@ -171,6 +171,10 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       status: () => this.#meta.status,
       leader: () => this.#leaders.leaderOf(META_GROUP),
       barrier: () => this.#meta.writer.barrier(),
+      nextGroup: () => this.#meta.catalogue.nextGroup,
+      newGroupsBeginAt: (first) => {
+        this.host.newGroupsBeginAt(first);
+      },
     });
     this.#reconfigurator = new Reconfigurator({
       node,

@@ -368,6 +368,11 @@ export interface RaftHost {
   care(id: GroupId): GroupCare | undefined;
   /** Updates the list of other nodes that hold the group: see `GroupOptions.others`. */
   reviseOthers(id: GroupId, nodes: readonly NodeId[]): void;
+  /**
+   * Declares that groups with this id or a higher one were created after this process started. If the node has lost
+   * data, it repairs only older groups, and takes part in these from their beginning.
+   */
+  newGroupsBeginAt(first: GroupId): void;
   /** A client waits for this open group. If its first election after a start is still to come, it comes now. */
   prefer(id: GroupId): void;
   groups(): Iterable<GroupHandle>;

@@ -147,6 +147,10 @@ export class FakeHost implements RaftHost {
     // Not needed: groups have their leaders at once.
   }
 
+  newGroupsBeginAt(): void {
+    // Not needed: a fake host loses no data.
+  }
+
   reviseOthers(): void {
     // Not needed: the tests open no group with possible further members.
   }

@@ -79,6 +79,10 @@ export class CataloguePart {
       status: () => this.meta.status,
       leader: () => this.meta.status?.leader,
       barrier: () => this.meta.writer.barrier(),
+      nextGroup: () => this.meta.catalogue.nextGroup,
+      newGroupsBeginAt: (first) => {
+        host.newGroupsBeginAt(first);
+      },
     });
     this.#held = new HeldGroups({
       ...options,

@@ -111,6 +111,40 @@ test('a node that lost its disk gets its replica of an idle group back without n
   assert.ok(emptied.events.includes('node.amnesia'));
 });
 
+test('after two nodes have each had a new disk, a group that is created later gets a leader', async () => {
+  const cluster = await HostCluster.started({ nodes: 3 });
+  const later = (GROUP + 1) as GroupId;
+  await cluster.publish('a');
+  for (const node of cluster.nodes.slice(0, 2)) {
+    await cluster.time.run(500);
+    cluster.empty(node);
+    await cluster.startHost(node);
+    await cluster.until('the loss is noticed', () => node.events.includes('node.amnesia'));
+    node.host!.newGroupsBeginAt(later);
+    await cluster.openGroup(node, GROUP);
+    assert.ok(node.group!.status.repairing);
+    await cluster.until('the replica is whole again', () => !node.group!.status.repairing);
+  }
+  for (const node of cluster.nodes) await cluster.openGroup(node, later);
+  await cluster.publish('b');
+  await cluster.untilEqual();
+});
+
+test('a node that restarts on its new disk before it has opened a group still repairs that group', async () => {
+  const cluster = await HostCluster.started({ nodes: 3 });
+  await cluster.publish('a');
+  const emptied = cluster.nodes[2]!;
+  await cluster.time.run(500);
+  cluster.empty(emptied);
+  await cluster.startHost(emptied);
+  await cluster.until('the loss is noticed', () => emptied.events.includes('node.amnesia'));
+  await cluster.time.run(500);
+  cluster.crash(emptied);
+  await cluster.start(emptied);
+  assert.ok(emptied.group!.status.repairing);
+  await cluster.until('the replica is whole again', () => !emptied.group!.status.repairing);
+});
+
 test('if the leader of an idle group fails, the others notice that its node is down, and elect another', async () => {
   const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');

@@ -43,6 +43,8 @@ export class MetaMember {
   async destroy(): Promise<void> {
     this.#handle = undefined;
     await this.#host.destroyGroup(META_GROUP);
+    // The next cluster counts its groups from the beginning.
+    this.#host.newGroupsBeginAt(META_GROUP);
     this.catalogue.replace(new CatalogueState().content());
   }
 

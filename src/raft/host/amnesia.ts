@@ -10,6 +10,7 @@ import type { Membership } from '../core/membership.ts';
 import type { Peers } from './peers.ts';
 import type { NodeStorage } from '../storage/node-storage.ts';
 import { emptyState, type RecoveredGroup } from '../storage/recovery.ts';
+import type { GroupOptions } from '../types.ts';
 
 export interface AmnesiaOptions {
   readonly peers: Peers;
@@ -33,7 +34,6 @@ export class Amnesia {
     const { storage } = options;
     this.#options = options;
     this.#node = storage.node;
-    // The old index may have held the only trace of a group.
     if (storage.isSalvaged) this.#counter = storage.startCounter;
   }
 
@@ -52,17 +52,17 @@ export class Amnesia {
   /**
    * The initial state of a group's core. A leader agreed on in advance has every member's vote in term 1, given once. A
    * node that may have given that vote before must not give it again, and a node that lost its memory can't assume that
-   * a group is new.
+   * a group from before the loss is new.
    */
   stateOf(
+    { id, bootstrap: { firstLeader } }: GroupOptions,
     recovered: RecoveredGroup | undefined,
     membership: Membership,
-    firstLeader: NodeId | undefined,
   ): CoreOptions['state'] {
     if (recovered !== undefined) return { kind: 'recovered', state: recovered.state, repairing: recovered.repairing };
     const others = membership.voters.filter((voter) => voter !== this.#node);
     const joins = membership.voters.length === 0;
-    if (joins || (this.#counter !== undefined && others.length > 0)) {
+    if (joins || (this.#options.storage.lostGroups.mayInclude(id) && others.length > 0)) {
       return { kind: 'recovered', state: emptyState(membership), repairing: true };
     }
     return { kind: 'created', membership, firstLeader: this.#remembers([membership.voters]) ? firstLeader : undefined };
@@ -74,6 +74,7 @@ export class Amnesia {
     this.#counter = counter;
     const { storage, logger, exclusively, marked } = this.#options;
     logger.error({ peer, counter, startCounter: storage.startCounter }, 'node.amnesia');
+    storage.lostGroups.lossFound();
     this.#marking = true;
     try {
       await exclusively(() => storage.markAmnesia(counter));

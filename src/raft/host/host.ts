@@ -205,14 +205,14 @@ class Host implements RaftHost, GroupHost<Group> {
 
   async #open(options: GroupOptions): Promise<GroupHandle> {
     const storage = new GroupStorage(this.#storage, options.id, options.storage, this.#memory);
-    const { voters, learners, firstLeader } = options.bootstrap;
+    const { voters, learners } = options.bootstrap;
     const membership = makeMembership({ voters, learners });
     const recovered = await recoverGroup(storage, {
       bootstrap: membership,
       others: options.others,
       logger: this.logger,
     });
-    const group = new Group(this, options, storage, this.#amnesia.stateOf(recovered, membership, firstLeader));
+    const group = new Group(this, options, storage, this.#amnesia.stateOf(options, recovered, membership));
     group.put((batch) => {
       // Both writes go into one batch: if one of them is missing later, the group is damaged.
       if (recovered?.isDescribed !== true) {
@@ -244,6 +244,10 @@ class Host implements RaftHost, GroupHost<Group> {
   reviseOthers(id: GroupId, nodes: readonly NodeId[]): void {
     this.#groups.get(id)?.members.reviseOthers(nodes);
     this.#meet(nodes);
+  }
+
+  newGroupsBeginAt(first: GroupId): void {
+    this.#storage.lostGroups.newGroupsBeginAt(first);
   }
 
   prefer(id: GroupId): void {

@@ -6,6 +6,7 @@
  *     00 03 <u64 counter>                 the journal: one record per batch
  *     00 04 <node>                        the highest journal counter seen of a peer
  *     00 05 <u32 group>                   which checkpoint root is the group's latest
+ *     00 06                               below which id groups may have been lost from this node
  *     01 <u32 group> 01                   the group's description: name, kind of storage, first membership
  *     01 <u32 group> 02                   hard state: term, vote, marks
  *     01 <u32 group> 03                   checkpoint root
@@ -61,6 +62,7 @@ export interface Pack {
 
 export const DATABASE_KEY = Buffer.from([NODE_SPACE, 1]);
 export const JOURNAL_BASE_KEY = Buffer.from([NODE_SPACE, 2]);
+export const LOST_GROUPS_KEY = Buffer.from([NODE_SPACE, 6]);
 export const JOURNAL_RANGE: KeyRange = {
   from: Buffer.from([NODE_SPACE, JOURNAL]),
   to: Buffer.from([NODE_SPACE, JOURNAL + 1]),

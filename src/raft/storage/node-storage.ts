@@ -24,6 +24,7 @@ import {
   peerCounterKey,
 } from './keys.ts';
 import type { KeyRange, KeyValueDisk } from './key-value-disk.ts';
+import { LostGroups } from './lost-groups.ts';
 import { openValue, sealValue } from './sealed-value.ts';
 import { WriteBatch } from './write-batch.ts';
 
@@ -70,6 +71,7 @@ export class NodeStorage {
   readonly isSalvaged: boolean;
   /** Number of the last batch that was on disk when this storage was opened. */
   readonly startCounter: number;
+  readonly lostGroups: LostGroups;
   readonly #options: NodeStorageOptions;
   readonly #journal: Journal;
   readonly #groups: Set<GroupId>;
@@ -89,6 +91,7 @@ export class NodeStorage {
       readonly gaps: readonly JournalGap[];
       readonly groups: Set<GroupId>;
       readonly peerCounters: Map<NodeId, number>;
+      readonly lostGroups: LostGroups;
     },
   ) {
     this.node = options.node;
@@ -96,6 +99,7 @@ export class NodeStorage {
     this.gaps = state.gaps;
     this.isSalvaged = options.isSalvaged ?? false;
     this.startCounter = state.journal.counter;
+    this.lostGroups = state.lostGroups;
     this.#options = options;
     this.#journal = state.journal;
     this.#groups = state.groups;
@@ -121,7 +125,10 @@ export class NodeStorage {
     // Batches that the journal no longer covers may be missing, too.
     if (isSalvaged) gaps.push({ from: 0, through: journal.counter });
     const groups = await findGroups(disk);
-    const storage = new NodeStorage(options, { journal, gaps, groups, peerCounters: await readPeerCounters(disk) });
+    const [peerCounters, lostGroups] = [await readPeerCounters(disk), await LostGroups.read(disk)];
+    // The old index may have held the only trace of a group.
+    if (isSalvaged) lostGroups.lossFound();
+    const storage = new NodeStorage(options, { journal, gaps, groups, peerCounters, lostGroups });
     const batch = storage.begin();
     if (!isNamed) {
       batch.put(DATABASE_KEY, sealValue(DATABASE_KEY, Buffer.from(options.databaseId, 'utf8')));
@@ -191,6 +198,7 @@ export class NodeStorage {
     this.#writesInFlight++;
     for (const node of this.#changedPeerCounters) putPeerCounter(batch, node, this.#peerCounters.get(node)!);
     if (this.#changedPeerCounters.size > 0) this.#changedPeerCounters = new Set();
+    this.lostGroups.put(batch);
     const counter = this.#journal.seal(batch.disk, batch);
     const sync = force || this.#syncIsDue();
     try {
