@@ -231,6 +231,10 @@ class StreamConsumers implements ConsumerSet {
     return true;
   }
 
+  withdrawPulls(name: string, reply: string): void {
+    this.#term?.find(name)?.withdrawPulls(reply);
+  }
+
   ack(name: string, ack: Parameters<ConsumerSet['ack']>[1]): boolean {
     const consumer = this.#term?.find(name);
     const ackPolicy = (consumer ?? this.#registry.get(name)?.replicated)?.config.ackPolicy;

@@ -8,4 +8,5 @@ export { createConsumers } from './consumer-set.ts';
 export { DeadLetterIntake } from './dead/dead-letter-intake.ts';
 export { ackKind } from './acks/ack-payload.ts';
 export { replySubjects } from './acks/reply-subjects.ts';
-export { LEADERSHIP_CHANGE } from './pull/status-messages.ts';
+export { parsePullRequest, type PullRequestBody } from './pull/pull-request.ts';
+export { LEADERSHIP_CHANGE, requestTimeout, type Unfilled } from './pull/status-messages.ts';

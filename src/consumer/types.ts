@@ -319,6 +319,8 @@ export interface ConsumerSet extends ConsumerMachine {
    * caller answers 503.
    */
   pull(name: string, request: { readonly reply: string; readonly headers: Buffer; readonly body: Buffer }): boolean;
+  /** Ends the consumer's pull requests with this reply subject without a status, because they are sent again. */
+  withdrawPulls(name: string, reply: string): void;
   /**
    * Handles a message to `$JS.ACK.<stream>.<name>.…`. The tokens after the consumer's name are in subject[start, end).
    * With `open`, more tokens than the known ones may follow. `reply` is empty if the client wants no answer. Returns

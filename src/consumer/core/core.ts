@@ -236,6 +236,11 @@ export class ConsumerCore {
     this.#effects.turn = true;
   }
 
+  /** See `ConsumerSet.withdrawPulls`. */
+  withdrawPulls(inbox: string): void {
+    this.#pulls.withdraw(inbox);
+  }
+
   /** Handles an ack whose kind is in payload[start, end). `reply` is empty if the client wants no answer. */
   ack(tokens: AckTokens, payload: Buffer, start: number, end: number, reply: string): void {
     const { deliveredStreamSeq, pending } = this.ledger.state;

@@ -169,6 +169,11 @@ export class Consumer implements Delivering, Due, Recorded {
     this.#carryOut();
   }
 
+  withdrawPulls(reply: string): void {
+    this.#core.withdrawPulls(reply);
+    this.#carryOut();
+  }
+
   ack(tokens: AckTokens, payload: Buffer, start: number, end: number, reply: string): void {
     this.#core.ack(tokens, payload, start, end, reply);
     const { nextPull } = this.#effects;

@@ -242,6 +242,14 @@ export class PullQueue {
     this.#endWhere((request) => !request.target.interested || request.expiresAtMs <= nowMs, timeoutStatus);
   }
 
+  /** Ends the requests for `inbox` without a status. */
+  withdraw(inbox: string): void {
+    this.#endWhere(
+      ({ target }) => target.subject === inbox,
+      () => undefined,
+    );
+  }
+
   consumerDeleted(): void {
     this.#endWhere(
       () => true,
