@@ -8,6 +8,7 @@ import { parseObject, type JsonObject } from './json-fields.ts';
 import { decodeSignature, isSignedBy, type NkeyKind } from './nkey.ts';
 
 const MAX_BYTES = 1024 * 1024;
+const TIMES = ['iat', 'exp', 'nbf'];
 const OLD_ALGORITHM = 'ed25519';
 const ALGORITHMS = ['ed25519-nkey', OLD_ALGORITHM];
 
@@ -57,6 +58,8 @@ export function decodeClaims(jwt: string): DecodedClaims {
   if (!ALGORITHMS.includes(String(alg))) return refused('unexpected algorithm');
   const members = parse(body);
   if (members === undefined) return refused('the claims are not a JSON object');
+  const wrongTime = TIMES.find((name) => typeof (members[name] ?? 0) !== 'number');
+  if (wrongTime !== undefined) return refused(`${wrongTime} has the wrong type`);
   const claims = read(members, alg === OLD_ALGORITHM);
   if (claims === undefined) return refused('claims of an unknown kind or version');
   const text = claims.version === 1 ? body : `${header}.${body}`;

@@ -3,6 +3,8 @@
 export interface SignedUser {
   /** Undefined for a bearer token, with which a reader could log in, and for claims of an auth callout service. */
   readonly jwt: string | undefined;
+  /** Whether the claims alone log the user in, without a signature. */
+  readonly isBearer?: boolean;
   /** Public key that signed the claims. */
   readonly issuer: string;
   readonly name: string;

@@ -107,12 +107,12 @@ export class Server {
     this.#introduction = introduction;
     this.#tls = new ServerTls(options, common);
     this.#budget = options.jetStream && storageBudget(options.jetStream);
-    const clientLog = protocolLog(logger, () => state.options.log);
+    const clientLog = protocolLog(logger, runtime, () => state.options.log);
     const serverInfo = () => introduction.info();
     const { announce } = this.#link;
     this.#routing = createRouting({ runtime, protocolLog: clientLog, traffic: this.#link, announce, serverInfo });
     const { router } = this.#routing;
-    this.#logins = createLogins(options.security, {
+    this.#logins = createLogins(options, {
       ...common,
       identity,
       router,
@@ -126,7 +126,7 @@ export class Server {
       {
         ...common,
         limits: connectionLimits(options),
-        authenticator: this.#logins.authenticator,
+        authenticator: this.#logins.doors.door('client'),
         protocolLog: clientLog,
         serverInfo,
         tls: () => this.#tls.clients,
@@ -141,7 +141,7 @@ export class Server {
       ...common,
       router,
       sources: this.#sources,
-      authenticator: this.#logins.authenticator,
+      authenticator: this.#logins.doors.door('console'),
       refusals: this.#frontEnd.refusals,
       jetStream: () => this.#node,
     });
@@ -363,7 +363,8 @@ export class Server {
     });
     this.#events.start();
     const hasHub = (): boolean => this.#leafNodes?.hasHub(this.#state.options.security.systemAccount) === true;
-    this.#logins.operator?.start(this.#frontEnd, () => this.#header.next(), hasHub);
+    const { operator, doors } = this.#logins;
+    operator?.start({ frontEnd: this.#frontEnd, doors, header: () => this.#header.next(), hasHub });
   }
 
   async #startWebSocket(): Promise<void> {
@@ -376,6 +377,7 @@ export class Server {
       frontEnd: this.#frontEnd,
       runtime: this.#runtime,
       logger: this.#logger,
+      authenticator: this.#logins.doors.door('websocket'),
       serverInfo: () => this.#introduction.infoForWebSocket(),
       admitLeaf: () => this.#leafNodes?.admitWebSocket,
     });
@@ -399,6 +401,7 @@ export class Server {
       runtime: this.#runtime,
       logger: this.#logger,
       accounts: this.#logins.accounts,
+      doors: this.#logins.doors,
       cluster: this.#cluster,
       webSocketUrls: () => this.#introduction.infoForWebSocket().connectUrls,
       watcher: this.#events,

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { load } from '../config/fixture.ts';
 import { until } from '../protocol/harness.ts';
 import { client, linked } from './harness.ts';
 import { Peer, withServer } from './peer.ts';
@@ -94,7 +93,7 @@ test('a link is closed when its user is removed or its permissions change', asyn
       return peer;
     });
     await linked(server, 2);
-    server.leafNodes.reload(load(login('c')).options.leafNodes);
+    server.reloadLogins(login('c'));
     await peers[0]!.refused('Authorization Violation');
     await linked(server, 1);
     assert.equal(peers[1]!.closed, false);

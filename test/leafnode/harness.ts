@@ -6,10 +6,11 @@ import { silentLogger } from '../../src/base/logger.ts';
 import type { ClusterNode, NodeInfo, RequestHandler } from '../../src/cluster/index.ts';
 import { AccountRegistry } from '../../src/server/accounts/index.ts';
 import { createFrontEnd, type FrontEnd, type LoneFrontEndOptions } from '../../src/server/client/front-end.ts';
-import { ConfiguredAuthenticator } from '../../src/server/client/login/configured-authenticator.ts';
+import { reviewLogins } from '../../src/server/client/login-review.ts';
 import type { LeafUrl, ServerOptions } from '../../src/server/config/index.ts';
 import { readInfo } from '../../src/server/leafnode/far-server.ts';
 import { LeafNodes, type LinkWatcher } from '../../src/server/leafnode/leaf-nodes.ts';
+import { Doors } from '../../src/server/login/index.ts';
 import { load } from '../config/fixture.ts';
 import { SERVER_INFO, TestClient, until } from '../protocol/harness.ts';
 import { ManualRuntime } from '../protocol/manual-runtime.ts';
@@ -102,6 +103,8 @@ export interface LinkedServer {
   readonly leafNodes: LeafNodes;
   readonly options: ServerOptions;
   readonly accounts: AccountRegistry;
+  /** Applies the logins of another configuration, as a reload does. */
+  reloadLogins(config: string): void;
   stop(): Promise<void>;
 }
 
@@ -119,12 +122,13 @@ export function startLinked(
   const { options } = load(`server_name: ${name}\n${config}`);
   const runtime = new ManualRuntime(name.length + name.charCodeAt(name.length - 1));
   const node = name as NodeId;
+  const doors = new Doors(options, { runtime, logger: silentLogger });
   const frontEnd = createFrontEnd({
     ...cluster?.network(node),
     runtime,
     logger: silentLogger,
     serverInfo: () => ({ ...SERVER_INFO, serverName: name }),
-    authenticator: new ConfiguredAuthenticator(options.security, silentLogger),
+    authenticator: doors.door('client'),
   });
   cluster?.add(node, frontEnd);
   const accounts = new AccountRegistry(options.security.accounts);
@@ -137,6 +141,7 @@ export function startLinked(
     runtime,
     logger: silentLogger,
     accounts,
+    doors,
     cluster: cluster?.node(node),
     ...(watcher !== undefined && { watcher: watcher(frontEnd, options) }),
     dial: async (url) => {
@@ -150,6 +155,11 @@ export function startLinked(
     leafNodes,
     options,
     accounts,
+    reloadLogins: (changed) => {
+      const loaded = load(changed).options;
+      doors.configure(loaded);
+      reviewLogins(frontEnd, loaded.security);
+    },
     stop: async () => {
       servers.delete(name);
       cluster?.remove(node);

@@ -8,11 +8,11 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { AccountRegistry } from '../../src/server/accounts/index.ts';
 import { createFrontEnd } from '../../src/server/client/front-end.ts';
-import { ConfiguredAuthenticator } from '../../src/server/client/login/configured-authenticator.ts';
 import { listenForWebSockets } from '../../src/server/client/websocket/index.ts';
 import { emptyOverrides, loadOptions, type ServerOptions } from '../../src/server/config/index.ts';
 import { startLeafNodes } from '../../src/server/leafnode/index.ts';
 import { agree } from '../../src/server/leafnode/compression.ts';
+import { Doors } from '../../src/server/login/index.ts';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { SERVER_INFO } from '../protocol/harness.ts';
@@ -29,8 +29,8 @@ async function startServer(name: string, config: string) {
   const options = optionsOf(`server_name: ${name}\n${config}`);
   const common = { runtime: new SystemRuntime(), logger: silentLogger };
   const serverInfo = () => ({ ...SERVER_INFO, serverName: name });
-  const authenticator = new ConfiguredAuthenticator(options.security, silentLogger);
-  const frontEnd = createFrontEnd({ ...common, serverInfo, authenticator });
+  const doors = new Doors(options, common);
+  const frontEnd = createFrontEnd({ ...common, serverInfo, authenticator: doors.door('client') });
   const leafNodes = await startLeafNodes({
     ...common,
     options: options.leafNodes!,
@@ -38,6 +38,7 @@ async function startServer(name: string, config: string) {
     identity: { serverId: `N${name}`, serverName: name, version: '2.15.1' },
     frontEnd,
     accounts: new AccountRegistry(options.security.accounts),
+    doors,
     cluster: undefined,
   });
   const serverOptions = (): ServerOptions => options;
@@ -51,6 +52,7 @@ async function startServer(name: string, config: string) {
       frontEnd,
       serverInfo,
       admitLeaf,
+      authenticator: doors.door('websocket'),
     }));
   return {
     leafNodes,

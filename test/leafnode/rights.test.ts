@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SubjectGate } from '../../src/server/leafnode/subject-gate.ts';
-import { load } from '../config/fixture.ts';
 import { until } from '../protocol/harness.ts';
 import { client, linked, startLinked, wanted, type LinkedServer } from './harness.ts';
 import { Peer, withServer } from './peer.ts';
@@ -100,7 +99,7 @@ test("the newest links are closed when an account's limit on links is lowered", 
 test('a reload that gives links users of their own, or takes them away, applies to open links', () =>
   withServer(`authorization { user: u, password: p }\n${HUB}`, async (server) => {
     const reload = (block: string): void => {
-      server.leafNodes.reload(load(`leafnodes { port: -1, ${block} }`).options.leafNodes);
+      server.reloadLogins(`authorization { user: u, password: p }\nleafnodes { port: -1, ${block} }`);
     };
     const first = await logIn();
     reload('authorization { user: other, password: p }');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
-import type { Authenticator, Identity } from '../../src/server/client/login/connection-auth.ts';
+import type { Authenticator, Identity } from '../../src/server/client/rights/connection-auth.ts';
 import type { ConsoleOptions } from '../../src/server/config/index.ts';
 import { ConsoleEntry, MonitoringEndpoints, type MonitoringSources } from '../../src/server/monitoring/index.ts';
 import { ACTIONS } from '../../src/server/monitoring/console/actions/index.ts';
@@ -32,7 +32,14 @@ const authenticator: Authenticator = {
   authenticate: ({ options: { credentials } }, settle) => {
     const isKnown = credentials.user === 'ops' && credentials.pass === 'päss:word';
     if (isKnown) settle({ kind: 'accepted', identity: OPS });
-    else settle({ kind: 'refused', error: 'Authorization Violation', reason: 'Authentication Failure' });
+    else
+      settle({
+        kind: 'refused',
+        error: 'Authorization Violation',
+        reason: 'Authentication Failure',
+        why: 'wrong',
+        user: '',
+      });
     return undefined;
   },
 };
@@ -40,12 +47,13 @@ const authenticator: Authenticator = {
 /** Returns a router that answers API requests with `answer`. */
 function apiRouter(answer: (subject: string, body: unknown) => object): Router {
   const inboxes = new Map<string, (message: ReceivedMessage) => void>();
-  const router: Pick<Router, 'subscribe' | 'publish' | 'flushSoon'> = {
+  const router: Pick<Router, 'subscribe' | 'publishAsClient' | 'flushSoon'> = {
     subscribe: (account, subject, handler) => {
       inboxes.set(`${account} ${subject}`, handler);
       return () => inboxes.delete(`${account} ${subject}`);
     },
-    publish: (account, { subject, reply = '', payload }) => {
+    publishAsClient: (account, { subject, reply = '', payload }, isAllowed) => {
+      if (!isAllowed(Buffer.from(subject))) return 'refused';
       const text = JSON.stringify(answer(subject, JSON.parse(payload.toString())));
       const nothing = Buffer.alloc(0);
       setImmediate(() =>
@@ -56,7 +64,7 @@ function apiRouter(answer: (subject: string, body: unknown) => object): Router {
           payload: Buffer.from(text),
         }),
       );
-      return true;
+      return 'taken';
     },
     flushSoon: () => undefined,
   };

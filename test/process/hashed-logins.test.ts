@@ -5,7 +5,7 @@ import { getPriority, setPriority } from 'node:os';
 import { test } from 'node:test';
 import { hashSync } from 'bcryptjs';
 import { silentLogger } from '../../src/base/logger.ts';
-import { BcryptThreads } from '../../src/server/client/login/bcrypt-threads.ts';
+import { BcryptThreads } from '../../src/server/login/bcrypt-threads.ts';
 import { RawClient } from '../conformance/raw-client.ts';
 import { withServers } from '../harness/server-process.ts';
 

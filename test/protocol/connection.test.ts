@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
-import type { Authenticator } from '../../src/server/client/login/connection-auth.ts';
+import type { Authenticator } from '../../src/server/client/rights/connection-auth.ts';
 import { CONNECT, SERVER_INFO, startServer, TestClient, until, withoutInfo } from './harness.ts';
 
 test('INFO greets before anything is read, and follows the first PONG with the account', async () => {
@@ -285,7 +285,13 @@ const strict: Authenticator = {
   authenticate: ({ options, nonce }, settle) => {
     setImmediate(() => {
       if (options.credentials.pass !== 'secret' || nonce === undefined) {
-        settle({ kind: 'refused', error: 'Authorization Violation', reason: 'Authentication Failure' });
+        settle({
+          kind: 'refused',
+          error: 'Authorization Violation',
+          reason: 'Authentication Failure',
+          why: 'wrong',
+          user: '',
+        });
         return;
       }
       const permissions = {

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hashSync } from 'bcryptjs';
 import { silentLogger } from '../../src/base/logger.ts';
-import type { AuthenticationOutcome, Authenticator } from '../../src/server/client/login/connection-auth.ts';
-import { LoginTurns, type PasswordCheck } from '../../src/server/client/login/login-turns.ts';
-import { KnownLogins } from '../../src/server/client/login/known-logins.ts';
-import { createAuthenticator } from '../../src/server/client/login/password-authenticator.ts';
+import { SystemRuntime } from '../../src/base/runtime.ts';
+import type { AuthenticationOutcome, Authenticator } from '../../src/server/client/rights/connection-auth.ts';
+import { Doors } from '../../src/server/login/index.ts';
+import { LoginTurns, type PasswordCheck } from '../../src/server/login/login-turns.ts';
 import { DEFAULT_OPTIONS } from '../../src/server/protocol/index.ts';
 import { load } from '../config/fixture.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -16,11 +16,8 @@ const COST = 4;
 
 function passwords(users: Readonly<Record<string, string>>): Authenticator {
   const list = Object.entries(users).map(([user, password]) => `{ user: ${user}, password: "${password}" }`);
-  return createAuthenticator(
-    load(`authorization { users: [${list.join(', ')}] }`).options.security,
-    silentLogger,
-    new KnownLogins(silentLogger),
-  );
+  const { options } = load(`authorization { users: [${list.join(', ')}] }`);
+  return new Doors(options, { runtime: new SystemRuntime(), logger: silentLogger }).door('client');
 }
 
 const connect = (user: string, pass: string): string =>

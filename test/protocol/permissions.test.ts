@@ -7,7 +7,7 @@ import test from 'node:test';
 import fc from '../harness/properties.ts';
 import { SubjectCover } from '../../src/base/matching/subject-cover.ts';
 import type { PermissionOptions } from '../../src/server/config/index.ts';
-import { UserPermissions } from '../../src/server/client/login/permissions.ts';
+import { UserPermissions } from '../../src/server/client/rights/permissions.ts';
 import { subjectMatches } from '../../src/server/protocol/index.ts';
 
 /** `z` stands for all tokens that no pattern contains. */

@@ -23,8 +23,8 @@ class Lines implements ProtocolLog {
     this.lines.push(`[TRC] ${line}`);
   }
 
-  error(line: string): void {
-    this.lines.push(`[ERR] ${line}`);
+  refusal(level: string, _cause: unknown, line: () => string): void {
+    this.lines.push(`[${level === 'warn' ? 'WRN' : 'ERR'}] ${line()}`);
   }
 
   /** Returns the lines without the client's address. */

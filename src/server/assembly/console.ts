@@ -4,7 +4,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
-import type { Authenticator } from '../client/login/connection-auth.ts';
+import type { Authenticator } from '../client/rights/connection-auth.ts';
 import type { RefusalCounts } from '../client/refusal-counts.ts';
 import type { ServerLogger } from '../logging/log.ts';
 import { ConsoleEntry, createLedStreams, type MonitoringSources, type RunningJetStream } from '../monitoring/index.ts';

@@ -1,31 +1,24 @@
-/**
- * Owns choosing who decides about logins: the configuration, claims signed by an operator, or an auth callout service.
- */
+/** Owns connecting the decision about logins with what it may ask: an operator's accounts, and auth callout services. */
 import type { Runtime } from '../../base/runtime.ts';
 import { AccountRegistry } from '../accounts/index.ts';
-import { CalloutAuthenticator, CalloutInquiry, type CalloutRefusal } from '../callout/index.ts';
-import type { Authenticator } from '../client/login/connection-auth.ts';
-import { ConfiguredAuthenticator } from '../client/login/configured-authenticator.ts';
+import { CalloutInquiry, type CalloutRefusal } from '../callout/index.ts';
 import type { ServerIdentity } from '../client/server-identity.ts';
-import type { SecurityOptions } from '../config/index.ts';
+import type { ServerOptions } from '../config/index.ts';
 import type { ServerLogger } from '../logging/log.ts';
+import { Doors } from '../login/index.ts';
 import { OperatorMode } from '../operator/index.ts';
 import type { ServerInfo } from '../protocol/index.ts';
 import type { SubjectRouter } from '../router/index.ts';
 
 export interface Logins {
   readonly accounts: AccountRegistry;
-  /** Decides by the configuration. The other ways of logging in use it as well. */
-  readonly configured: ConfiguredAuthenticator;
+  readonly doors: Doors;
   /** Undefined: accounts and users come from the configuration. */
   readonly operator: OperatorMode | undefined;
-  /** Undefined: the configuration names no auth callout service. */
-  readonly callout: CalloutAuthenticator | undefined;
-  readonly authenticator: Authenticator;
 }
 
 export function createLogins(
-  security: SecurityOptions,
+  options: ServerOptions,
   parts: {
     readonly runtime: Runtime;
     readonly logger: ServerLogger;
@@ -37,16 +30,13 @@ export function createLogins(
     readonly calloutRefused: (refusal: CalloutRefusal) => void;
   },
 ): Logins {
-  const accounts = new AccountRegistry(security.accounts);
-  const configured = new ConfiguredAuthenticator(security, parts.logger);
-  const inquiry = new CalloutInquiry(parts);
-  if (security.operator !== undefined) {
-    const { operator: trusted, systemAccount, timeoutMs } = security;
-    const terms = { operator: trusted, systemAccount, timeoutMs };
-    const operator = new OperatorMode({ ...parts, ...terms, registry: accounts, callout: inquiry });
-    return { accounts, configured, operator, callout: undefined, authenticator: operator.authenticator };
-  }
-  const callout =
-    security.callout && new CalloutAuthenticator(security.callout, { ...parts, security, configured, inquiry });
-  return { accounts, configured, operator: undefined, callout, authenticator: callout ?? configured };
+  const { operator: trusted, systemAccount } = options.security;
+  const accounts = new AccountRegistry(options.security.accounts);
+  const operator = trusted && new OperatorMode({ ...parts, operator: trusted, systemAccount, registry: accounts });
+  const doors = new Doors(options, {
+    ...parts,
+    accounts: operator?.signedAccounts,
+    callout: new CalloutInquiry(parts),
+  });
+  return { accounts, doors, operator };
 }

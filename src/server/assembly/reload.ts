@@ -11,7 +11,6 @@ import {
   type JetStreamOptions,
   type LoadedOptions,
   planReload,
-  type SecurityOptions,
   type ServerOptions,
   type StorageBudget,
 } from '../config/index.ts';
@@ -60,7 +59,7 @@ export function reload(parts: ReloadedParts, read: () => LoadedOptions): string 
 }
 
 function apply(parts: ReloadedParts, options: ServerOptions): void {
-  const { state, frontEnd, logins } = parts;
+  const { state, frontEnd } = parts;
   const before = state.options;
   // Steps that can fail come first.
   parts.tls.reload(options);
@@ -74,8 +73,7 @@ function apply(parts: ReloadedParts, options: ServerOptions): void {
   if (options.portsFileDir !== before.portsFileDir) parts.portsDirectoryChanged();
   parts.node?.cluster.reconfigure({ routes: routesOf(options), tags: options.serverTags });
   if (parts.budget !== undefined && options.jetStream !== undefined) raise(parts.budget, options.jetStream);
-  if (logins.operator === undefined) reloadAccounts(parts, before.security);
-  else if (options.security.operator !== undefined) logins.operator.reload(options.security.operator);
+  reloadLogins(parts, before);
   parts.leafNodes?.reload(options.leafNodes);
   if (parts.leafNodes === undefined && options.leafNodes !== undefined) parts.leafNodesWanted();
   frontEnd.protocolLogChanged();
@@ -96,15 +94,16 @@ function raise(budget: StorageBudget, { maxMemoryBytes, maxFileBytes }: JetStrea
   });
 }
 
-function reloadAccounts({ state, logins, frontEnd, webSocket }: ReloadedParts, before: SecurityOptions): void {
-  const { security, webSocket: webSocketOptions } = state.options;
-  if (security.callout !== undefined) {
-    // A change of the logins asks the auth callout service about every client again.
-    if (JSON.stringify(security) === JSON.stringify(before)) return;
-    logins.callout?.configure(security.callout, security);
-  }
-  logins.accounts.replace(security.accounts);
-  logins.configured.configure(security);
-  if (webSocketOptions !== undefined) webSocket?.reloadLogins(webSocketOptions);
-  reviewLogins(frontEnd, security.accounts);
+function reloadLogins({ state: { options }, logins, frontEnd }: ReloadedParts, before: ServerOptions): void {
+  const { security } = options;
+  // A review asks the auth callout service about every client again.
+  if (security.callout !== undefined && loginsOf(options) === loginsOf(before)) return;
+  logins.doors.configure(options);
+  if (security.operator === undefined) logins.accounts.replace(security.accounts);
+  else logins.operator?.reload(security.operator);
+  reviewLogins(frontEnd, security);
+}
+
+function loginsOf({ security, webSocket, leafNodes }: ServerOptions): string {
+  return JSON.stringify([security, webSocket?.security, leafNodes?.listener?.login]);
 }

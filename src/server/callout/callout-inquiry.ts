@@ -3,53 +3,37 @@
  * sent, and is signed by this server. The answer has claims for the client, signed by the account that may decide.
  */
 import { generateKeyPairSync } from 'node:crypto';
-import type { Logger } from '../../base/logger.ts';
+import { CLAIM_FIELDS, fieldProblem } from '../../base/claim-fields.ts';
 import { textIn } from '../../base/json-fields.ts';
-import { type Claims, decodeClaims, encodeClaims } from '../../base/nats-jwt.ts';
+import { type Claims, decodeClaims, encodeClaims, untimely } from '../../base/nats-jwt.ts';
 import { encodeNkey, rawKey } from '../../base/nkey.ts';
 import { randomToken } from '../../base/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import type { AuthenticationAttempt } from '../client/login/connection-auth.ts';
+import { CALLOUT_SUBJECT } from '../claims/index.ts';
+import type { AuthenticationAttempt } from '../client/rights/connection-auth.ts';
+import type { CalloutAnswer, CalloutService, CalloutTerms } from '../login/index.ts';
 import type { ServerInfo } from '../protocol/index.ts';
 import type { ServerIdentity } from '../client/server-identity.ts';
 import type { Router } from '../router/types.ts';
 import { CalloutBox } from './callout-box.ts';
 import { type CalloutAttempt, clientFacts } from './client-facts.ts';
 
-const SUBJECT = '$SYS.REQ.USER.AUTH';
 const TOKEN_LENGTH = 22;
-
-export interface CalloutTerms {
-  /** Account in which the service listens for requests. */
-  readonly account: string;
-  /** Public key that signs the answers of the service. */
-  readonly issuer: string;
-  /** Further public keys that may sign the answers. */
-  readonly signers?: ReadonlyMap<string, unknown>;
-  /** Undefined: requests are not encrypted. */
-  readonly xkey: string | undefined;
-  readonly timeoutMs: number;
-}
-
-/**
- * `user` has claims that the service made for this client, with a valid signature. The caller checks what they allow.
- */
-export type CalloutAnswer =
-  { readonly kind: 'user'; readonly claims: Claims } | { readonly kind: 'refused' } | { readonly kind: 'silence' };
 
 /** A login that failed after the service was asked. */
 export interface CalloutRefusal {
   /** Account of the service. */
   readonly account: string;
   readonly attempt: AuthenticationAttempt;
+  /** The user that the client tried to be, as far as that may be shown. */
+  readonly user: string;
   readonly reason: string;
 }
 
-export class CalloutInquiry {
+export class CalloutInquiry implements CalloutService {
   readonly #identity: ServerIdentity;
   readonly #router: Router;
   readonly #runtime: Runtime;
-  readonly #logger: Logger;
   readonly #serverInfo: () => ServerInfo;
   readonly #serverTags: () => readonly string[];
   readonly #onRefusal: (refusal: CalloutRefusal) => void;
@@ -59,7 +43,6 @@ export class CalloutInquiry {
     readonly identity: ServerIdentity;
     readonly router: Router;
     readonly runtime: Runtime;
-    readonly logger: Logger;
     readonly serverInfo: () => ServerInfo;
     readonly serverTags: () => readonly string[];
     readonly calloutRefused: (refusal: CalloutRefusal) => void;
@@ -67,7 +50,6 @@ export class CalloutInquiry {
     this.#identity = parts.identity;
     this.#router = parts.router;
     this.#runtime = parts.runtime;
-    this.#logger = parts.logger;
     this.#serverInfo = parts.serverInfo;
     this.#serverTags = parts.serverTags;
     this.#onRefusal = parts.calloutRefused;
@@ -87,12 +69,10 @@ export class CalloutInquiry {
     const finish = (read: Claims | string): void => {
       if (!isOpen) return;
       end();
-      if (typeof read === 'string') this.refused(attempt, terms.account, read);
-      settle(typeof read === 'string' ? { kind: 'refused' } : { kind: 'user', claims: read });
+      settle(typeof read === 'string' ? { kind: 'refused', why: read } : { kind: 'user', claims: read });
     };
     const timer = this.#runtime.after(terms.timeoutMs, () => {
       end();
-      this.#onRefusal({ account: terms.account, attempt, reason: 'the service did not answer in time' });
       settle({ kind: 'silence' });
     });
     const unsubscribe = this.#router.subscribe(terms.account, reply, ({ payload }) => {
@@ -102,16 +82,14 @@ export class CalloutInquiry {
     return end;
   }
 
-  /** Reports that the answer of the service in `account` does not let the client in. */
-  refused(attempt: AuthenticationAttempt, account: string, reason: string): void {
-    this.#logger.warn({ account, reason }, 'login.calloutRefused');
-    this.#onRefusal({ account, attempt, reason });
+  refused(refusal: CalloutRefusal): void {
+    this.#onRefusal(refusal);
   }
 
   async #send(request: string, reply: string, { account, xkey }: CalloutTerms): Promise<void> {
     const payload = xkey === undefined ? Buffer.from(request) : await this.#box.seal(request, xkey);
     const headers = Buffer.from(`NATS/1.0\r\nNats-Server-Xkey: ${this.#identity.curveKey}\r\n\r\n`);
-    this.#router.publish(account, { subject: SUBJECT, reply, payload, ...(xkey !== undefined && { headers }) });
+    this.#router.publish(account, { subject: CALLOUT_SUBJECT, reply, payload, ...(xkey !== undefined && { headers }) });
     this.#router.flushSoon();
   }
 
@@ -160,6 +138,11 @@ export class CalloutInquiry {
     const { claims } = response;
     if (claims.kind !== 'authorization_response') return 'the response is not an authorization response';
     if (claims.issuer !== issuer && signers?.has(claims.issuer) !== true) return 'Auth callout signing key is unknown';
+    const problem =
+      fieldProblem(claims.nats, CLAIM_FIELDS.authorization_response) ?? untimely(claims, this.#runtime.wallUs() / 1e6);
+    if (problem !== undefined) return `the response is not valid: ${problem}`;
+    if (!['', issuer].includes(textIn(claims.nats, 'issuer_account')))
+      return 'the response names another issuer account';
     if (claims.subject !== userKey) return 'the response is for another user';
     if (claims.audience !== this.#identity.serverId) return 'the response is not for this server';
     const [error, jwt] = [textIn(claims.nats, 'error'), textIn(claims.nats, 'jwt')];

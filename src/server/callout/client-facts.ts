@@ -2,12 +2,12 @@
 import { X509Certificate } from 'node:crypto';
 import { textsIn } from '../../base/json-fields.ts';
 import type { Claims } from '../../base/nats-jwt.ts';
-import type { AuthenticationAttempt } from '../client/login/connection-auth.ts';
+import type { AuthenticationAttempt } from '../client/rights/connection-auth.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
 
 export interface CalloutAttempt extends AuthenticationAttempt {
   /** With an operator: the verified claims with which the client came. */
-  readonly claims?: Claims;
+  readonly claims?: Claims | undefined;
 }
 
 /** Returns the members of the request's claims that describe the client. */

@@ -1,4 +1,2 @@
-/** Public interface of callout/: logins decided by an external service. */
-export { CalloutAuthenticator } from './callout-authenticator.ts';
-export { CalloutInquiry, type CalloutTerms } from './callout-inquiry.ts';
-export type { CalloutRefusal } from './callout-inquiry.ts';
+/** Public interface of callout/: asking an external service about a login. */
+export { CalloutInquiry, type CalloutRefusal } from './callout-inquiry.ts';

@@ -1,4 +1,5 @@
 /** Owns translating the signed claims of an account to the options of this server. */
+import { CLAIM_FIELDS, fieldProblem } from '../../base/claim-fields.ts';
 import {
   flagIn,
   type JsonObject,
@@ -11,10 +12,11 @@ import {
 } from '../../base/json-fields.ts';
 import { type Claims, decodeClaims } from '../../base/nats-jwt.ts';
 import { isNkey } from '../../base/nkey.ts';
-import { isLiteralSubject } from '../../base/subjects.ts';
+import { hasWildcards, isLiteralSubject } from '../../base/subjects.ts';
 import {
   type AccountJetStreamOptions,
   type AccountOptions,
+  type CalloutOptions,
   mappingProblem,
   type PermissionOptions,
   type SubjectMappingOptions,
@@ -43,6 +45,8 @@ export interface AccountClaims {
    * accounts.
    */
   readonly terms: Omit<AccountOptions, 'exports' | 'imports'>;
+  /** True for an account of the configuration, for which an auth callout service signs users. */
+  readonly isConfigured: boolean;
   /** Further keys that may sign users, with the scope of these users if it is limited. */
   readonly signers: ReadonlyMap<string, JsonObject | undefined>;
   /** By the key of a user: claims issued at or before this Unix time, in seconds, are refused. `*`: all users. */
@@ -50,6 +54,8 @@ export interface AccountClaims {
   readonly disallowsBearers: boolean;
   /** Permissions of users that have none of their own. */
   readonly defaultPermissions: PermissionOptions | undefined;
+  /** Undefined: no auth callout service listens in the account. */
+  readonly callout: Pick<CalloutOptions, 'users' | 'allowedAccounts' | 'xkey'> | undefined;
   readonly tags: readonly string[];
   /** Activations of other accounts, by the token in the import. */
   readonly activations: ReadonlyMap<string, Claims>;
@@ -66,12 +72,12 @@ export function readAccount(jwt: string, trustedKeys: readonly string[]): ReadAc
   if (claims.kind !== 'account') return { ok: false, reason: 'not an account claim' };
   if (!isNkey('account', claims.subject)) return { ok: false, reason: 'the subject is not an account' };
   if (!trustedKeys.includes(claims.issuer)) return { ok: false, reason: 'the issuer is not trusted' };
-  const problem = excess(claims.nats);
+  const problem = fieldProblem(claims.nats, CLAIM_FIELDS.account) ?? excess(claims);
   return problem === undefined ? { ok: true, account: accountOf(jwt, claims) } : { ok: false, reason: problem };
 }
 
 /** Returns which limit of its operator the account exceeds. Undefined: none. */
-function excess(nats: JsonObject): string | undefined {
+function excess({ nats }: Claims): string | undefined {
   const limits = objectIn(nats, 'limits');
   for (const shared of ['imports', 'exports'] as const) {
     const most = numberIn(limits, shared, -1);
@@ -79,7 +85,23 @@ function excess(nats: JsonObject): string | undefined {
       return `the account contains more ${shared} than its operator limit of ${most}`;
     }
   }
+  // As in the reference server, this limit counts only if the number of exports is limited.
+  const forbidsWildcards = numberIn(limits, 'exports', -1) >= 0 && !flagIn(limits, 'wildcards');
+  if (forbidsWildcards && objectsIn(nats, 'exports').some((each) => hasWildcards(textIn(each, 'subject')))) {
+    return 'the account contains wildcard exports that are not allowed by the operator';
+  }
   return undefined;
+}
+
+/**
+ * Stands in for a system account whose claims no server has yet, so that a user signed by the account's own key can
+ * push them.
+ */
+export function provisionalAccount(key: string): AccountClaims {
+  const times = { issuedAt: 0, expiresAt: 0, notBefore: 0 };
+  const limits = { subs: -1, payload: -1, conn: -1, leaf: -1 };
+  const names = { issuer: '', subject: key, audience: '', name: '' };
+  return accountOf('', { kind: 'account', version: 2, ...names, ...times, nats: { limits } });
 }
 
 function accountOf(jwt: string, claims: Claims): AccountClaims {
@@ -103,6 +125,7 @@ function accountOf(jwt: string, claims: Claims): AccountClaims {
       mappings: mappingsOf(objectIn(nats, 'mappings')),
       ...traceOf(objectIn(nats, 'trace')),
     },
+    isConfigured: false,
     signers: new Map([
       ...textsIn(nats, 'signing_keys').map((signer) => [signer, undefined] as const),
       ...objectsIn(nats, 'signing_keys').map((scope) => [textIn(scope, 'key'), scope] as const),
@@ -110,9 +133,17 @@ function accountOf(jwt: string, claims: Claims): AccountClaims {
     revocations: objectIn(nats, 'revocations'),
     disallowsBearers: flagIn(limits, 'disallow_bearer'),
     defaultPermissions: permissionClaims(objectIn(nats, 'default_permissions')),
+    callout: calloutOf(objectIn(nats, 'authorization')),
     tags: textsIn(nats, 'tags'),
     activations: activationsIn(nats),
   };
+}
+
+function calloutOf(authorization: JsonObject): AccountClaims['callout'] {
+  const users = textsIn(authorization, 'auth_users');
+  if (users.length === 0) return undefined;
+  const xkey = textIn(authorization, 'xkey') || undefined;
+  return { users, allowedAccounts: textsIn(authorization, 'allowed_accounts'), xkey };
 }
 
 function activationsIn(nats: JsonObject): ReadonlyMap<string, Claims> {
@@ -120,7 +151,9 @@ function activationsIn(nats: JsonObject): ReadonlyMap<string, Claims> {
   for (const imported of objectsIn(nats, 'imports')) {
     const token = textIn(imported, 'token');
     const decoded = token === '' ? undefined : decodeClaims(token);
-    if (decoded?.ok === true && decoded.claims.kind === 'activation') activations.set(token, decoded.claims);
+    if (decoded?.ok !== true || decoded.claims.kind !== 'activation') continue;
+    if (fieldProblem(decoded.claims.nats, CLAIM_FIELDS.activation) === undefined)
+      activations.set(token, decoded.claims);
   }
   return activations;
 }

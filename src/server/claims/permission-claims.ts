@@ -1,19 +1,28 @@
 /** Owns reading permissions from claims: `pub`, `sub` and `resp`. */
-import { type JsonObject, numberIn, objectIn, textsIn } from '../../base/json-fields.ts';
+import { isObject, type JsonObject, numberIn, objectIn, textsIn } from '../../base/json-fields.ts';
 import { type PermissionOptions, responseOptions, type SubjectRules, withResponses } from '../config/index.ts';
 
 const NS_PER_MS = 1e6;
+/** Only servers may ask an auth callout service. */
+export const CALLOUT_SUBJECT = '$SYS.REQ.USER.AUTH';
+const NO_RULES: SubjectRules = { allow: undefined, deny: [] };
 
 /** Undefined: the claims say nothing about permissions. */
 export function permissionClaims(claims: JsonObject): PermissionOptions | undefined {
   const publish = rules(objectIn(claims, 'pub'));
   const subscribe = rules(objectIn(claims, 'sub'));
   const response = objectIn(claims, 'resp');
-  const mayAnswer = Object.keys(response).length > 0;
+  const mayAnswer = isObject(claims['resp']);
   const isOpen = [publish, subscribe].every(({ allow, deny }) => allow === undefined && deny.length === 0);
   if (isOpen && !mayAnswer) return undefined;
   const terms = { max: numberIn(response, 'max'), expiresMs: numberIn(response, 'ttl') / NS_PER_MS };
   return withResponses({ publish, subscribe, responses: mayAnswer ? responseOptions(terms) : undefined });
+}
+
+/** Returns the permissions of a user in the account of an auth callout service. */
+export function withoutCalloutRequests(given: PermissionOptions | undefined): PermissionOptions {
+  const { publish = NO_RULES, subscribe = NO_RULES, responses } = given ?? {};
+  return { publish: { ...publish, deny: [...publish.deny, CALLOUT_SUBJECT] }, subscribe, responses };
 }
 
 /** Reads the rules for one direction. An empty list restricts nothing. */

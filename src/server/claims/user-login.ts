@@ -1,21 +1,16 @@
 /** Owns deciding whether the claims of a user and of its account let it be connected now, and with which rights. */
 import { BlockList, isIP } from 'node:net';
+import { CLAIM_FIELDS, fieldProblem, SCOPE, USER_TERMS } from '../../base/claim-fields.ts';
 import { flagIn, type JsonObject, numberIn, objectIn, textIn, textsIn } from '../../base/json-fields.ts';
 import { type Claims, untimely } from '../../base/nats-jwt.ts';
 import { ERR } from '../protocol/index.ts';
-import type { Identity, IdentityExpiry } from '../client/login/connection-auth.ts';
-import { UserPermissions } from '../client/login/permissions.ts';
+import type { Identity, IdentityExpiry } from '../client/rights/connection-auth.ts';
+import { UserPermissions } from '../client/rights/permissions.ts';
 import { CONNECTION_TYPES, type ConnectionType, type PermissionOptions } from '../config/index.ts';
 import type { AccountClaims } from './account-claims.ts';
-import { permissionClaims } from './permission-claims.ts';
+import { permissionClaims, withoutCalloutRequests } from './permission-claims.ts';
 import { fillTemplates } from './scope-template.ts';
 import { allowedSeconds } from './time-ranges.ts';
-
-/** Claims that a user must not have if the key that signed it has a scope. */
-const SCOPED_MEMBERS = [
-  ...['pub', 'sub', 'resp', 'subs', 'data', 'payload', 'src', 'times', 'times_location'],
-  ...['bearer_token', 'allowed_connection_types', 'proxy_required'],
-];
 
 /** A client's verified login. It is checked again when the claims of its account change. */
 export interface UserLogin {
@@ -24,21 +19,28 @@ export interface UserLogin {
   readonly jwt: string | undefined;
   readonly host: string;
   readonly connectionType: ConnectionType;
+  /** The name to show for the user. Empty or undefined: its public key. */
+  readonly name?: string;
 }
 
-export interface LoginRules {
+export interface AdmissionRules {
   /** Whether to refuse users that are signed by the account's own key. */
   readonly strictSigningKeys: boolean;
   readonly systemAccount: string;
   readonly nowMs: number;
+  /** Unix time in seconds at which the operator's claims expire. */
+  readonly endsAt?: number;
 }
 
-export type Admission =
-  | { readonly kind: 'admitted'; readonly identity: Identity; readonly isBearer: boolean }
-  | { readonly kind: 'refused'; readonly why: 'signer' | 'revoked' | 'expired' | 'bearer' | 'terms' };
+export type RefusalCause = 'revoked' | 'userExpired' | 'accountExpired' | 'bearer' | 'terms';
 
-function refused(why: Extract<Admission, { kind: 'refused' }>['why']): Admission {
-  return { kind: 'refused', why };
+/** `why` is for the log. */
+export type Admission =
+  | { readonly kind: 'admitted'; readonly identity: Identity }
+  | { readonly kind: 'refused'; readonly cause: RefusalCause; readonly why: string };
+
+function refused(cause: RefusalCause, why: string): Admission {
+  return { kind: 'refused', cause, why };
 }
 
 /** Returns the account that the user's claims name. */
@@ -46,29 +48,33 @@ export function accountOfUser({ issuer, nats }: Claims): string {
   return textIn(nats, 'issuer_account') || issuer;
 }
 
-export function admit(login: UserLogin, account: AccountClaims, rules: LoginRules): Admission {
+export function admit(login: UserLogin, account: AccountClaims, rules: AdmissionRules): Admission {
   const { claims } = login;
-  const nowSeconds = Math.floor(rules.nowMs / 1000);
-  if (!maySign(claims.issuer, account, rules.strictSigningKeys)) return refused('signer');
-  if (untimely(account.claims, nowSeconds) !== undefined || untimely(claims, nowSeconds) !== undefined) {
-    return refused('expired');
-  }
-  if (isRevoked(claims, account)) return refused('revoked');
   const scope = account.signers.get(claims.issuer);
-  if (scope !== undefined && SCOPED_MEMBERS.some((member) => isSaid(claims.nats[member]))) return refused('terms');
+  const invalid = invalidity(claims, account, rules);
+  if (invalid !== undefined) return invalid;
   const terms = scope === undefined ? claims.nats : objectIn(scope, 'template');
   const isBearer = flagIn(terms, 'bearer_token');
-  if (isBearer && account.disallowsBearers) return refused('bearer');
-  const permissions = permissionsOf(claims, account, scope === undefined ? undefined : terms);
+  if (isBearer && account.disallowsBearers) return refused('bearer', 'the account allows no bearer tokens');
+  if (!allowsType(terms, login.connectionType))
+    return refused('terms', `the user may not connect as ${login.connectionType}`);
+  if (!allowsHost(terms, login.host)) return refused('terms', 'the user may not connect from this address');
   const secondsLeft = allowedSeconds(terms, new Date(rules.nowMs));
-  const mayCome = allowsType(terms, login.connectionType) && allowsHost(terms, login.host);
-  if (!mayCome || secondsLeft === 0 || permissions === 'impossible') return refused('terms');
-  const limit = (name: 'subs' | 'payload'): number => numberIn(terms, name, claims.version === 1 ? -1 : 0);
+  if (secondsLeft === 0) return refused('terms', 'the user may not connect at this time of day');
+  const granted = permissionsOf(claims, account, scope === undefined ? undefined : terms);
+  if (granted === 'impossible') return refused('terms', "the templates in the signing key's scope can't be filled");
+  const permissions = account.callout === undefined ? granted : withoutCalloutRequests(granted);
+  const limit = (name: 'subs' | 'payload'): number => {
+    const most = numberIn(terms, name, claims.version === 1 ? -1 : 0);
+    // Callout services for configured accounts often leave the limits out, because the reference server ignores them.
+    return account.isConfigured && most === 0 ? -1 : most;
+  };
   const identity: Identity = {
     account: account.key,
     isSystemAccount: account.key === rules.systemAccount,
-    user: claims.subject,
+    user: login.name === undefined || login.name === '' ? claims.subject : login.name,
     signed: {
+      isBearer,
       jwt: isBearer ? undefined : login.jwt,
       issuer: claims.issuer,
       name: claims.name,
@@ -79,9 +85,30 @@ export function admit(login: UserLogin, account: AccountClaims, rules: LoginRule
     maxPayload: lower(limit('payload'), account.terms.maxPayloadBytes),
     maxSubscriptions: lower(limit('subs'), account.terms.maxSubscriptions),
     maxConnections: lower(account.terms.maxConnections, -1),
-    expiry: expiryOf(claims, account, rules.nowMs + secondsLeft * 1000),
+    expiry: expiryOf(claims, account, {
+      timesEndMs: rules.nowMs + secondsLeft * 1000,
+      endsAt: rules.endsAt ?? Infinity,
+    }),
   };
-  return { kind: 'admitted', identity, isBearer };
+  return { kind: 'admitted', identity };
+}
+
+/** Returns the refusal if the user's claims count for nothing, wherever and however it connects. */
+function invalidity(claims: Claims, account: AccountClaims, rules: AdmissionRules): Admission | undefined {
+  const nowSeconds = Math.floor(rules.nowMs / 1000);
+  if (!maySign(claims.issuer, account, rules.strictSigningKeys)) {
+    return refused('terms', 'the key that signed the user may not sign for the account');
+  }
+  const [ofAccount, ofUser] = [untimely(account.claims, nowSeconds), untimely(claims, nowSeconds)];
+  if (ofAccount !== undefined) return refused('accountExpired', `the account's ${ofAccount}`);
+  if (ofUser !== undefined) return refused('userExpired', `the user's ${ofUser}`);
+  if (isRevoked(claims, account)) return refused('revoked', 'the user is revoked');
+  const scope = account.signers.get(claims.issuer);
+  if (scope !== undefined && Object.keys(USER_TERMS).some((member) => isSaid(claims.nats[member]))) {
+    return refused('terms', 'the user has rights of its own, although its signing key has a scope');
+  }
+  const problem = fieldProblem(claims.nats, CLAIM_FIELDS.user) ?? fieldProblem(scope ?? {}, SCOPE);
+  return problem === undefined ? undefined : refused('terms', problem);
 }
 
 function maySign(issuer: string, account: AccountClaims, strict: boolean): boolean {
@@ -142,10 +169,14 @@ function lower(one: number, other: number): number | undefined {
   return limits.length === 0 ? undefined : Math.min(...limits);
 }
 
-function expiryOf(user: Claims, account: AccountClaims, timesEndMs: number): IdentityExpiry | undefined {
+function expiryOf(
+  user: Claims,
+  account: AccountClaims,
+  { timesEndMs, endsAt }: { readonly timesEndMs: number; readonly endsAt: number },
+): IdentityExpiry | undefined {
   const ofUser = Math.min(user.expiresAt > 0 ? user.expiresAt * 1000 : Infinity, timesEndMs);
   const { expiresAt } = account.claims;
-  const ofAccount = expiresAt > 0 ? expiresAt * 1000 : Infinity;
+  const ofAccount = Math.min(expiresAt > 0 ? expiresAt : Infinity, endsAt) * 1000;
   if (Math.min(ofUser, ofAccount) === Infinity) return undefined;
   return ofUser <= ofAccount
     ? { atMs: ofUser, error: ERR.userExpired }

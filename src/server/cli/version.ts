@@ -3,9 +3,10 @@
  */
 import { basename } from 'node:path';
 import packageFile from '../../../package.json' with { type: 'json' };
+import { COMPATIBLE_VERSION } from '../../base/compatible-version.ts';
 
-/** Clients enable features depending on this version. */
-export const COMPATIBLE_VERSION = '2.15.1';
+export { COMPATIBLE_VERSION };
+
 /** Tools that start the reference server by its name check the version that it prints. */
 const REFERENCE_PROGRAM = 'nats-server';
 

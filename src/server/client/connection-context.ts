@@ -2,7 +2,7 @@
 import type { Runtime } from '../../base/runtime.ts';
 import type { ConnectionType } from '../config/index.ts';
 import type { AccountClients } from './account-clients.ts';
-import type { Authenticator } from './login/connection-auth.ts';
+import type { Authenticator } from './rights/connection-auth.ts';
 import type { ProtocolLog } from '../logging/protocol-log.ts';
 import type { ChunkPool, ServerInfo } from '../protocol/index.ts';
 import type { RefusalCounts } from './refusal-counts.ts';

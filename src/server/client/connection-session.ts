@@ -1,6 +1,6 @@
 /** Owns the effect of a client's operations: CONNECT and its options, publishing, subscribing, and all refusals. */
-import { AllowedAnswers } from './login/allowed-answers.ts';
-import type { AuthenticationAttempt, AuthenticationOutcome, Identity } from './login/connection-auth.ts';
+import { AllowedAnswers } from './rights/allowed-answers.ts';
+import type { AuthenticationAttempt, AuthenticationOutcome, Identity } from './rights/connection-auth.ts';
 import type { ConnectionContext } from './connection-context.ts';
 import type { TrafficCounters } from './connection-report.ts';
 import { ConnectionSubscriptions } from './connection-subscriptions.ts';
@@ -23,7 +23,7 @@ import {
   replyViolation,
   subscriptionViolation,
 } from '../protocol/index.ts';
-import { quoted } from '../logging/printable.ts';
+import { quoted, quotedBytes } from '../logging/printable.ts';
 import {
   type AbsentClient,
   type AccountSubjects,
@@ -33,6 +33,8 @@ import {
   type TraceRequest,
 } from '../router/index.ts';
 import type { Publisher } from '../router/types.ts';
+import { mayPublish } from './rights/permissions.ts';
+import { refusalText } from './rights/refusal-text.ts';
 
 /** A queue name that is reserved in the reference server. */
 const RESERVED_QUEUE = '_sys_';
@@ -60,7 +62,11 @@ const FAILURES: Record<ParseFailure, Failure> = {
     reason: 'Maximum Message Payload Exceeded',
     logged: 'maximum payload exceeded',
   },
-  connectRequired: { error: ERR.authorization, reason: 'Authentication Failure', logged: 'authentication error' },
+  connectRequired: {
+    error: ERR.authorization,
+    reason: 'Authentication Failure',
+    logged: 'authentication error - the client did not log in',
+  },
   clientError: { error: undefined, reason: 'Parse Error', logged: 'Client Error' },
 };
 
@@ -93,7 +99,8 @@ export interface SessionConnection extends Subscriber, Publisher {
   termsChanged(): void;
   /** Reads nothing more from the client until `resume`, because its login is being decided. */
   holdForLogin(): void;
-  close(reason: CloseReason, error?: string): void;
+  /** `why`: what the log says, in place of the reason. */
+  close(reason: CloseReason, error?: string, why?: string): void;
 }
 
 export class ClientSession implements OperationHandler {
@@ -109,6 +116,7 @@ export class ClientSession implements OperationHandler {
   /** Cancels the login that is being decided. */
   #withdrawLogin: (() => void) | undefined;
   #identity: Identity;
+  #refusedUser = '';
   #source: Source;
   /** For the subject of the last message: whether the client may publish to it, and whether it is valid. */
   #subjectRefused = false;
@@ -222,21 +230,25 @@ export class ClientSession implements OperationHandler {
     this.operations++;
     const { permissions } = this.#identity;
     if (queue === RESERVED_QUEUE || permissions?.maySubscribe(subject, queue) === false) {
-      this.#connection.sendError(subscriptionViolation(subject, queue));
+      this.#refuse('Subscription Violation', subject, subscriptionViolation(subject, queue));
       return;
     }
     const { maxSubscriptionTokens } = this.#context.limits;
     if (maxSubscriptionTokens > 0 && subject.split('.').length > maxSubscriptionTokens) {
-      this.#connection.sendError(`${subscriptionViolation(subject, undefined)}, too many tokens`);
+      this.#refuse(
+        'Subscription Violation Too Many Tokens',
+        subject,
+        `${subscriptionViolation(subject, undefined)}, too many tokens`,
+      );
       return;
     }
     if (!this.subscriptions.has(sid)) {
       if (this.#atSubscriptionLimit()) {
-        this.#connection.sendError(ERR.maxSubscriptions);
+        this.#refuse(ERR.maxSubscriptions, subject, ERR.maxSubscriptions);
         return;
       }
       if (classifySubject(subject) === 'invalid') {
-        this.#connection.sendError(ERR.invalidSubject);
+        this.#refuse(ERR.invalidSubject, subject, ERR.invalidSubject);
         return;
       }
       this.subscriptions.add({ subject, queue, sid });
@@ -274,7 +286,11 @@ export class ClientSession implements OperationHandler {
     } else if (options.noResponders && !options.headers) {
       this.#connection.close('No Responders Requires Headers', ERR.noRespondersNeedsHeaders);
     } else if (options.credentials.account !== '') {
-      this.#connection.close('Authentication Failure', ERR.authorization);
+      this.#connection.close(
+        'Authentication Failure',
+        ERR.authorization,
+        refusalText({ user: '', why: 'CONNECT names an account' }),
+      );
     } else {
       this.#authenticate(options);
     }
@@ -284,8 +300,7 @@ export class ClientSession implements OperationHandler {
   onFailure(failure: ParseFailure): void {
     if (failure === 'payloadTooLarge') this.#context.refusals.publishes.payload_limit++;
     const { error, reason, logged } = FAILURES[failure];
-    this.#context.protocolLog.error(`${this.#connection.label} - ${logged}`);
-    this.#connection.close(reason, error);
+    this.#connection.close(reason, error, logged);
   }
 
   /**
@@ -301,7 +316,11 @@ export class ClientSession implements OperationHandler {
       const { subject, queue } = subscription;
       if (identity.permissions?.maySubscribe(subject, queue) !== false) continue;
       this.subscriptions.remove(subscription);
-      this.#connection.sendError(`${subscriptionViolation(subject, queue)} (sid "${subscription.sid}")`);
+      this.#refuse(
+        'Subscription Violation',
+        subject,
+        `${subscriptionViolation(subject, queue)} (sid "${subscription.sid}")`,
+      );
     }
     if (this.subscriptions.count > (identity.maxSubscriptions ?? Infinity)) {
       this.#connection.close('Maximum Subscriptions Exceeded', ERR.maxSubscriptions);
@@ -315,18 +334,17 @@ export class ClientSession implements OperationHandler {
     this.#subjectIsStale = true;
     if (!this.#connected) {
       const wasLetIn = before !== NOBODY && authenticator.anonymous === undefined;
-      if (wasLetIn) this.#connection.close('Authentication Failure', ERR.authorization);
+      if (wasLetIn) this.onFailure('connectRequired');
       return;
     }
     authenticator.authenticate(this.#attempt(this.#options), (outcome) => {
       if (this.#connection.closed || this.#identity !== before) return;
       if (outcome.kind === 'refused') {
-        this.#logRefusal();
-        if (outcome.isUnknownUser === true) this.#connection.close('Client Closed');
-        else this.#connection.close(outcome.reason, outcome.error);
+        if (outcome.isUnknownUser === true) this.#connection.close('Client Closed', undefined, refusalText(outcome));
+        else this.#connection.close(outcome.reason, outcome.error, refusalText(outcome));
       } else if (outcome.identity.account !== before.account) {
         // The client finds its new account when it reconnects.
-        this.#connection.close('Client Closed');
+        this.#connection.close('Client Closed', undefined, 'connection closed: the user is in another account now');
       } else if (outcome.identity !== before) {
         this.changeIdentity(outcome.identity);
       }
@@ -378,15 +396,16 @@ export class ClientSession implements OperationHandler {
 
   #settle(options: ConnectOptions, outcome: AuthenticationOutcome): void {
     if (outcome.kind === 'refused') {
-      // The log line about the refusal needs the options.
+      // The event about the refusal needs the options.
       this.#options = options;
-      this.#logRefusal();
-      this.#connection.close(outcome.reason, outcome.error);
+      this.#refusedUser = outcome.user;
+      this.#connection.close(outcome.reason, outcome.error, refusalText(outcome));
       return;
     }
     const { identity } = outcome;
     if (!this.#enterAccount(identity)) {
-      this.#connection.close('Maximum Account Connections Exceeded', ERR.maxAccountConnections);
+      const why = `${quoted(`${identity.account}/user:${identity.user}`)} - ${ERR.maxAccountConnections}`;
+      this.#connection.close('Maximum Account Connections Exceeded', ERR.maxAccountConnections, why);
       return;
     }
     this.#options = options;
@@ -403,15 +422,18 @@ export class ClientSession implements OperationHandler {
     if (options.verbose) this.#connection.sendOk();
   }
 
-  /** The user's name as far as it may be shown. For a refused client it is the name that the client sent. */
+  /** The user's name as far as it may be shown. For a refused client it is the user that it tried to be. */
   get user(): string {
-    if (this.#connected || this.#context.authenticator.expectsToken === true) return this.#identity.user;
-    return this.#options.credentials.user;
+    return this.#connected ? this.#identity.user : this.#refusedUser;
   }
 
-  #logRefusal(): void {
-    const who = this.user === '' ? '' : ` - User ${quoted(this.user)}`;
-    this.#context.protocolLog.error(`${this.#connection.label} - authentication error${who}`);
+  /** Tells the client and the log that an operation was refused. `kind` is a fixed text, `subject` a byte string. */
+  #refuse(kind: string, subject: string, error: string): void {
+    const connection = this.#connection;
+    connection.sendError(error);
+    this.#context.protocolLog.refusal('error', { kind, source: connection.connectionId }, () => {
+      return `${connection.label} - ${kind} - Subject ${quotedBytes(Buffer.from(subject, 'latin1'))}`;
+    });
   }
 
   /**
@@ -443,15 +465,9 @@ export class ClientSession implements OperationHandler {
 
   /** Finds out what applies to all following messages with the same subject. */
   #inspectSubject({ buffer, subjectStart, subjectEnd }: Message): void {
-    this.#subjectRefused = !this.#mayPublish(buffer, subjectStart, subjectEnd);
+    this.#subjectRefused = !mayPublish(this.#identity, buffer, subjectStart, subjectEnd);
     this.#subjectLiteral =
       !this.#options.pedantic || classifySubject(buffer.toString('latin1', subjectStart, subjectEnd)) === 'literal';
-  }
-
-  #mayPublish(buffer: Buffer, start: number, end: number): boolean {
-    const { permissions, isSystemAccount } = this.#identity;
-    if (!isSystemAccount && isServerSubject(buffer, start, end)) return false;
-    return permissions?.mayPublish(buffer.toString('latin1', start, end)) !== false;
   }
 
   /**
@@ -460,18 +476,20 @@ export class ClientSession implements OperationHandler {
    */
   #refusesTrace({ destination, isOwn }: TraceRequest): boolean {
     const subject = Buffer.from(destination, 'latin1');
-    if (destination === '' || !isOwn || this.#mayPublish(subject, 0, subject.length)) return false;
-    this.#connection.sendError(publishViolation(destination));
+    if (destination === '' || !isOwn || mayPublish(this.#identity, subject)) return false;
+    this.#refuse('Publish Violation', destination, publishViolation(destination));
     return true;
   }
 
   #refusePublish({ buffer, subjectStart, subjectEnd, replyStart, replyEnd }: Message): void {
     this.#context.refusals.publishes.permission++;
-    this.#connection.sendError(
-      this.#subjectRefused
-        ? publishViolation(buffer.toString('latin1', subjectStart, subjectEnd))
-        : replyViolation(buffer.toString('latin1', replyStart, replyEnd)),
-    );
+    if (this.#subjectRefused) {
+      const subject = buffer.toString('latin1', subjectStart, subjectEnd);
+      this.#refuse('Publish Violation', subject, publishViolation(subject));
+    } else {
+      const reply = buffer.toString('latin1', replyStart, replyEnd);
+      this.#refuse('Publish Violation With Reply', reply, replyViolation(reply));
+    }
   }
 
   #sendNoResponders({ buffer, subjectStart, subjectEnd, replyStart, replyEnd }: Message): void {

@@ -8,7 +8,7 @@ import type { Duplex } from 'node:stream';
 import type { TimestampUs } from '../../base/brand.ts';
 import { wallUsAt } from '../../base/runtime.ts';
 import type { ConnectionContext } from './connection-context.ts';
-import type { AuthenticationAttempt, Identity } from './login/connection-auth.ts';
+import { type AuthenticationAttempt, type Identity, mappedCertificate } from './rights/connection-auth.ts';
 import { ConnectionLiveness } from './connection-liveness.ts';
 import { ConnectionReadGate } from './connection-read-gate.ts';
 import type { ClientType, ConnectionReport, SubscriptionReport, TrafficCounters } from './connection-report.ts';
@@ -44,6 +44,13 @@ const LINGER_MS = 500;
 export const HANDOVER_MS = 1_000;
 /** Most bytes accepted from such a client after the end of its connection. Nothing slows it down any more. */
 const MAX_LAST_BYTES = 16 * 1024 * 1024;
+/** For any other reason the server has thrown the client out, which the log tells. */
+const ORDINARY_ENDS: ReadonlySet<CloseReason> = new Set([
+  'Client Closed',
+  'Read Error',
+  'Write Error',
+  'Server Shutdown',
+]);
 
 export interface ConnectionOrigin {
   readonly connectionId: number;
@@ -101,9 +108,7 @@ export class ClientConnection implements SessionConnection, Flushable {
     this.#context = context;
     this.#transport = transport;
     this.security = origin.security;
-    if (origin.needsCertificate === true || origin.security?.mapsUser === true) {
-      this.certificate = origin.security?.certificate ?? 'missing';
-    }
+    this.certificate = origin.needsCertificate === true ? 'missing' : mappedCertificate(origin.security);
     this.#greeted = origin.greeted !== undefined;
     this.nonce = origin.greeted === undefined ? context.authenticator.challenge() : origin.greeted.nonce;
     this.liveness = new ConnectionLiveness(runtime, limits);
@@ -192,6 +197,11 @@ export class ClientConnection implements SessionConnection, Flushable {
   /** Undefined while the connection is open. */
   get closeReason(): CloseReason | undefined {
     return this.#closeReason;
+  }
+
+  /** True if the other side has left without an operation, as a health probe does. */
+  get wasProbe(): boolean {
+    return this.#session.operations === 0 && ORDINARY_ENDS.has(this.#closeReason ?? 'Client Closed');
   }
 
   /** Whether the client has received its first PONG. */
@@ -374,12 +384,12 @@ export class ClientConnection implements SessionConnection, Flushable {
 
   /**
    * Closes the connection. The server removes it immediately; the client can still read its pending output, which ends
-   * with `error`. Further calls do nothing.
+   * with `error`. `why` is what the log says, in place of the reason. Further calls do nothing.
    */
-  close(reason: CloseReason, error?: string): void {
+  close(reason: CloseReason, error?: string, why?: string): void {
     if (this.closed) return;
     if (error !== undefined) this.#trace?.sent(`-ERR ${error}`);
-    this.#end(reason);
+    this.#end(reason, why);
     this.#parser.stop();
     if (error !== undefined) this.#writer.line(`-ERR '${error}'\r\n`);
     // Further input from the client is read and ignored. Closing with unread input would reset the connection, and the
@@ -492,8 +502,16 @@ export class ClientConnection implements SessionConnection, Flushable {
   }
 
   /** Removes the connection from the router and from all counts, so that it gets no more messages. */
-  #end(reason: CloseReason): void {
-    const { router, runtime } = this.#context;
+  #end(reason: CloseReason, why?: string): void {
+    const { router, runtime, protocolLog } = this.#context;
+    if (why !== undefined || !ORDINARY_ENDS.has(reason)) {
+      const source = `${this.host} ${this.#session.user}`;
+      protocolLog.refusal(
+        why === undefined ? 'warn' : 'error',
+        { kind: reason, source },
+        () => `${this.label} - ${why ?? `connection closed: ${reason}`}`,
+      );
+    }
     this.#closeReason = reason;
     this.#stoppedMs = runtime.monotonicMs();
     this.#context.onClosed(this.connectionId);

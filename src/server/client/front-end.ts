@@ -10,8 +10,8 @@ import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ConnectionType } from '../config/index.ts';
 import { AccountClients } from './account-clients.ts';
 import { ClientListener } from './client-listener.ts';
-import { type Authenticator, openAuthenticator } from './login/connection-auth.ts';
-import type { RightsHolder } from './login/rights-holder.ts';
+import { type Authenticator, openAuthenticator } from './rights/connection-auth.ts';
+import type { RightsHolder } from './rights/rights-holder.ts';
 import {
   type ConnectionContext,
   type ConnectionLimits,
@@ -453,6 +453,7 @@ export class FrontEnd {
     this.#past.set(report.account, past);
     addTraffic(past, { ...report, connections: 1 });
     this.history.add(report);
+    if (connection.wasProbe) return;
     const loggedIn = connection.identity !== undefined;
     this.#tell((watcher) => {
       watcher.disconnected(report, loggedIn);

@@ -2,14 +2,17 @@
  * Owns checking clients and leaf links again after users or accounts have changed. Those that are still allowed notice
  * nothing.
  */
-import type { AccountOptions } from '../config/index.ts';
+import type { SecurityOptions } from '../config/index.ts';
 import type { ClientConnection } from './connection.ts';
 import type { FrontEnd } from './front-end.ts';
-import type { RightsHolder } from './login/rights-holder.ts';
+import type { RightsHolder } from './rights/rights-holder.ts';
 import { ERR } from '../protocol/index.ts';
 
-export function reviewLogins(frontEnd: FrontEnd, accounts: readonly AccountOptions[]): void {
-  for (const holder of frontEnd.rightsHolders()) holder.reviewLogin();
+export function reviewLogins(frontEnd: FrontEnd, { accounts, operator }: SecurityOptions): void {
+  for (const holder of frontEnd.rightsHolders()) {
+    // An operator's users are checked when their claims change.
+    if (operator === undefined || holder.identity?.signed === undefined) holder.reviewLogin();
+  }
   const limits = new Map(accounts.map(({ name, maxConnections }) => [name, maxConnections]));
   const clients = new Map<string, ClientConnection[]>();
   for (const connection of frontEnd.connections()) {

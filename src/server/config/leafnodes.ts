@@ -459,6 +459,8 @@ function assembleLogin(
     security: {
       ...security,
       accounts: security.accounts.map((each) => ({ ...each, users: named.filter((one) => one.account === each.name) })),
+      operator: undefined,
+      callout: undefined,
       token: undefined,
       anonymous: { kind: 'nobody' },
     },

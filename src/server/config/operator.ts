@@ -3,9 +3,12 @@
  * Without `operator` or `trusted_keys`, the other options have no effect.
  */
 import { readFileSync } from 'node:fs';
-import { decodeClaims, type Claims } from '../../base/nats-jwt.ts';
+import { CLAIM_FIELDS, fieldProblem } from '../../base/claim-fields.ts';
+import { COMPATIBLE_VERSION, isOlderVersion } from '../../base/compatible-version.ts';
+import { decodeClaims, type Claims, untimely } from '../../base/nats-jwt.ts';
 import { flagIn, textIn, textsIn } from '../../base/json-fields.ts';
 import { isNkey } from '../../base/nkey.ts';
+import { systemTimeUs } from '../../base/runtime.ts';
 import { decodeText } from '../../base/text-encoding.ts';
 import type { OperatorOptions, ResolverOptions } from './options.ts';
 import type { Position, Problems } from './problems.ts';
@@ -40,10 +43,22 @@ const operators: Reader<readonly Claims[]> = (reading) => {
     const decoded = decodeClaims(jwt);
     if (!decoded.ok) problem(decoded.reason);
     else if (decoded.claims.kind !== 'operator') problem('not an operator claim');
-    else read.push(decoded.claims);
+    else {
+      const reason = operatorProblem(decoded.claims);
+      if (reason !== undefined) problem(reason);
+      read.push(decoded.claims);
+    }
   }
   return read;
 };
+
+function operatorProblem(claims: Claims): string | undefined {
+  const wanted = textIn(claims.nats, 'assert_server_version');
+  const isMet = wanted === '' || (/^\d+\.\d+\.\d+$/.test(wanted) && !isOlderVersion(COMPATIBLE_VERSION, wanted));
+  if (!isMet)
+    return `the operator expects server version ${wanted}, and this one is compatible with ${COMPATIBLE_VERSION}`;
+  return fieldProblem(claims.nats, CLAIM_FIELDS.operator) ?? untimely(claims, systemTimeUs() / 1e6);
+}
 
 const operatorKeys: Reader<readonly string[]> = (reading) => {
   const keys = texts(reading);
@@ -150,6 +165,11 @@ export function assembleOperator(
   }
   return {
     trustedKeys: [...bareKeys, ...claims.flatMap(trustedKeys)],
+    expiries: new Map(
+      claims.flatMap((each) =>
+        each.expiresAt > 0 ? trustedKeys(each).map((key) => [key, each.expiresAt] as const) : [],
+      ),
+    ),
     strictSigningKeys: claims.some(({ nats }) => flagIn(nats, 'strict_signing_key_usage')),
     systemAccount,
     resolver: from ?? { kind: 'memory' },

@@ -49,6 +49,8 @@ export interface CalloutOptions {
 export interface OperatorOptions {
   /** Public keys that may sign accounts. */
   readonly trustedKeys: readonly string[];
+  /** Unix time in seconds at which a trusted key's operator claims expire. Keys without an end are left out. */
+  readonly expiries: ReadonlyMap<string, number>;
   /** Whether only an account's signing keys may sign users, and not the account's own key. */
   readonly strictSigningKeys: boolean;
   readonly systemAccount: string | undefined;

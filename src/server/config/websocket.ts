@@ -150,6 +150,7 @@ function ownSecurity(
   return {
     ...security,
     accounts: security.accounts.map((each) => (each.name === GLOBAL_ACCOUNT ? { ...each, users } : each)),
+    operator: undefined,
     token,
     timeoutMs,
     anonymous: { kind: 'nobody' },

@@ -1,9 +1,17 @@
 /** Owns the handshake of a leaf link that another server opens: who the server is, and whether it may connect. */
+import { isOlderVersion } from '../../base/compatible-version.ts';
 import { parseObject } from '../../base/json-fields.ts';
-import type { AuthenticationAttempt, Authenticator, Identity } from '../client/login/connection-auth.ts';
+import {
+  type AuthenticationAttempt,
+  type Authenticator,
+  type Identity,
+  mappedCertificate,
+  type Refusal,
+} from '../client/rights/connection-auth.ts';
+import { refusalText } from '../client/rights/refusal-text.ts';
 import { type CloseReason, ERR, parseConnectOptions } from '../protocol/index.ts';
 import { quoted } from '../logging/printable.ts';
-import { isOlder, readConnect, type LeafConnect } from './far-server.ts';
+import { readConnect, type LeafConnect } from './far-server.ts';
 import type { LinkAddress, LinkConnection } from './link-connection.ts';
 import { LinkRights } from './link-rights.ts';
 import { HandshakeStage } from './link-stage.ts';
@@ -20,13 +28,10 @@ export interface RefusedLogin extends LinkAddress {
 }
 
 export interface AcceptingParts {
-  /** Returns the authenticator in force, which a reload may replace. */
-  readonly authenticator: () => Authenticator;
+  readonly authenticator: Authenticator;
   readonly connectionType: AuthenticationAttempt['connectionType'];
-  readonly certificate: AuthenticationAttempt['certificate'];
+  readonly security: AuthenticationAttempt['security'];
   readonly nonce: string;
-  /** Account of servers that need no credentials. Undefined: the global one. */
-  readonly defaultAccount: string | undefined;
   readonly timeoutMs: number;
   /** Older servers are refused. */
   readonly minVersion: string | undefined;
@@ -76,19 +81,27 @@ export class AcceptingStage extends HandshakeStage {
       this.#refuse(refusal);
       return;
     }
-    const { authenticator, nonce, connectionType, certificate } = this.#parts;
+    const { authenticator, nonce, connectionType, security } = this.#parts;
     const { host, connectionId } = this.connection.address;
     const login = { settled: false, withdraw: undefined as (() => void) | undefined };
     this.#login = login;
-    const attempt = { options, nonce, host, connectionId, connectionType, certificate };
-    const withdraw = authenticator().authenticate(attempt, (outcome) => {
+    const attempt = {
+      options,
+      nonce,
+      host,
+      connectionId,
+      connectionType,
+      security,
+      certificate: mappedCertificate(security),
+    };
+    const withdraw = authenticator.authenticate(attempt, (outcome) => {
       const hasWaited = login.withdraw !== undefined;
       login.settled = true;
       login.withdraw = undefined;
       if (this.connection.closed) return;
       if (hasWaited) this.connection.resume();
       if (outcome.kind === 'refused') {
-        this.#refusedLogin(connect, options.credentials.user, outcome.reason);
+        this.#refusedLogin(connect, outcome);
         this.connection.close(outcome.reason, outcome.error);
       } else {
         this.#accept(connect, outcome.identity, attempt);
@@ -100,7 +113,7 @@ export class AcceptingStage extends HandshakeStage {
   }
 
   override onError(text: string): void {
-    this.connection.context.logger.warn({ error: text }, `${this.connection.label} - leaf link ended in its handshake`);
+    this.connection.logRefusal('warn', 'leaf link ended in its handshake', { error: text });
     this.connection.close('Client Closed');
   }
 
@@ -112,12 +125,12 @@ export class AcceptingStage extends HandshakeStage {
   }
 
   #accept(connect: LeafConnect, identity: Identity, attempt: AuthenticationAttempt): void {
-    const { authenticator, defaultAccount, minVersion, cluster, isolates, termsInfo, opened } = this.#parts;
-    const account = authenticator().anonymous === undefined ? identity.account : (defaultAccount ?? identity.account);
+    const { authenticator, minVersion, cluster, isolates, termsInfo, opened } = this.#parts;
+    const { account } = identity;
     const { publish, subscribe } = identity.permissions?.options ?? {};
     const rules = { imports: subscribe ? withoutQueues(subscribe) : {}, exports: publish ?? {} };
-    this.connection.bytes(termsInfo({ ...identity, account }, rules));
-    if (minVersion !== undefined && isOlder(connect.version, minVersion)) {
+    this.connection.bytes(termsInfo(identity, rules));
+    if (minVersion !== undefined && isOlderVersion(connect.version, minVersion)) {
       this.#refuse(`connection rejected since minimum version required is "${minVersion}"`);
       return;
     }
@@ -140,15 +153,12 @@ export class AcceptingStage extends HandshakeStage {
   }
 
   #refuse(error: string): void {
-    this.connection.context.logger.warn({ reason: error }, `${this.connection.label} - leaf link refused`);
+    this.connection.logRefusal('warn', 'leaf link refused', { reason: error });
     this.connection.close('Authentication Failure', error);
   }
 
-  #refusedLogin({ name, version }: LeafConnect, given: string, reason: CloseReason): void {
-    // A name without a password may be a token.
-    const user = this.#parts.authenticator().expectsToken === true ? '' : given;
-    const who = user === '' ? '' : ` - User ${quoted(user)}`;
-    this.connection.context.logger.error({}, `${this.connection.label} - authentication error${who}`);
+  #refusedLogin({ name, version }: LeafConnect, { user, reason, why }: Refusal): void {
+    this.connection.logRefusal('error', 'authentication error', {}, refusalText({ user, why }));
     this.#parts.refused({ ...this.connection.address, name, version, user, reason });
   }
 }

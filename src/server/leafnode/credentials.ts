@@ -12,17 +12,16 @@ export function credentialsFor(
   { credentialsFile, seed }: LeafRemoteOptions,
   nonce: string,
 ): Readonly<Record<string, string>> {
+  // An auth callout service may want the URL's login beside a JWT. A name without a password may be a token.
+  const login =
+    user === undefined ? {} : password === undefined ? { user, auth_token: user } : { user, pass: password };
   if (credentialsFile !== undefined) {
     const { jwt, key } = readCredentials(credentialsFile);
-    return { jwt, sig: key.sign(nonce) };
+    return { ...login, jwt, sig: key.sign(nonce) };
   }
-  if (seed !== undefined) {
-    const key = readUserSeed(seed)!;
-    return { nkey: key.publicKey, sig: key.sign(nonce) };
-  }
-  if (user === undefined) return {};
-  // A name without a password may be a token.
-  return password === undefined ? { user, auth_token: user } : { user, pass: password };
+  if (seed === undefined) return login;
+  const key = readUserSeed(seed)!;
+  return { ...login, nkey: key.publicKey, sig: key.sign(nonce) };
 }
 
 /** The file is read for every connection, because it is replaced when credentials are renewed. */

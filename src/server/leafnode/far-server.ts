@@ -114,11 +114,3 @@ function rulesIn(fields: JsonObject, name: string): GateRules {
   const allow = textsIn(rules, 'allow');
   return { allow: allow.length > 0 ? allow : undefined, deny: textsIn(rules, 'deny') };
 }
-
-/** True if `version` is older than `least`, or missing. */
-export function isOlder(version: string, least: string): boolean {
-  const [own, other] = [version, least].map((text) => /^v?(\d+)\.(\d+)\.(\d+)/.exec(text)?.slice(1).map(Number));
-  if (own === undefined || other === undefined) return own === undefined;
-  const at = own.findIndex((part, i) => part !== other[i]);
-  return at >= 0 && own[at]! < other[at]!;
-}

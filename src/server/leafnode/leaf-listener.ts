@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { ClientListener } from '../client/client-listener.ts';
-import { createNonce } from '../client/login/nonce.ts';
+import { createNonce } from '../client/rights/nonce.ts';
 import { TlsEntrance } from '../client/tls-entrance.ts';
 import type { LeafListenerOptions, TlsOptions } from '../config/index.ts';
 import { type ConnectionSecurity, TlsHandshakes } from '../tls/index.ts';

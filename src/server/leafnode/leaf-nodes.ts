@@ -1,17 +1,18 @@
 /** Owns this server's leaf links: the listener, the remotes, the open links, and their shared state per account. */
 import type { Duplex } from 'node:stream';
 import { textIn } from '../../base/json-fields.ts';
+import { LimitedLog } from '../../base/limited-log.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import { clientUrls } from '../client/client-urls.ts';
-import { ConfiguredAuthenticator } from '../client/login/configured-authenticator.ts';
 import type { AdmitLeaf } from '../client/websocket/index.ts';
 import { closeSurplus } from '../client/login-review.ts';
-import type { Authenticator, Identity } from '../client/login/connection-auth.ts';
-import { createNonce } from '../client/login/nonce.ts';
+import type { Identity } from '../client/rights/connection-auth.ts';
+import { createNonce } from '../client/rights/nonce.ts';
+import type { Doors } from '../login/index.ts';
 import { ChunkPool, ERR } from '../protocol/index.ts';
 import { agree, CompressedStream, type Compress } from './compression.ts';
 import type { LeafCompression, LeafNodeOptions, LeafUrl, ServerOptions } from '../config/index.ts';
@@ -56,6 +57,7 @@ export interface LeafNodesParts {
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly accounts: AccountRegistry;
+  readonly doors: Doors;
   /** This server's cluster node; undefined for a standalone server without JetStream. */
   readonly cluster: ClusterNode | undefined;
   /** Returns the addresses of this cluster's listeners for WebSockets. Default: there are none. */
@@ -81,8 +83,6 @@ export class LeafNodes {
   readonly #parts: LeafNodesParts;
   readonly #context: LinkContext;
   readonly #listener: LeafListener | undefined;
-  /** Authenticator for leaf links. Undefined: servers log in as clients do. */
-  #authenticator: ConfiguredAuthenticator | undefined;
   readonly #remotes: Remotes;
   readonly #replacement: LinkReplacement;
   /** Undefined if this server is in no cluster. */
@@ -104,10 +104,9 @@ export class LeafNodes {
     const { runtime, logger, frontEnd, options, cluster } = parts;
     this.#options = options;
     const pool = new ChunkPool();
-    this.#context = { runtime, logger, turnEnd: frontEnd.turnEnd, pool, limits: () => this.#limits() };
+    const refusalLog = new LimitedLog(runtime, logger);
+    this.#context = { runtime, logger, refusalLog, turnEnd: frontEnd.turnEnd, pool, limits: () => this.#limits() };
     const { listener } = options;
-    const security = listener?.login.security;
-    this.#authenticator = security && new ConfiguredAuthenticator(security, logger);
     this.#listener =
       listener &&
       new LeafListener({
@@ -146,8 +145,7 @@ export class LeafNodes {
   /** The function that admits leaf links over WebSocket; undefined if this server accepts no leaf links. */
   get admitWebSocket(): AdmitLeaf | undefined {
     if (this.#listener === undefined) return undefined;
-    return (transport, origin, authenticator) =>
-      this.#accept(this.#greet(transport, origin, 'LEAFNODE_WS'), authenticator);
+    return (transport, origin) => this.#accept(this.#greet(transport, origin, 'LEAFNODE_WS'));
   }
 
   /** Port of the leaf listener; 0 if there is none. */
@@ -192,16 +190,10 @@ export class LeafNodes {
     if (listener?.tls !== undefined) this.#listener?.reloadTls(listener.tls);
   }
 
-  /** Applies reloaded remotes and logins. Undefined: the configuration has no leaf links any more. */
+  /** Applies reloaded remotes. Undefined: the configuration has no leaf links any more. */
   reload(options: LeafNodeOptions | undefined): void {
     this.#options = options ?? { ...this.#options, remotes: [] };
     this.linkRemotes();
-    const security = options?.listener?.login.security;
-    const hadOwnUsers = this.#authenticator !== undefined;
-    if (security === undefined) this.#authenticator = undefined;
-    else if (this.#authenticator !== undefined) this.#authenticator.configure(security);
-    else this.#authenticator = new ConfiguredAuthenticator(security, this.#parts.logger);
-    if (hadOwnUsers || security !== undefined) for (const { terms } of [...this.#links]) terms.rights.reviewLogin();
   }
 
   /** Closes all links after their pending output. */
@@ -260,21 +252,16 @@ export class LeafNodes {
     }
   }
 
-  /** `ofEntrance`: decides instead of the clients' authenticator, unless leaf links have users of their own. */
-  #accept(
-    { transport, nonce, security, connectionType, ...address }: Arrival,
-    ofEntrance?: Authenticator,
-  ): LinkConnection {
-    const { serverOptions, frontEnd, watcher } = this.#parts;
+  #accept({ transport, nonce, security, connectionType, ...address }: Arrival): LinkConnection {
+    const { serverOptions, frontEnd, watcher, doors } = this.#parts;
     const options = this.#options;
     const connection = this.#connect(transport, address);
     const { login } = options.listener!;
     const stage = new AcceptingStage(connection, {
-      authenticator: () => this.#authenticator ?? ofEntrance ?? frontEnd.authenticator,
+      authenticator: doors.door(connectionType === 'LEAFNODE' ? 'leafnode' : 'leafnodeOverWebSocket'),
       connectionType,
-      certificate: security?.mapsUser === true ? (security.certificate ?? 'missing') : undefined,
+      security,
       nonce,
-      defaultAccount: login.account,
       timeoutMs: login.timeoutMs,
       minVersion: options.minVersion,
       cluster: this.#own().cluster,
@@ -363,7 +350,10 @@ export class LeafNodes {
       if (!this.#closed) this.#spares.remove(link);
       unwatch();
       unlink?.();
-      logger.info({ account, server: far.name, reason }, `${connection.label} - Leafnode connection closed`);
+      logger.info(
+        { account, user: terms.identity?.user || undefined, server: far.name, reason },
+        `${connection.label} - Leafnode connection closed`,
+      );
       watcher?.unlinked(link, reason);
     });
     logger.info({ account, server: far.name }, `${connection.label} - Leafnode connection created`);

@@ -3,12 +3,13 @@
  * The stage of the connection decides what operations mean: first the handshake of either side, then the open link.
  */
 import type { Duplex } from 'node:stream';
+import type { LimitedLog } from '../../base/limited-log.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ConnectionLimits } from '../client/connection-context.ts';
 import { ConnectionLiveness } from '../client/connection-liveness.ts';
 import { ConnectionReadGate } from '../client/connection-read-gate.ts';
-import type { Identity } from '../client/login/connection-auth.ts';
+import type { Identity } from '../client/rights/connection-auth.ts';
 import { printable } from '../logging/printable.ts';
 import { type ChunkPool, type Message, ProtocolWriter } from '../protocol/index.ts';
 import type { Flushable, TurnEnd } from '../router/index.ts';
@@ -43,6 +44,8 @@ export type LinkLimits = Pick<
 export interface LinkContext {
   readonly runtime: Runtime;
   readonly logger: Logger;
+  /** For lines that the other server can cause at will. */
+  readonly refusalLog: LimitedLog;
   readonly turnEnd: TurnEnd;
   readonly pool: ChunkPool;
   readonly limits: () => LinkLimits;
@@ -175,6 +178,12 @@ export class LinkConnection implements Flushable {
     this.#oversizedLoggedMs = runtime.monotonicMs();
     const text = `${this.label} - messages above the max_payload of ${limitOf} are dropped`;
     logger.warn({ subject: printable(subject), bytes }, text);
+  }
+
+  /** Logs something that was refused to the other server. `kind` is a fixed text, and the line unless `text` is given. */
+  logRefusal(level: 'warn' | 'error', kind: string, fields: object = {}, text = kind): void {
+    const cause = { kind, source: this.#open ? this.address.connectionId : this.address.host };
+    this.context.refusalLog.write(level, cause, () => `${this.label} - ${text}`, fields);
   }
 
   /** Calls `listener` once with the reason when the connection closes, or immediately if it is closed already. */

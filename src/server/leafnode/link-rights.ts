@@ -2,8 +2,10 @@
  * Owns the rights of the server at the other end of a leaf link: the interest and the sizes that its login allows, and
  * what a change of its user or account does to the link.
  */
-import type { AuthenticationAttempt, Authenticator, Identity } from '../client/login/connection-auth.ts';
-import type { RightsHolder } from '../client/login/rights-holder.ts';
+import type { AuthenticationAttempt, Authenticator, Identity } from '../client/rights/connection-auth.ts';
+import { refusalText } from '../client/rights/refusal-text.ts';
+import type { RightsHolder } from '../client/rights/rights-holder.ts';
+import { printable } from '../logging/printable.ts';
 import { classifySubject, ERR, subscriptionViolation } from '../protocol/index.ts';
 import type { LinkConnection } from './link-connection.ts';
 import { QueueRules } from './queue-rules.ts';
@@ -11,7 +13,7 @@ import { LOOP_SUBJECTS } from './loop-guard.ts';
 
 /** How the other server logged in. */
 export interface LinkLogin {
-  readonly authenticator: () => Authenticator;
+  readonly authenticator: Authenticator;
   readonly attempt: AuthenticationAttempt;
   readonly identity: Identity;
 }
@@ -78,14 +80,15 @@ export class LinkRights implements RightsHolder {
 
   reviewLogin(): void {
     const login = this.#login;
-    login?.authenticator().authenticate(login.attempt, (outcome) => {
+    login?.authenticator.authenticate(login.attempt, (outcome) => {
       if (this.#login !== login) return;
-      if (outcome.kind === 'refused') this.close(outcome.reason, outcome.error);
+      if (outcome.kind === 'refused') this.close(outcome.reason, outcome.error, refusalText(outcome));
       else if (outcome.identity !== login.identity) this.changeIdentity(outcome.identity);
     });
   }
 
-  close(reason: string, error?: string): void {
+  close(reason: string, error?: string, why?: string): void {
+    if (why !== undefined) this.#connection.logRefusal('warn', reason, {}, why);
     this.#connection.close(reason, error);
   }
 
@@ -102,13 +105,14 @@ export class LinkRights implements RightsHolder {
     if (subject.startsWith(LOOP_SUBJECTS)) return true;
     const violation = subscriptionViolation(subject, queue);
     if (this.#queues?.forbid(subject, queue) === true) {
-      if (!this.#warnedOfGroup) this.#warn({}, `${violation}; such subscriptions get no messages over this link`);
+      if (!this.#warnedOfGroup)
+        this.#warn({}, `${printable(violation)}; such subscriptions get no messages over this link`);
       this.#warnedOfGroup = true;
       return false;
     }
     // A wildcard may be wider than the permissions: each message is checked.
     if (classifySubject(subject) !== 'literal') return true;
-    this.close('Permissions Violation', violation);
+    this.close('Permissions Violation', violation, printable(violation));
     return false;
   }
 

@@ -42,7 +42,7 @@ export abstract class LinkStage implements LinkOperations {
 
   onFailure(failure: LinkFailure): void {
     const { error, reason } = FAILURES[failure];
-    this.connection.context.logger.warn({}, `${this.connection.label} - leaf link broke the protocol: ${failure}`);
+    this.connection.logRefusal('warn', `leaf link broke the protocol: ${failure}`);
     this.connection.close(reason, error);
   }
 }
@@ -66,7 +66,7 @@ export abstract class HandshakeStage extends LinkStage {
   }
 
   protected unexpected(): void {
-    this.connection.context.logger.warn({}, `${this.connection.label} - leaf link began with the wrong operation`);
+    this.connection.logRefusal('warn', 'leaf link began with the wrong operation');
     this.connection.close('Protocol Violation', 'Authorization Violation');
   }
 }

@@ -1,5 +1,5 @@
 /** Owns what both sides of a leaf connection agreed on in the handshake, and which subjects never pass one. */
-import type { Identity } from '../client/login/connection-auth.ts';
+import type { Identity } from '../client/rights/connection-auth.ts';
 import type { FarServer } from './far-server.ts';
 import type { LinkRights } from './link-rights.ts';
 import type { GateRules } from './subject-gate.ts';

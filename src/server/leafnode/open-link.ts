@@ -4,7 +4,7 @@
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { parseObject } from '../../base/json-fields.ts';
-import { AllowedAnswers } from '../client/login/allowed-answers.ts';
+import { AllowedAnswers } from '../client/rights/allowed-answers.ts';
 import { classifySubject, type Message, NO_BYTES, publishViolation } from '../protocol/index.ts';
 import {
   type AccountSubjects,
@@ -305,6 +305,11 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     const subject = buffer.toString('latin1', subjectStart, subjectEnd);
     if (permissions.mayPublish(subject) || /^(\$JS\.ACK\.|_R_\.)/.test(subject)) return true;
     if (this.#answers?.take(subject) === true) return true;
+    this.connection.logRefusal('error', 'Publish Violation', {
+      account: this.account,
+      user: this.description.user,
+      subject,
+    });
     this.connection.close('Permissions Violation', publishViolation(subject));
     return false;
   }

@@ -1,5 +1,5 @@
 /** Owns the rules for subscriptions that name a queue group, as `subject queue`, on an accepted leaf link. */
-import { UserPermissions } from '../client/login/permissions.ts';
+import { UserPermissions } from '../client/rights/permissions.ts';
 import type { SubjectRules } from '../config/index.ts';
 
 /** Returns the rules for subjects alone: a subject is allowed if it is allowed for any queue group. */

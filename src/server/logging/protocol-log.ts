@@ -1,4 +1,6 @@
 /** Owns logging the protocol: which of its lines the options ask for. */
+import { LimitedLog, type LineCause } from '../../base/limited-log.ts';
+import type { Runtime } from '../../base/runtime.ts';
 import type { LogOptions } from '../config/index.ts';
 import type { ServerLogger } from './log.ts';
 
@@ -14,7 +16,8 @@ export interface ProtocolLog {
   readonly maxMessageBytes: number;
   debug(line: string): void;
   trace(line: string): void;
-  error(line: string): void;
+  /** Logs, at a bounded rate, that a client was refused something or was disconnected. */
+  refusal(level: 'warn' | 'error', cause: LineCause, line: () => string): void;
 }
 
 export const NO_PROTOCOL_LOG: ProtocolLog = {
@@ -25,11 +28,12 @@ export const NO_PROTOCOL_LOG: ProtocolLog = {
   maxMessageBytes: 0,
   debug: () => undefined,
   trace: () => undefined,
-  error: () => undefined,
+  refusal: () => undefined,
 };
 
 /** `options` returns the current options. */
-export function protocolLog(logger: ServerLogger, options: () => LogOptions): ProtocolLog {
+export function protocolLog(logger: ServerLogger, runtime: Runtime, options: () => LogOptions): ProtocolLog {
+  const limited = new LimitedLog(runtime, logger);
   return {
     get debugging() {
       return options().debug;
@@ -52,8 +56,8 @@ export function protocolLog(logger: ServerLogger, options: () => LogOptions): Pr
     trace: (line) => {
       logger.trace({}, line);
     },
-    error: (line) => {
-      logger.error({}, line);
+    refusal: (level, cause, line) => {
+      limited.write(level, cause, line);
     },
   };
 }

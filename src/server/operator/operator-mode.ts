@@ -6,33 +6,32 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
-import type { CalloutInquiry } from '../callout/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
-import { closeSurplus } from '../client/login-review.ts';
 import type { OperatorOptions } from '../config/index.ts';
-import { readAccount } from '../claims/index.ts';
-import { ClaimsAuthenticator } from './claims-authenticator.ts';
+import { type AccountClaims, provisionalAccount, readAccount } from '../claims/index.ts';
+import type { Doors, SignedAccounts } from '../login/index.ts';
 import { ClaimsInquiry } from './claims-inquiry.ts';
 import { ClaimsServices } from './claims-services.ts';
 import { ClaimsStore } from './claims-store.ts';
 import { ClusterClients } from './cluster-clients.ts';
+import { reviewConnectedUsers } from './connected-users.ts';
 import { HubClaims } from './hub-claims.ts';
 import { TrustedAccounts } from './trusted-accounts.ts';
 
 export interface OperatorModeOptions {
   readonly operator: OperatorOptions;
   readonly systemAccount: string;
-  /** Time limit for the answer of an auth callout service. */
-  readonly timeoutMs: number;
   readonly registry: AccountRegistry;
   readonly runtime: Runtime;
   readonly logger: Logger;
-  /** Sends requests to the auth callout services of accounts. */
-  readonly callout: CalloutInquiry;
 }
 
 export class OperatorMode {
-  readonly authenticator: ClaimsAuthenticator;
+  /** The accounts as logins find them. */
+  readonly signedAccounts: SignedAccounts = {
+    current: (account) => this.#accounts.current(account),
+    lookup: async (account) => (await this.#accounts.lookup(account)) ?? this.#provisional(account),
+  };
   /** A reload changes `operator` in this object, which all parts share. */
   readonly #options: OperatorModeOptions;
   readonly #accounts: TrustedAccounts;
@@ -41,6 +40,7 @@ export class OperatorMode {
   /** Undefined: this server is in no cluster. */
   #clusterClients: ClusterClients | undefined;
   #hub: HubClaims | undefined;
+  #review: (account: string) => void = () => undefined;
 
   /** @throws the error of the file system if the directory of claims can't be used */
   constructor(given: OperatorModeOptions) {
@@ -48,7 +48,6 @@ export class OperatorMode {
     this.#options = options;
     this.#store = new ClaimsStore(options.operator, options.logger);
     this.#accounts = new TrustedAccounts({ ...options, find: (account) => this.#find(account) });
-    this.authenticator = new ClaimsAuthenticator({ ...options, accounts: this.#accounts });
   }
 
   /** Loads all known accounts before the first client connects. */
@@ -73,25 +72,38 @@ export class OperatorMode {
   }
 
   /** Starts what needs clients and other servers. `hasHub`: whether the system account has a link to a hub. */
-  start(frontEnd: FrontEnd, header: () => object, hasHub: () => boolean): void {
+  start(parts: {
+    readonly frontEnd: FrontEnd;
+    readonly doors: Doors;
+    readonly header: () => object;
+    readonly hasHub: () => boolean;
+  }): void {
+    const { frontEnd, doors, header, hasHub } = parts;
     const { runtime, systemAccount } = this.#options;
     const { router } = frontEnd;
     const inquiry = new ClaimsInquiry(router, runtime, systemAccount, hasHub);
     this.#store.inquiry = inquiry;
+    this.#review = (account) => {
+      reviewConnectedUsers(frontEnd, doors, account, this.#accounts.get(account));
+    };
     this.#accounts.onChange((account) => {
-      reviewConnectedUsers(account, frontEnd, this.authenticator);
+      this.#review(account);
       this.#clusterClients?.limitChanged(account);
     });
-    const parts = { accounts: this.#accounts, store: this.#store, inquiry, router, header };
-    this.#services = new ClaimsServices({ ...this.#options, ...parts });
+    const shared = { accounts: this.#accounts, store: this.#store, inquiry, router, header };
+    this.#services = new ClaimsServices({ ...this.#options, ...shared });
     this.#services.start();
-    this.#hub = new HubClaims({ ...this.#options, ...parts, hasHub });
+    this.#hub = new HubClaims({ ...this.#options, ...shared, hasHub });
   }
 
   /** Applies changed claims from the configuration and from files. @throws the error of the file system */
   reload(operator: OperatorOptions): void {
     this.#store.directory?.read();
+    const isPinnedAnew = String(operator.pinnedAccounts) !== String(this.#options.operator.pinnedAccounts);
     Object.assign(this.#options.operator, operator);
+    if (isPinnedAnew)
+      for (const { name } of this.#options.registry.all())
+        if (this.#accounts.get(name) !== undefined) this.#review(name);
     this.#takeOver().catch((error: unknown) => {
       this.#options.logger.error({ error: String(error) }, 'account.claimsNotKept');
     });
@@ -111,25 +123,16 @@ export class OperatorMode {
     this.#accounts.stop();
   }
 
+  /** Without it, no user could push the first claims to an empty resolver. */
+  #provisional(account: string): AccountClaims | undefined {
+    const isMissing = account === this.#options.systemAccount && this.#store.directory?.get(account) === undefined;
+    return isMissing && this.#store.directory !== undefined ? provisionalAccount(account) : undefined;
+  }
+
   async #find(account: string): Promise<string | undefined> {
     const jwt = await this.#store.find(account);
     const isTrusted = jwt !== undefined && readAccount(jwt, this.#options.operator.trustedKeys).ok;
     if (isTrusted) await this.#store.keep(account, jwt);
     return jwt;
   }
-}
-
-/**
- * Applies new claims of an account to its clients and leaf links: disconnects those that are no longer allowed, and
- * changes the limits of the others.
- */
-function reviewConnectedUsers(account: string, frontEnd: FrontEnd, authenticator: ClaimsAuthenticator): void {
-  for (const holder of frontEnd.rightsHolders()) {
-    const { identity } = holder;
-    const review = identity?.account === account ? authenticator.review(identity) : undefined;
-    if (review?.kind === 'goes') holder.close(review.reason, review.error);
-    else if (review?.kind === 'stays') holder.changeIdentity(review.identity);
-  }
-  const staying = [...frontEnd.connections()].filter(({ identity }) => identity?.account === account);
-  closeSurplus(staying, staying[0]?.identity?.maxConnections ?? Infinity);
 }

@@ -209,17 +209,18 @@ export class SubjectRouter implements Router {
   }
 
   publish(account: string, given: Parameters<Router['publish']>[1]): boolean {
-    const subject = Buffer.from(given.subject, 'latin1');
-    const reply = Buffer.from(given.reply ?? '', 'latin1');
-    const headers = given.headers ?? NO_BYTES;
-    const whole = Buffer.concat([subject, reply, headers, given.payload]);
-    const headersStart = subject.length + reply.length;
-    const message = new Message();
-    message.setSubject(whole, 0, subject.length);
-    message.setReply(whole, subject.length, headersStart);
-    message.setBody(whole, headersStart, headersStart + headers.length, whole.length);
+    const message = messageOf(given);
     this.#options.onOwnMessage?.(message);
     return this.path.publish(this.#ownSource(account), message);
+  }
+
+  publishAsClient(
+    ...[account, given, isAllowed]: Parameters<Router['publishAsClient']>
+  ): ReturnType<Router['publishAsClient']> {
+    const source = new Source('client', this.account(account));
+    const message = this.path.map(source, messageOf(given), false);
+    if (!isAllowed(message.buffer.subarray(message.subjectStart, message.subjectEnd))) return 'refused';
+    return this.path.deliver(source, source.match(message), message) ? 'taken' : 'unheard';
   }
 
   forward(publication: Publication, publisher: Publisher): boolean {
@@ -377,4 +378,17 @@ export class SubjectRouter implements Router {
     }
     return peer;
   }
+}
+
+function messageOf(given: Parameters<Router['publish']>[1]): Message {
+  const subject = Buffer.from(given.subject, 'latin1');
+  const reply = Buffer.from(given.reply ?? '', 'latin1');
+  const headers = given.headers ?? NO_BYTES;
+  const whole = Buffer.concat([subject, reply, headers, given.payload]);
+  const headersStart = subject.length + reply.length;
+  const message = new Message();
+  message.setSubject(whole, 0, subject.length);
+  message.setReply(whole, subject.length, headersStart);
+  message.setBody(whole, headersStart, headersStart + headers.length, whole.length);
+  return message;
 }

@@ -156,6 +156,12 @@ export interface Router {
     account: string,
     message: { readonly subject: string; readonly reply?: string; readonly headers?: Buffer; readonly payload: Buffer },
   ): boolean;
+  /** Like `publish`, for a user without a connection. The account's mappings apply, and then `isAllowed`. */
+  publishAsClient(
+    account: string,
+    message: Parameters<Router['publish']>[1],
+    isAllowed: (subject: Buffer) => boolean,
+  ): 'taken' | 'unheard' | 'refused';
   /**
    * Publishes a message from `publisher` to another subject. All parts are in its buffer. Returns false if there was no
    * receiver.

@@ -95,13 +95,12 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
   }
 
   /** Tells the account of an auth callout service that a client was refused, and why. */
-  calloutRefused({ account, attempt, reason }: CalloutRefusal): void {
+  calloutRefused({ account, attempt, user, reason }: CalloutRefusal): void {
     const { frontEnd, runtime } = this.#options;
     const { options, host: ip, connectionId = 0, connectionType } = attempt;
-    const { name, lang, version, credentials } = options;
+    const { name, lang, version } = options;
     const stopUs = runtime.wallUs();
     const { startUs = stopUs, roundTripMs, clientType } = frontEnd.connection(connectionId)?.report() ?? {};
-    const user = credentials.nkey || credentials.user;
     const facts = { connectionId, ip, startUs, stopUs, roundTripMs, name, lang, version, account, user };
     const client = connectionType.startsWith('LEAFNODE')
       ? this.#client(facts, 'Leafnode')

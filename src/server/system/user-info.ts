@@ -6,6 +6,7 @@ import type { Publication, Publisher, ServiceHandler } from '../router/types.ts'
 import type { ServerHeader } from './server-header.ts';
 
 const NS_PER_MS = 1e6;
+const NS_PER_US = 1000;
 
 export class UserInfo implements ServiceHandler {
   readonly #header: ServerHeader;
@@ -22,13 +23,14 @@ export class UserInfo implements ServiceHandler {
     const identity = this.#frontEnd.connection(publisher.connectionId)?.identity;
     if (identity === undefined) return false;
     if (replyEnd === replyStart) return true;
-    const { user, account, permissions, signed } = identity;
+    const { user, account, permissions, signed, expiry } = identity;
     const data = {
       user,
       account,
       account_name: accountTitle(this.#sources, account),
       user_name: signed?.name || undefined,
       permissions: permissions?.options && permissionsJson(permissions.options),
+      expires: expiry && Math.round(expiry.atMs * 1000 - this.#sources.nowUs()) * NS_PER_US,
     };
     const subject = buffer.toString('latin1', replyStart, replyEnd);
     const payload = Buffer.from(JSON.stringify({ server: this.#header.next(), data }));

@@ -93,7 +93,8 @@ export class TlsHandshakes {
     };
     const fail = (reason: string): void => {
       if (!finish()) return;
-      this.#logFailure(host, reason);
+      // A health probe connects and leaves without a byte.
+      if (socket.bytesRead > 0 || reason === 'timeout') this.#logFailure(host, reason);
       socket.destroy();
     };
     // The timeout of Node.js starts again with every byte.

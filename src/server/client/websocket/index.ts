@@ -3,7 +3,7 @@ import type { Logger } from '../../../base/logger.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { ServerOptions, WebSocketOptions } from '../../config/index.ts';
 import type { FrontEnd } from '../front-end.ts';
-import { ConfiguredAuthenticator } from '../login/configured-authenticator.ts';
+import type { Authenticator } from '../rights/connection-auth.ts';
 import type { ServerInfo } from '../../protocol/index.ts';
 import { type AdmitLeaf, WebSocketListener } from './websocket-listener.ts';
 
@@ -18,6 +18,7 @@ export async function listenForWebSockets(parts: {
   readonly options: WebSocketOptions;
   readonly serverOptions: () => ServerOptions;
   readonly frontEnd: FrontEnd;
+  readonly authenticator: Authenticator;
   readonly runtime: Runtime;
   readonly logger: Logger;
   /** Returns the INFO for WebSocket clients. `port` is the port that the listener got. */
@@ -25,20 +26,19 @@ export async function listenForWebSockets(parts: {
   /** Undefined: no server may connect to this one as a leaf node. */
   readonly admitLeaf: () => AdmitLeaf | undefined;
 }): Promise<WebSocketListener> {
-  const { options, frontEnd, runtime, logger, admitLeaf } = parts;
+  const { options, frontEnd, runtime, logger, admitLeaf, authenticator } = parts;
   const { security, pingIntervalMs } = options;
-  const authenticator = security && new ConfiguredAuthenticator(security, logger);
   const accept = frontEnd.addEntrance({
     connectionType: 'WEBSOCKET',
     serverInfo: () => parts.serverInfo(listener.port),
-    ...(authenticator !== undefined && { authenticator }),
+    authenticator,
     limits: {
       ...(pingIntervalMs !== undefined && { pingIntervalMs }),
       ...(security !== undefined && { authTimeoutMs: security.timeoutMs }),
     },
   });
   const maxPayload = (): number => parts.serverOptions().maxPayloadBytes;
-  const listener = new WebSocketListener({ options, runtime, logger, maxPayload, accept, admitLeaf, authenticator });
+  const listener = new WebSocketListener({ options, runtime, logger, maxPayload, accept, admitLeaf });
   await listener.listen();
   const scheme = options.tls === undefined ? 'ws' : 'wss';
   logger.info({}, `Listening for websocket clients on ${scheme}://${options.host}:${listener.port}`);

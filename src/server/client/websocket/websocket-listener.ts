@@ -4,6 +4,7 @@
  */
 import { createServer, type IncomingMessage, type Server, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { LimitedLog } from '../../../base/limited-log.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { TlsOptions, WebSocketOptions } from '../../config/index.ts';
@@ -12,8 +13,6 @@ import { connectionSecurity, TlsHandshakes } from '../../tls/index.ts';
 import { ClientListener } from '../client-listener.ts';
 import type { ConnectionOrigin } from '../connection.ts';
 import type { AcceptConnection } from '../front-end.ts';
-import type { ConfiguredAuthenticator } from '../login/configured-authenticator.ts';
-import type { Authenticator } from '../login/connection-auth.ts';
 import { answerHandshake, isLeafPath, type HandshakeAnswer } from './handshake.ts';
 import { WebSocketStream } from './websocket-stream.ts';
 
@@ -24,14 +23,10 @@ const MAX_STRANGERS_BYTES = 64 * 1024;
 /** Allowance above `max_payload`: after a reconnect, clients send all their buffered operations as one message. */
 const GATHERED_BYTES = 8 * 1024 * 1024;
 
-/**
- * Takes over the connection of a leaf server, which is open once it has logged in. `authenticator` undefined: it logs in
- * as on the leaf listener.
- */
+/** Takes over the connection of a leaf server, which is open once it has logged in. */
 export type AdmitLeaf = (
   transport: Duplex,
   origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security'>,
-  authenticator: Authenticator | undefined,
 ) => { readonly isOpen: boolean };
 
 interface WebSocketListenerOptions {
@@ -42,8 +37,6 @@ interface WebSocketListenerOptions {
   readonly accept: AcceptConnection;
   /** Returns undefined if leaf servers may not connect. */
   readonly admitLeaf: () => AdmitLeaf | undefined;
-  /** Undefined if WebSocket clients log in like all others. */
-  readonly authenticator: ConfiguredAuthenticator | undefined;
 }
 
 /** A connection whose handshake has not finished. */
@@ -57,6 +50,7 @@ export class WebSocketListener {
   readonly #parts: WebSocketListenerOptions;
   readonly #listener: ClientListener;
   readonly #http: Server;
+  readonly #log: LimitedLog;
   /** Undefined if clients connect without TLS. */
   readonly #tls: TlsHandshakes | undefined;
   readonly #handshakes = new Map<Duplex, Handshake>();
@@ -64,6 +58,7 @@ export class WebSocketListener {
   constructor(parts: WebSocketListenerOptions) {
     this.#parts = parts;
     const { runtime, logger, options } = parts;
+    this.#log = new LimitedLog(runtime, logger);
     this.#tls = options.tls && new TlsHandshakes({ options: options.tls, runtime, logger });
     // This HTTP server does not listen itself. It gets its sockets from the listener that also limits file descriptors.
     this.#http = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request) => {
@@ -92,11 +87,6 @@ export class WebSocketListener {
   /** Applies to further connections. @throws OpenSSL's error if the certificates are invalid; then nothing changes */
   reloadTls(options: TlsOptions): void {
     this.#tls?.reload(options);
-  }
-
-  /** The configured users have changed. */
-  reloadLogins({ security }: WebSocketOptions): void {
-    if (security !== undefined) this.#parts.authenticator?.configure(security);
   }
 
   get port(): number {
@@ -150,9 +140,7 @@ export class WebSocketListener {
     const { origin, hasRoom } = handshake;
     const admitLeaf = isLeafPath(request.url ?? '') ? this.#parts.admitLeaf() : undefined;
     if (admitLeaf !== undefined) {
-      // As in the reference server, `no_auth_user` of this listener counts for servers, but not its own user or token.
-      const hasDefaultUser = this.#parts.options.security?.anonymous.kind === 'user';
-      link = admitLeaf(stream, origin, hasDefaultUser ? this.#parts.authenticator : undefined);
+      link = admitLeaf(stream, origin);
       return;
     }
     stream.user = this.#parts.accept(stream, { ...origin, credentials: answer.credentials }, hasRoom);
@@ -191,6 +179,7 @@ export class WebSocketListener {
 
   #logRefusal(socket: Duplex, reason: string): void {
     const { host, port } = this.#handshakes.get(socket)?.origin ?? { host: '', port: 0 };
-    this.#parts.logger.warn({}, `${host}:${port} - websocket handshake error: ${printable(reason)}`);
+    const cause = { kind: 'handshake', source: host };
+    this.#log.write('warn', cause, () => `${host}:${port} - websocket handshake error: ${printable(reason)}`);
   }
 }

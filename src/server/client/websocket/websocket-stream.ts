@@ -5,7 +5,7 @@
 import { Duplex } from 'node:stream';
 import type { Runtime } from '../../../base/runtime.ts';
 import { translateSocket } from '../../../base/translating-stream.ts';
-import type { Identity } from '../login/connection-auth.ts';
+import type { Identity } from '../rights/connection-auth.ts';
 import type { CloseReason } from '../../protocol/index.ts';
 import { deflateMessage, inflateMessage, type Inflated } from './compression.ts';
 import { FrameDecoder, type FrameEvents, type FrameFailure } from './frame-decoder.ts';

@@ -1,6 +1,7 @@
 /** Owns the console's part of the monitoring server: the page, its data, and the actions of logged-in users. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { parseObject } from '../../../base/json-fields.ts';
+import { LimitedLog } from '../../../base/limited-log.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { ConsoleOptions } from '../../config/index.ts';
 import type { EndpointAnswer } from '../endpoints.ts';
@@ -30,7 +31,7 @@ export interface ConsoleRequest {
   readonly body: () => Promise<Buffer | undefined>;
 }
 
-export interface ConsoleParts extends SessionParts {
+export interface ConsoleParts extends Omit<SessionParts, 'maxPayloadBytes'> {
   readonly sources: MonitoringSources;
   readonly led: LedStreams;
   readonly peers: ConsolePeers;
@@ -43,9 +44,11 @@ export interface ConsoleParts extends SessionParts {
 export class Console {
   readonly #parts: ConsoleParts;
   readonly #gathering: Gathering;
+  readonly #log: LimitedLog;
 
   constructor(parts: ConsoleParts, history: History) {
     this.#parts = parts;
+    this.#log = new LimitedLog(parts.runtime, parts.logger);
     const { sources, led, peers } = parts;
     const views = new Views({ sources, led, history });
     this.#gathering = new Gathering({ self: sources.identity.serverName, views, peers });
@@ -78,7 +81,7 @@ export class Console {
   }
 
   async #run(name: string, request: ConsoleRequest): Promise<object> {
-    const { options, logger, loginRefused, sources } = this.#parts;
+    const { options, logger, sources } = this.#parts;
     const action = Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined;
     if (action === undefined) throw new ConsoleError(404, 'There is no such action');
     const { messages, actions } = options();
@@ -87,13 +90,7 @@ export class Console {
     }
     const input = await readInput(request);
     const { remoteAddress } = request;
-    const session = await UserSession.open(request.headers.authorization, remoteAddress, this.#parts).catch(
-      (error: unknown) => {
-        if (request.headers.authorization !== undefined) loginRefused();
-        logger.warn({ address: remoteAddress }, 'console.loginRefused');
-        throw error;
-      },
-    );
+    const session = await this.#logIn(request);
     const { account, user } = session.identity;
     if (action.isInAccount) checkAccount(input, account, request);
     if (action.changes) {
@@ -102,10 +99,30 @@ export class Console {
         'console.action',
       );
     }
-    return action.run(session, input, {
-      gathering: this.#gathering,
-      maxPayloadBytes: sources.options().maxPayloadBytes,
-    });
+    try {
+      return await action.run(session, input, {
+        gathering: this.#gathering,
+        maxPayloadBytes: sources.options().maxPayloadBytes,
+      });
+    } catch (error) {
+      if (error instanceof ConsoleError && error.status === 403) {
+        const fields = { account, user, address: remoteAddress, action: name, reason: error.message };
+        this.#log.write('warn', { kind: 'action', source: remoteAddress }, () => 'console.actionRefused', fields);
+      }
+      throw error;
+    }
+  }
+
+  async #logIn({ headers: { authorization }, remoteAddress: address }: ConsoleRequest): Promise<UserSession> {
+    const { sources, loginRefused } = this.#parts;
+    const maxPayloadBytes = (): number => sources.options().maxPayloadBytes;
+    const session = await UserSession.open(authorization, address, { ...this.#parts, maxPayloadBytes });
+    if (session instanceof UserSession) return session;
+    const fields = { address, user: session.user || undefined, reason: session.why };
+    this.#log.write('warn', { kind: 'login', source: address }, () => 'console.loginRefused', fields);
+    if (authorization === undefined) throw new ConsoleError(401, 'Log in first');
+    loginRefused();
+    throw new ConsoleError(401, 'User, password or token is wrong');
   }
 }
 

@@ -6,7 +6,8 @@ import { byteString } from '../../../base/byte-string.ts';
 import { parseObject } from '../../../base/json-fields.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { randomToken } from '../../../base/random-token.ts';
-import type { Authenticator, Identity } from '../../client/login/connection-auth.ts';
+import type { Authenticator, Identity, Refusal } from '../../client/rights/connection-auth.ts';
+import { mayPublish } from '../../client/rights/permissions.ts';
 import { DEFAULT_OPTIONS, type Credentials } from '../../protocol/index.ts';
 import type { Router } from '../../router/types.ts';
 import { ConsoleError } from './console-error.ts';
@@ -21,10 +22,14 @@ const INBOX = '_INBOX.console.';
 const JWT = /^eyJ[\w-]+\.[\w-]+\.[\w-]+$/;
 
 export interface SessionParts {
-  readonly router: Router;
+  readonly router: Pick<Router, 'subscribe' | 'publishAsClient' | 'flushSoon'>;
+  /** Returns the server's limit. */
+  readonly maxPayloadBytes: () => number;
   readonly authenticator: Authenticator;
   readonly runtime: Runtime;
 }
+
+export type LoginRefusal = Pick<Refusal, 'user' | 'why'>;
 
 export interface SessionRequest {
   readonly subject: string;
@@ -46,25 +51,28 @@ export class UserSession {
     this.#parts = parts;
   }
 
-  /** Logs in. `authorization`: this header of the request. @throws {ConsoleError} */
-  static async open(authorization: string | undefined, host: string, parts: SessionParts): Promise<UserSession> {
+  /** Logs in. `authorization`: this header of the request. */
+  static async open(
+    authorization: string | undefined,
+    host: string,
+    parts: SessionParts,
+  ): Promise<UserSession | LoginRefusal> {
     const credentials = readCredentials(authorization);
-    // The console always needs a login, even if clients without credentials are accepted as some user.
-    if (credentials === undefined) throw new ConsoleError(401, 'Log in first');
+    if (credentials === undefined) return { user: '', why: 'the request has no credentials' };
     const options = { ...DEFAULT_OPTIONS, name: 'Millrace console', credentials };
     const attempt = { options, nonce: undefined, host, connectionType: 'STANDARD' as const };
-    const identity = await new Promise<Identity | undefined>((resolve) => {
+    return new Promise((resolve) => {
       const timer = parts.runtime.after(LOGIN_TIMEOUT_MS, () => {
         withdraw?.();
-        resolve(undefined);
+        resolve({ user: '', why: 'the login took too long' });
       });
       const withdraw = parts.authenticator.authenticate(attempt, (outcome) => {
         timer.cancel();
-        resolve(outcome.kind === 'accepted' ? outcome.identity : undefined);
+        if (outcome.kind === 'refused') resolve(outcome);
+        else if (outcome.identity.maxConnections !== 0) resolve(new UserSession(outcome.identity, parts));
+        else resolve({ user: outcome.identity.user, why: 'the account allows no connections' });
       });
     });
-    if (identity === undefined) throw new ConsoleError(401, 'User, password or token is wrong');
-    return new UserSession(identity, parts);
   }
 
   /**
@@ -80,7 +88,7 @@ export class UserSession {
 
   /** @throws {ConsoleError} if the user may not send this request to the JetStream API */
   checkMayAsk(operation: string): void {
-    this.#checkMayPublish(API + operation);
+    if (!mayPublish(this.identity, Buffer.from(API + operation))) throw notPermitted(API + operation);
   }
 
   /** Publishes a message, and resolves with its sequence when a stream has stored it. @throws {ConsoleError} */
@@ -93,29 +101,24 @@ export class UserSession {
 
   /** Publishes a message that gets no answer. @throws {ConsoleError} */
   publish(message: SessionRequest): void {
-    this.#checkMayPublish(message.subject);
     if (!this.#send(message, '')) throw new ConsoleError(503, NO_ANSWER);
-  }
-
-  #checkMayPublish(subject: string): void {
-    if (this.identity.permissions?.mayPublish(byteString(subject)) === false) {
-      throw new ConsoleError(403, `The user may not publish to ${subject}`);
-    }
   }
 
   /** Resolves with the first answer that is a JSON object and `isAwaited`. */
   async #request(message: SessionRequest, isAwaited: (answer: ApiAnswer) => boolean): Promise<ApiAnswer> {
-    const { account, permissions } = this.identity;
+    const { account, permissions, maxSubscriptions } = this.identity;
     const { router, runtime } = this.#parts;
     const reply = INBOX + randomToken(runtime);
-    this.#checkMayPublish(message.subject);
-    if (permissions?.maySubscribe(reply, undefined) === false) {
+    if (permissions?.maySubscribe(reply, undefined) === false || maxSubscriptions === 0) {
       throw new ConsoleError(403, `The user may not subscribe to ${INBOX}>`);
     }
     const answer = await new Promise<ApiAnswer | undefined>((resolve) => {
-      const finish = (result: ApiAnswer | undefined): void => {
+      const stopWaiting = (): void => {
         unsubscribe();
         timer.cancel();
+      };
+      const finish = (result: ApiAnswer | undefined): void => {
+        stopWaiting();
         resolve(result);
       };
       const timer = runtime.after(ANSWER_TIMEOUT_MS, () => {
@@ -126,7 +129,14 @@ export class UserSession {
         if (parsed !== undefined && isAwaited(parsed)) finish(parsed);
         else if (headers.toString('latin1').startsWith(NO_RESPONDERS)) finish(undefined);
       });
-      if (!this.#send(message, reply)) finish(undefined);
+      let isSent = false;
+      try {
+        isSent = this.#send(message, reply);
+      } finally {
+        // A refusal rejects the promise, once the wait has ended.
+        if (!isSent) stopWaiting();
+      }
+      if (!isSent) resolve(undefined);
     });
     if (answer === undefined) throw new ConsoleError(503, NO_ANSWER);
     const { error } = answer;
@@ -134,12 +144,24 @@ export class UserSession {
     throw new ConsoleError(error.code ?? 500, error.description ?? 'JetStream refused', error.err_code);
   }
 
+  /** Returns false if there was no receiver. @throws {ConsoleError} if a client of this user would be refused */
   #send(message: SessionRequest, reply: string): boolean {
-    const { router } = this.#parts;
-    const isTaken = router.publish(this.identity.account, { ...message, subject: byteString(message.subject), reply });
+    const { router, maxPayloadBytes } = this.#parts;
+    const { identity } = this;
+    const limit = Math.min(maxPayloadBytes(), identity.maxPayload ?? Infinity);
+    if (message.payload.length + (message.headers?.length ?? 0) > limit) {
+      throw new ConsoleError(413, `The message is larger than max_payload, which is ${limit} bytes`);
+    }
+    const given = { ...message, subject: byteString(message.subject), reply };
+    const outcome = router.publishAsClient(identity.account, given, (subject) => mayPublish(identity, subject));
+    if (outcome === 'refused') throw notPermitted(message.subject);
     router.flushSoon();
-    return isTaken;
+    return outcome === 'taken';
   }
+}
+
+function notPermitted(subject: string): ConsoleError {
+  return new ConsoleError(403, `The user may not publish to ${subject}`);
 }
 
 /** Reads credentials from the header. Undefined: there are none. */

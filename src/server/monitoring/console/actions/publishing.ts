@@ -10,26 +10,22 @@ import { name, text, type ActionInput } from './input.ts';
 const KEY = /^[-/_=.a-zA-Z0-9]+$/;
 const HEADER_LINE = /^[!-9;-~]+:\P{Cc}*$/u;
 
-interface Limits {
-  readonly maxPayloadBytes: number;
-}
-
 /** Publishes `data` (base64) with `headers` (lines of `Name: value`) on a subject of the named stream. */
-export async function publish(session: UserSession, input: ActionInput, limits: Limits): Promise<Answers['publish']> {
+export async function publish(session: UserSession, input: ActionInput): Promise<Answers['publish']> {
   const stream = name(input, 'stream');
-  const message = messageOf(text(input, 'subject'), input, limits);
+  const message = messageOf(text(input, 'subject'), input);
   const { config } = await streamWithSubject(session, { stream, subject: message.subject });
   if (config.no_ack !== true) return session.store(message);
   session.publish(message);
   return {};
 }
 
-export async function putKey(session: UserSession, input: ActionInput, limits: Limits): Promise<Answers['putKey']> {
+export async function putKey(session: UserSession, input: ActionInput): Promise<Answers['putKey']> {
   const [bucket, key] = [name(input, 'bucket'), text(input, 'key')];
   if (!KEY.test(key) || !isLiteralSubject(key)) {
     throw new ConsoleError(400, 'A key consists of letters, digits and - / _ =, with single dots between its parts');
   }
-  const message = messageOf(`$KV.${bucket}.${key}`, input, limits);
+  const message = messageOf(`$KV.${bucket}.${key}`, input);
   await streamWithSubject(session, { stream: `KV_${bucket}`, subject: message.subject });
   return session.store(message);
 }
@@ -39,7 +35,7 @@ export function headerBlock(lines: readonly string[]): Buffer {
   return Buffer.from(lines.length === 0 ? '' : ['NATS/1.0', ...lines, '', ''].join('\r\n'), 'latin1');
 }
 
-function messageOf(subject: string, input: ActionInput, { maxPayloadBytes }: Limits): SessionRequest {
+function messageOf(subject: string, input: ActionInput): SessionRequest {
   if (!isLiteralSubject(subject)) throw new ConsoleError(400, `"${subject}" is not a subject without wildcards`);
   const lines = text(input, 'headers')
     .split(/\r?\n/)
@@ -50,9 +46,6 @@ function messageOf(subject: string, input: ActionInput, { maxPayloadBytes }: Lim
   const data = text(input, 'data');
   const payload = Buffer.from(data, 'base64');
   if (payload.toString('base64') !== data) throw new ConsoleError(400, '"data" must be base64');
-  if (headers.length + payload.length > maxPayloadBytes) {
-    throw new ConsoleError(413, `The message is larger than max_payload, which is ${maxPayloadBytes} bytes`);
-  }
   return { subject, headers, payload };
 }
 

@@ -10,8 +10,8 @@ export interface RightsHolder {
   changeIdentity(identity: Identity): void;
   /** Checks the login again after users or accounts have changed. */
   reviewLogin(): void;
-  /** Closes the connection after its pending output, which ends with `error`. */
-  close(reason: CloseReason, error?: string): void;
+  /** Closes the connection after its pending output, which ends with `error`. `why` is for the log. */
+  close(reason: CloseReason, error?: string, why?: string): void;
   /** Closes the connection at once. */
   kick(): void;
 }

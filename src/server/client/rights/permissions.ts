@@ -8,11 +8,22 @@
 import { byteString } from '../../../base/byte-string.ts';
 import { SubjectCover } from '../../../base/matching/subject-cover.ts';
 import type { PermissionOptions, SubjectRules } from '../../config/index.ts';
-import { subjectMatches } from '../../protocol/index.ts';
-import type { Permissions } from './connection-auth.ts';
+import { isServerSubject, subjectMatches } from '../../protocol/index.ts';
+import type { Identity, Permissions } from './connection-auth.ts';
 
 /** How many decisions are cached per user and direction. When the cache is full, it is emptied. */
 const MAX_VERDICTS = 4096;
+
+/** Whether a user may publish to the subject in buffer[start, end), which is the one after the account's mappings. */
+export function mayPublish(
+  { permissions, isSystemAccount }: Identity,
+  buffer: Buffer,
+  start = 0,
+  end = buffer.length,
+): boolean {
+  if (!isSystemAccount && isServerSubject(buffer, start, end)) return false;
+  return permissions?.mayPublish(buffer.toString('latin1', start, end)) !== false;
+}
 
 export class UserPermissions implements Permissions {
   readonly options: PermissionOptions;

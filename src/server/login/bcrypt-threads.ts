@@ -5,7 +5,7 @@
 import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import type { Logger } from '../../../base/logger.ts';
+import type { Logger } from '../../base/logger.ts';
 import { LoginTurns, type PasswordCheck } from './login-turns.ts';
 
 const MAX_THREADS = 8;

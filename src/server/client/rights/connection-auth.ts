@@ -1,4 +1,4 @@
-/** Owns the interface for authentication: who a client is, decided from what it said in CONNECT. */
+/** Owns the interface through which a listener learns who a client is. server/login/ decides that. */
 import type { SignedUser } from '../../../base/signed-user.ts';
 import {
   GLOBAL_ACCOUNT,
@@ -50,15 +50,18 @@ export interface IdentityExpiry {
   readonly error: string;
 }
 
-export type AuthenticationOutcome =
-  | { readonly kind: 'accepted'; readonly identity: Identity }
-  | {
-      readonly kind: 'refused';
-      readonly error: string;
-      readonly reason: CloseReason;
-      /** The user name that the client gave does not exist. */
-      readonly isUnknownUser?: boolean;
-    };
+export interface Refusal {
+  readonly kind: 'refused';
+  readonly error: string;
+  readonly reason: CloseReason;
+  /** For the log: what was wrong, and who the client tried to be, as far as that may be shown. */
+  readonly why: string;
+  readonly user: string;
+  /** The user name that the client gave does not exist. */
+  readonly isUnknownUser?: boolean;
+}
+
+export type AuthenticationOutcome = { readonly kind: 'accepted'; readonly identity: Identity } | Refusal;
 
 export interface AuthenticationAttempt {
   readonly options: ConnectOptions;
@@ -70,6 +73,11 @@ export interface AuthenticationAttempt {
   readonly certificate?: ClientCertificate | 'missing' | undefined;
   /** Undefined: the connection is not encrypted. */
   readonly security?: ConnectionSecurity | undefined;
+}
+
+/** Returns `certificate` for an attempt. A certificate names a user only on a listener with `verify_and_map`. */
+export function mappedCertificate(security: ConnectionSecurity | undefined): AuthenticationAttempt['certificate'] {
+  return security?.mapsUser === true ? (security.certificate ?? 'missing') : undefined;
 }
 
 export interface Authenticator {

@@ -2,9 +2,9 @@
  * Owns reusing secrets and identities that a new configuration has in common with the previous one. So a remembered
  * password need not be hashed again, and a comparison of objects shows whether a client's rights have changed.
  */
-import type { Logger } from '../../../base/logger.ts';
+import type { Logger } from '../../base/logger.ts';
 import { BcryptThreads } from './bcrypt-threads.ts';
-import type { Identity } from './connection-auth.ts';
+import type { Identity } from '../client/rights/connection-auth.ts';
 import { createSecret, type Secret } from './secrets.ts';
 
 export class KnownLogins {

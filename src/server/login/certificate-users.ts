@@ -1,5 +1,5 @@
 /** Owns finding the user that a client's certificate names. */
-import { canonicalName, type ClientCertificate } from '../../tls/index.ts';
+import { canonicalName, type ClientCertificate } from '../tls/index.ts';
 
 export class CertificateUsers {
   readonly #names: ReadonlySet<string>;
