@@ -11,7 +11,7 @@ import {
   type Environment,
 } from './connection/index.ts';
 import { ToolError } from './failure.ts';
-import { harmlessLine, Output, ProgressBar, styleFor, type ProgressOptions } from './output/index.ts';
+import { harmlessLine, Output, ProgressBar, styleFor, type ProgressOptions, forTerminal } from './output/index.ts';
 
 /** The process's streams and environment. */
 export interface ProcessIo {
@@ -127,7 +127,7 @@ export class Context {
   /** Prints a line for the user to stderr. */
   note(line: string): void {
     this.#progress?.hide();
-    this.io.stderr.write(`${line}\n`);
+    this.io.stderr.write(forTerminal(`${line}\n`));
   }
 
   progress(options: Omit<ProgressOptions, 'destination' | 'visible'>): ProgressBar {
@@ -164,7 +164,7 @@ export class Context {
         resolve(undefined);
       });
     });
-    const answer = await Promise.race([reader.question(question), ended]);
+    const answer = await Promise.race([reader.question(forTerminal(question)), ended]);
     reader.close();
     return answer?.trim();
   }

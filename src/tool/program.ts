@@ -5,7 +5,7 @@ import { COMMON_OPTIONS, type CommonOptions } from './connection/index.ts';
 import { Context, type ProcessIo } from './context.ts';
 import { AdvisedError, describe, UsageError } from './failure.ts';
 import { commandHelp, groupHelp, overview, PROGRAM } from './help.ts';
-import { styleFor } from './output/index.ts';
+import { styleFor, forTerminal } from './output/index.ts';
 import { flag, toggle } from './parameters/index.ts';
 import { countOptionWords, isHelp, parse } from './parse.ts';
 import { didYouMean } from './suggestion.ts';
@@ -26,8 +26,8 @@ export async function runTool(words: readonly string[], io: ProcessIo): Promise<
     return await dispatch(words, path, io);
   } catch (error) {
     const isUsage = error instanceof UsageError;
-    io.stderr.write(`${PROGRAM}: ${describe(error)}\n`);
-    if (error instanceof AdvisedError) io.stderr.write(`${error.advice}\n`);
+    io.stderr.write(forTerminal(`${PROGRAM}: ${describe(error)}\n`));
+    if (error instanceof AdvisedError) io.stderr.write(forTerminal(`${error.advice}\n`));
     if (isUsage) io.stderr.write(`Try: ${['millrace help', ...path].join(' ')}\n`);
     return isUsage ? USAGE : FAILURE;
   }
@@ -37,12 +37,13 @@ export async function runTool(words: readonly string[], io: ProcessIo): Promise<
 async function dispatch(words: readonly string[], path: string[], io: ProcessIo): Promise<number> {
   const { stdout, env } = io;
   const style = styleFor(stdout.isTTY, env);
+  const print = (text: string): boolean => stdout.write(forTerminal(text));
   // Users may put options of every command before the command.
   const early = words.slice(0, countOptionWords(COMMON_OPTIONS, words));
   const wantsHelp = words[early.length] === 'help';
   const rest = words.slice(early.length + (wantsHelp ? 1 : 0));
   if (rest.length === 0) {
-    stdout.write(
+    print(
       overview(
         Object.entries(COMMANDS).map(([name, { summary }]) => ({ name, summary })),
         style,
@@ -63,14 +64,14 @@ async function dispatch(words: readonly string[], path: string[], io: ProcessIo)
         : didYouMean(next, Object.keys(found.commands));
       throw new UsageError(`unknown command "${[...path, next].join(' ')}"${hint}`);
     }
-    stdout.write(groupHelp(found, path, style));
+    print(groupHelp(found, path, style));
     return next !== undefined || wantsHelp ? SUCCESS : USAGE;
   }
   const parsed = wantsHelp
     ? HELP
     : parse({ ...HABITS, ...found.parameters, ...COMMON_OPTIONS }, [...early, ...rest.slice(path.length)]);
   if (parsed.kind === 'help') {
-    stdout.write(commandHelp(found, path, style));
+    print(commandHelp(found, path, style));
     return SUCCESS;
   }
   return execute(found, parsed.values, io);

@@ -1,6 +1,7 @@
 /** Owns repeated output: on a terminal each page replaces the last one, elsewhere pages follow each other. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Context } from './context.ts';
+import { ownSequence } from './output/index.ts';
 import { count, interval, withDefault } from './parameters/index.ts';
 
 export const WATCHING = {
@@ -8,7 +9,7 @@ export const WATCHING = {
   count: count('Stop after this many updates', { short: 'n' }),
 } as const;
 
-const CLEAR = '\u001b[H\u001b[2J';
+const CLEAR = ownSequence('H') + ownSequence('2J');
 
 interface WatchingInput {
   readonly interval: number;

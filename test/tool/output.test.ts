@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { describe, test } from 'node:test';
 import { text } from 'node:stream/consumers';
+import { setImmediate } from 'node:timers/promises';
 import {
   chart,
   facts,
+  forTerminal,
   harmlessLine,
   NO_STYLE,
   Output,
@@ -83,8 +85,8 @@ describe('tables', () => {
 
 test('colours are used only on a terminal without NO_COLOR', () => {
   const bold = (isTerminal: boolean, env: NodeJS.ProcessEnv): string => styleFor(isTerminal, env).bold('x');
-  assert.equal(bold(true, {}), '\u001b[1mx\u001b[22m');
-  assert.equal(bold(true, { NO_COLOR: '' }), '\u001b[1mx\u001b[22m');
+  assert.equal(forTerminal(bold(true, {})), '\u001b[1mx\u001b[22m');
+  assert.equal(forTerminal(bold(true, { NO_COLOR: '' })), '\u001b[1mx\u001b[22m');
   assert.equal(bold(true, { NO_COLOR: '1' }), 'x');
   assert.equal(bold(true, { TERM: 'dumb' }), 'x');
   assert.equal(bold(false, {}), 'x');
@@ -133,4 +135,24 @@ test('a chart shows the last values, the newest at the right, on a scale from 0'
   assert.equal(chart([1, 2, 4], options), 'Rate\n4 ┤  █\n0 ┤▄██\n');
   assert.equal(chart([0, 0], options), 'Rate\n0 ┤\n0 ┤\n');
   assert.equal(chart([4, ...Array<number>(7).fill(2)], options).split('\n')[2], `0 ┤${'█'.repeat(7)}`);
+});
+
+test("a terminal gets this program's colours, and no control character of another user, however it is written", async () => {
+  const written: string[] = [];
+  const destination = (isTTY: boolean) =>
+    Object.assign(
+      new PassThrough().on('data', (chunk: Buffer) => written.push(chunk.toString())),
+      { isTTY },
+    );
+  const hostile = 'a\u001b[8m\u001b]0;title\u0007\rb\u009b\u202e';
+  const shown = 'a␛[8m␛]0;title␇␍b\ufffd\ufffd';
+  const style = styleFor(true, {});
+  const terminal = new Output({ json: false, style, destination: destination(true) });
+  await terminal.write(Buffer.from(`${hostile}\r\n`));
+  await terminal.say(style.bold(hostile));
+  await terminal.write(terminal.table([{ title: 'Name', cell: String }], [hostile], ''));
+  await new Output({ json: false, style, destination: destination(false) }).write(Buffer.from(hostile));
+  await setImmediate();
+  const bold = (text: string): string => `\u001b[1m${text}\u001b[22m`;
+  assert.deepEqual(written, [`${shown}\r\n`, `${bold(shown)}\n`, `${bold('Name')}\n${shown}\n`, hostile]);
 });

@@ -9,6 +9,7 @@ import { command } from '../command.ts';
 import { onInterruption, type Context } from '../context.ts';
 import { ToolError, UsageError } from '../failure.ts';
 import { stopAfter } from '../messages/stop-after.ts';
+import { streamForTerminal } from '../output/index.ts';
 import { argument, bytes, count, flag, optional, pairs, text } from '../parameters/index.ts';
 import { formatBytes, formatTime } from '../units.ts';
 import { isLink, objectDocument, removeStore } from './manage.ts';
@@ -93,9 +94,9 @@ export const GET = command({
       const counted = counter((length) => {
         progress.add(length);
       });
-      await pipeline(Readable.fromWeb(data), counted, target, {
-        end: target !== context.io.stdout,
-      });
+      const isStdout = target === context.io.stdout;
+      const shown = isStdout && context.output.isTerminal ? [streamForTerminal()] : [];
+      await pipeline([Readable.fromWeb(data), counted, ...shown, target], { end: !isStdout });
       progress.end();
       const failure = await error;
       // The library's type says null, but the value is undefined.

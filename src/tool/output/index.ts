@@ -5,4 +5,4 @@ export { ProgressBar, progressLine, type ProgressOptions } from './progress.ts';
 export { NO_STYLE, styleFor, type Style } from './style.ts';
 export { facts, table, type Column, type Fact } from './table.ts';
 export { asText, printMessage, type MessageForm, type PrintedMessage } from './message.ts';
-export { harmlessLine } from './width.ts';
+export { forTerminal, harmlessLine, ownSequence, streamForTerminal } from './terminal.ts';

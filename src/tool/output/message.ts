@@ -2,7 +2,7 @@
 import type { MsgHdrs } from '@nats-io/transport-node';
 import { formatDuration, formatTime } from '../units.ts';
 import type { Output } from './output.ts';
-import { harmless, harmlessLine } from './width.ts';
+import { forTerminal, harmlessLine } from './terminal.ts';
 
 /** Position of a stored message, and its delivery. */
 export interface StreamPosition {
@@ -86,7 +86,7 @@ function fullText(output: Output, message: PrintedMessage, form: MessageForm, co
   if (form === 'full') {
     if (headers !== undefined && lines.length > 1) lines.push('');
     const content = asText(data);
-    lines.push(content === undefined ? Buffer.from(data).toString('base64') : harmless(content));
+    lines.push(content === undefined ? Buffer.from(data).toString('base64') : forTerminal(content));
   }
   return `${lines.join('\n')}\n\n`;
 }

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { facts, table, type Column, type TableSection } from './table.ts';
 import type { Style } from './style.ts';
-import { harmlessLine } from './width.ts';
+import { forTerminal, harmlessLine } from './terminal.ts';
 
 /** A terminal also has a size. */
 export type Destination = NodeJS.WritableStream & {
@@ -46,10 +46,11 @@ export class Output {
     return isTTY === true ? { columns: columns || DEFAULT_COLUMNS, rows: rows || DEFAULT_ROWS } : undefined;
   }
 
-  /** Resolves when the stream accepts more data. */
+  /** Resolves when the stream accepts more data. Files and pipes get the bytes unchanged. */
   async write(text: string | Uint8Array): Promise<void> {
     this.#beforeWrite();
-    if (!this.#destination.write(text)) await once(this.#destination, 'drain');
+    const shown = this.isTerminal ? forTerminal(typeof text === 'string' ? text : Buffer.from(text).toString()) : text;
+    if (!this.#destination.write(shown)) await once(this.#destination, 'drain');
   }
 
   /** Writes a line, but not with --json. */

@@ -1,5 +1,6 @@
 /** Owns progress bars on stderr. They are drawn only on a terminal, and cleared before other output. */
 import { formatAge, formatBytes, formatCount } from '../units.ts';
+import { harmlessLine } from './terminal.ts';
 import { cut } from './width.ts';
 
 const REDRAW_MS = 100;
@@ -56,7 +57,7 @@ export class ProgressBar {
     const seconds = Math.max(now - this.#begin, 1) / 1000;
     const line = progressLine(this.#options, this.#done, seconds);
     // A wrapped line could not be overwritten.
-    destination.write(`${ERASE_LINE}${cut(line, (destination.columns || Infinity) - 1)}`);
+    destination.write(`${ERASE_LINE}${cut(harmlessLine(line), (destination.columns || Infinity) - 1)}`);
     this.#shown = true;
   }
 }

@@ -1,4 +1,5 @@
 /** Owns the colours of text, and when to use them. */
+import { ownSequence } from './terminal.ts';
 
 export interface Style {
   readonly bold: (text: string) => string;
@@ -14,7 +15,7 @@ export const NO_STYLE: Style = { bold: plain, dim: plain, good: plain, bad: plai
 const escape =
   (on: number, off: number) =>
   (text: string): string =>
-    `\u001b[${on}m${text}\u001b[${off}m`;
+    ownSequence(`${on}m`) + text + ownSequence(`${off}m`);
 
 const COLOURS: Style = { bold: escape(1, 22), dim: escape(2, 22), good: escape(32, 39), bad: escape(31, 39) };
 

@@ -1,6 +1,7 @@
 /** Owns the layout of tables and of `name: value` lists. */
 import type { Style } from './style.ts';
-import { cut, harmlessLine, visibleWidth } from './width.ts';
+import { harmlessLine } from './terminal.ts';
+import { cut, visibleWidth } from './width.ts';
 
 export interface Column<R> {
   readonly title: string;
@@ -76,7 +77,7 @@ export function facts(sections: readonly TableSection[], style: Style): string {
         const label = style.dim(`${harmlessLine(name)}:`);
         return `  ${label}${' '.repeat(width - name.length)} ${harmlessLine(value!)}\n`;
       });
-      return `${style.bold(title)}\n${lines.join('')}`;
+      return `${style.bold(harmlessLine(title))}\n${lines.join('')}`;
     })
     .join('\n');
 }

@@ -1,7 +1,7 @@
-/** Owns the width of texts on a terminal, and replacing control characters in texts of other users. */
+/** Owns the width of texts on a terminal. */
+import { OWN_SEQUENCE } from './terminal.ts';
 
-const ESCAPE = String.raw`\u001b\[\d+m`;
-const ESCAPES = new RegExp(ESCAPE, 'g');
+const ESCAPES = new RegExp(OWN_SEQUENCE, 'g');
 const PRINTABLE_ASCII = /^[ -~]*$/;
 /** Characters with a width of two columns: East Asian ones and emoji. */
 const WIDE =
@@ -36,27 +36,4 @@ export function cut(text: string, columns: number): string {
     kept += segment;
   }
   return `${kept}…`;
-}
-
-// oxlint-disable-next-line no-control-regex -- control characters are replaced here
-const CONTROLS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f]/g;
-const CONTROLS_OF_A_LINE = new RegExp(String.raw`${ESCAPE}|[\u0000-\u001f\u007f-\u009f]`, 'g');
-const PICTURES = 0x2400;
-
-/** Replaces control characters by visible symbols such as ␛. For texts of other users with several lines. */
-export function harmless(text: string): string {
-  return text.replace(CONTROLS, picture);
-}
-
-/** Replaces control characters, including line ends, in a text of one line. Colour codes of this program are kept. */
-export function harmlessLine(text: string): string {
-  return PRINTABLE_ASCII.test(text)
-    ? text
-    : text.replace(CONTROLS_OF_A_LINE, (found) => (found.length > 1 ? found : picture(found)));
-}
-
-function picture(control: string): string {
-  const code = control.charCodeAt(0);
-  if (code < 0x20) return String.fromCharCode(PICTURES + code);
-  return code === 0x7f ? '␡' : '\ufffd';
 }
