@@ -2,7 +2,8 @@
  * Owns the rules for subjects: which are valid, and whether two of them, possibly with wildcards, can match the same
  * subject.
  */
-import { SubjectTree } from './matching/subject-tree.ts';
+import { byteString } from './byte-string.ts';
+import { type SubjectTree, treeOf } from './matching/subject-tree.ts';
 
 const DOT = 0x2e;
 const STAR = 0x2a;
@@ -59,18 +60,18 @@ export class SubjectMatcher {
   readonly subjects: readonly string[];
   readonly #patterns: readonly Buffer[];
   /** Search tree that replaces `#patterns` if the filter has many subjects. */
-  readonly #tree: SubjectTree | undefined;
+  readonly #tree: SubjectTree<true> | undefined;
 
   constructor(subjects: readonly string[]) {
     this.subjects = subjects;
     const isLong = subjects.length > MANY_PATTERNS;
-    this.#tree = isLong ? new SubjectTree(subjects) : undefined;
+    this.#tree = isLong ? treeOf(subjects.map(byteString)) : undefined;
     this.#patterns = isLong ? [] : subjects.map((subject) => Buffer.from(subject));
   }
 
   /** True if the literal subject in `buffer[start, end)` matches one of the patterns. */
   matches(buffer: Buffer, start: number, end: number): boolean {
-    if (this.#tree !== undefined) return this.#tree.matches(buffer, start, end);
+    if (this.#tree !== undefined) return this.#tree.matches(buffer.toString('latin1', start, end));
     for (const pattern of this.#patterns) {
       if (matchesPattern(pattern, buffer, start, end)) return true;
     }

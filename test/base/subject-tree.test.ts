@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { SubjectTree } from '../../src/base/matching/subject-tree.ts';
-import { SubjectMatcher } from '../../src/base/subjects.ts';
+import { SubjectTree, treeOf } from '../../src/base/matching/subject-tree.ts';
+import { isSubjectSubset, SubjectMatcher, subjectsCollide } from '../../src/base/subjects.ts';
 
 const token = fc.constantFrom('a', 'b', 'é', 'a*');
 const wild = fc.oneof(token, fc.constant('*'));
@@ -16,13 +16,20 @@ test('a tree of patterns matches a subject exactly if one of its patterns does',
     fc.property(fc.array(pattern, { maxLength: 8 }), literal, (patterns, subject) => {
       const bytes = Buffer.from(`..${subject}..`);
       const one = patterns.some((each) => new SubjectMatcher([each]).matches(bytes, 2, bytes.length - 2));
-      assert.equal(
-        new SubjectTree(patterns).matches(bytes, 2, bytes.length - 2),
-        one,
-        `${patterns.join(' ')}: ${subject}`,
-      );
+      assert.equal(treeOf(patterns).matches(subject), one, `${patterns.join(' ')}: ${subject}`);
     }),
     { numRuns: 3000 },
+  );
+});
+
+test('a tree finds exactly the patterns that include a filter, and those that collide with it', () => {
+  fc.assert(
+    fc.property(fc.array(pattern, { maxLength: 8 }), pattern, (patterns, filter) => {
+      const tree = new SubjectTree(patterns.map((each) => [each, each] as const));
+      assert.deepEqual(tree.including(filter).sort(), patterns.filter((each) => isSubjectSubset(filter, each)).sort());
+      assert.deepEqual(tree.colliding(filter).sort(), patterns.filter((each) => subjectsCollide(filter, each)).sort());
+    }),
+    { seed: 1, numRuns: 2000 },
   );
 });
 

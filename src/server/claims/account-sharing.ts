@@ -6,7 +6,14 @@
 import { flagIn, type JsonObject, numberIn, objectIn, objectsIn, textIn } from '../../base/json-fields.ts';
 import { untimely } from '../../base/nats-jwt.ts';
 import { isSubjectSubset } from '../../base/subjects.ts';
-import { type AccountOptions, assembleSharing, type ExportDraft, type ImportDraft, Problems } from '../config/index.ts';
+import {
+  type AccountOptions,
+  assembleSharing,
+  type ExportDraft,
+  type ImportDraft,
+  Offers,
+  Problems,
+} from '../config/index.ts';
 import type { AccountClaims } from './account-claims.ts';
 
 const NS_PER_MS = 1e6;
@@ -22,8 +29,20 @@ export function shareAccounts(
   accounts: ReadonlyMap<string, AccountClaims>,
   nowSeconds: number,
 ): { readonly accounts: readonly AccountOptions[]; readonly problems: readonly string[] } {
+  const offers = new Map([...accounts].map(([key, { claims }]) => [key, offersOf(claims.nats)]));
+  /** For each export that needs a token: the accounts that have a valid one. */
+  const importers = new Map<JsonObject, Set<string>>();
+  const isActive = (importer: AccountClaims, imported: JsonObject): boolean => {
+    const exporter = accounts.get(textIn(imported, 'account'));
+    const offered = exporter && offers.get(exporter.key)!.find(kindOf(imported), remoteSubject(imported))?.exported;
+    if (exporter === undefined || offered === undefined) return false;
+    if (!flagIn(offered, 'token_req')) return true;
+    if (!isActivated({ imported, importer, exporter, offered, nowSeconds })) return false;
+    importers.set(offered, (importers.get(offered) ?? new Set<string>()).add(importer.key));
+    return true;
+  };
   const activated = new Map(
-    [...accounts.values()].map((each) => [each.key, activeImports(each, accounts, nowSeconds)]),
+    [...accounts].map(([key, account]) => [key, distinctImports(account).filter((each) => isActive(account, each))]),
   );
   const drafts = [...accounts.values()].map(({ key, claims }): Draft => {
     const position = { file: key, line: 1, column: 1 };
@@ -33,7 +52,7 @@ export function shareAccounts(
         ...exportDraft(exported),
         // If the export needs no token, every account may import it; otherwise only accounts with a valid token. The
         // exporting account itself is listed so that the list is never empty, which would mean every account.
-        ...(flagIn(exported, 'token_req') && { accounts: [key, ...importersOf(key, exported, activated)] }),
+        ...(flagIn(exported, 'token_req') && { accounts: [key, ...(importers.get(exported) ?? [])] }),
         position,
       })),
       imports: (activated.get(key) ?? []).map((imported) => ({ ...importDraft(imported), position })),
@@ -51,31 +70,18 @@ export function shareAccounts(
   };
 }
 
-/** Returns the account's imports without duplicates, and without those that lack a valid token. */
-function activeImports(
-  importer: AccountClaims,
-  accounts: ReadonlyMap<string, AccountClaims>,
-  nowSeconds: number,
-): readonly JsonObject[] {
+function distinctImports({ claims }: AccountClaims): readonly JsonObject[] {
   const seen = new Set<string>();
-  return objectsIn(importer.claims.nats, 'imports').filter((imported) => {
+  return objectsIn(claims.nats, 'imports').filter((imported) => {
     const draft = JSON.stringify(importDraft(imported));
-    if (seen.has(draft)) return false;
-    seen.add(draft);
-    const exporter = accounts.get(textIn(imported, 'account'));
-    const offered = exporter && exportOf(exporter, imported);
-    if (exporter === undefined || offered === undefined) return false;
-    return !flagIn(offered, 'token_req') || isActivated({ imported, importer, exporter, offered, nowSeconds });
+    return !seen.has(draft) && seen.add(draft);
   });
 }
 
-/** Finds the export for an import: one with exactly the same subject, or else one that includes it. */
-function exportOf({ claims }: AccountClaims, imported: JsonObject): JsonObject | undefined {
-  const subject = remoteSubject(imported);
-  const ofKind = objectsIn(claims.nats, 'exports').filter((each) => kindOf(each) === kindOf(imported));
-  return (
-    ofKind.findLast((each) => textIn(each, 'subject') === subject) ??
-    ofKind.find((each) => isSubjectSubset(subject, textIn(each, 'subject')))
+function offersOf(nats: JsonObject) {
+  const exports = objectsIn(nats, 'exports');
+  return new Offers(
+    exports.map((exported) => ({ kind: kindOf(exported), subject: textIn(exported, 'subject'), exported })),
   );
 }
 
@@ -102,19 +108,6 @@ function isActivated(parts: {
     untimely(claims, nowSeconds) === undefined &&
     claims.issuedAt > revokedAt
   );
-}
-
-function importersOf(
-  exporter: string,
-  exported: JsonObject,
-  activated: ReadonlyMap<string, readonly JsonObject[]>,
-): readonly string[] {
-  const subject = textIn(exported, 'subject');
-  const takes = (imported: JsonObject): boolean =>
-    textIn(imported, 'account') === exporter &&
-    kindOf(imported) === kindOf(exported) &&
-    isSubjectSubset(remoteSubject(imported), subject);
-  return [...activated].flatMap(([importer, imports]) => (imports.some(takes) ? [importer] : []));
 }
 
 function kindOf(shared: JsonObject): 'stream' | 'service' {

@@ -3,9 +3,11 @@
  * must be reversible, and imports must not form a cycle. Errors have the reference server's texts.
  */
 import { compileSubjectTransform } from '../../base/matching/subject-transform.ts';
-import { hasWildcards, isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
+import { hasWildcards, isValidSubject } from '../../base/subjects.ts';
+import { type PlacedImport, withoutCycles } from './import-cycles.ts';
+import { Offers } from './offers.ts';
 import type { ExportOptions, ImportOptions } from './options.ts';
-import type { Position, Problems } from './problems.ts';
+import type { Problems } from './problems.ts';
 import type { ExportDraft, ImportDraft, SharedKind } from './sharing.ts';
 
 /** How long a service may take for its next answer. */
@@ -23,12 +25,6 @@ export interface Sharing {
   readonly imports: ReadonlyMap<string, readonly ImportOptions[]>;
 }
 
-interface PlacedImport {
-  readonly importer: string;
-  readonly options: ImportOptions;
-  readonly position: Position;
-}
-
 /** Adds errors to `problems`. The result is only valid if there are none. */
 export function assembleSharing(accounts: readonly SharingDraft[], problems: Problems): Sharing {
   const names = new Set(accounts.map(({ name }) => name));
@@ -38,9 +34,10 @@ export function assembleSharing(accounts: readonly SharingDraft[], problems: Pro
       drafts.flatMap((draft) => assembleExport(draft, names, problems) ?? []),
     ]),
   );
+  const offers = new Map([...exports].map(([name, offered]) => [name, new Offers(offered)]));
   const placed = accounts.flatMap(({ name, imports }) =>
     imports.flatMap((draft) => {
-      const options = assembleImport(name, draft, exports, problems);
+      const options = assembleImport(name, draft, offers, problems);
       return options === undefined ? [] : [{ importer: name, options, position: draft.position }];
     }),
   );
@@ -50,7 +47,10 @@ export function assembleSharing(accounts: readonly SharingDraft[], problems: Pro
 
 function byImporter(placed: readonly PlacedImport[]): ReadonlyMap<string, readonly ImportOptions[]> {
   const imports = new Map<string, ImportOptions[]>();
-  for (const { importer, options } of placed) imports.set(importer, [...(imports.get(importer) ?? []), options]);
+  for (const { importer, options } of placed) {
+    if (!imports.has(importer)) imports.set(importer, []);
+    imports.get(importer)!.push(options);
+  }
   return imports;
 }
 
@@ -74,7 +74,7 @@ function assembleExport(draft: ExportDraft, names: ReadonlySet<string>, problems
 function assembleImport(
   importer: string,
   draft: ImportDraft,
-  exports: ReadonlyMap<string, readonly ExportOptions[]>,
+  exports: ReadonlyMap<string, Offers<ExportOptions>>,
   problems: Problems,
 ): ImportOptions | undefined {
   const { kind, account, subject: written, position } = draft;
@@ -135,15 +135,12 @@ function localSubject({ kind, prefix, to }: ImportDraft, subject: string): strin
 
 /** Returns the export that `importer` may use, or undefined if there is none. */
 function authorization(
-  offered: readonly ExportOptions[],
+  offered: Offers<ExportOptions>,
   kind: SharedKind,
   subject: string,
   importer: string,
 ): ExportOptions | undefined {
-  const ofKind = offered.filter((each) => each.kind === kind);
-  const found =
-    ofKind.findLast((each) => each.subject === subject) ??
-    ofKind.find((each) => isSubjectSubset(subject, each.subject));
+  const found = offered.find(kind, subject);
   if (found === undefined) return undefined;
   const { accounts, accountTokenPosition } = found;
   if (accountTokenPosition > 0) return subject.split('.')[accountTokenPosition - 1] === importer ? found : undefined;
@@ -197,11 +194,12 @@ function mappingBetween(
 }
 
 function refuseDuplicates(placed: readonly PlacedImport[], problems: Problems): void {
-  for (const [index, { importer, options, position }] of placed.entries()) {
+  const first = new Map<string, ImportOptions>();
+  for (const { importer, options, position } of placed) {
     const { kind, account, subject, local } = options;
-    const before = placed.slice(0, index).find((other) => {
-      return other.importer === importer && other.options.kind === kind && other.options.local === local;
-    })?.options;
+    const key = JSON.stringify([importer, kind, local]);
+    const before = first.get(key);
+    if (before === undefined) first.set(key, options);
     if (before?.account !== account) continue;
     if (kind === 'service') {
       const earlier = `previously used in import for account "${account}", subject "${before.subject}"`;
@@ -210,42 +208,4 @@ function refuseDuplicates(placed: readonly PlacedImport[], problems: Problems): 
       problems.error(position, `Error adding stream import "${subject}": stream import already exists`);
     }
   }
-}
-
-/**
- * Removes imports until no cycle is left, and reports each as an error. This differs from the reference server in two
- * ways: there, whether an import that only overlaps is refused depends on the order of accounts, and an account may
- * import its own subject under the same name.
- */
-function withoutCycles(placed: readonly PlacedImport[], problems: Problems): readonly PlacedImport[] {
-  const closing = importInCycle(placed);
-  if (closing === undefined) return placed;
-  const { kind, subject } = closing.options;
-  problems.error(closing.position, `Error adding ${kind} import "${subject}": import forms a cycle`);
-  return withoutCycles(
-    placed.filter((each) => each !== closing),
-    problems,
-  );
-}
-
-function importInCycle(placed: readonly PlacedImport[]): PlacedImport | undefined {
-  /** Imports that also receive a message published to the origin's subject. */
-  const next = ({ options }: PlacedImport): PlacedImport[] =>
-    placed.filter(
-      ({ importer, options: other }) =>
-        importer === options.account && other.kind === options.kind && subjectsCollide(options.subject, other.local),
-    );
-  for (const start of placed) {
-    const seen = new Set<PlacedImport>();
-    const open = [start];
-    for (let at = open.pop(); at !== undefined; at = open.pop()) {
-      for (const each of next(at)) {
-        if (seen.has(each)) continue;
-        seen.add(each);
-        open.push(each);
-      }
-    }
-    if (seen.has(start)) return start;
-  }
-  return undefined;
 }

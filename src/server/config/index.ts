@@ -40,3 +40,4 @@ export { CIPHER_SUITES, CURVE_NAMES } from './tls-names.ts';
 export type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls-options.ts';
 export type { RouteAddress } from './readers.ts';
 export { CLUSTER_AUTH_TIMEOUT_MS } from './server-options.ts';
+export { Offers } from './offers.ts';

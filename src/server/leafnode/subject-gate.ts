@@ -1,7 +1,7 @@
 /** Owns deciding which messages, and which interest, may pass a leaf connection in one direction. */
 import { byteString } from '../../base/byte-string.ts';
-import { SubjectCover } from '../../base/matching/subject-cover.ts';
-import { subjectsCollide, SubjectMatcher } from '../../base/subjects.ts';
+import { type SubjectTree, treeOf } from '../../base/matching/subject-tree.ts';
+import { SubjectMatcher } from '../../base/subjects.ts';
 
 /** Subjects as text, with wildcards. */
 export interface GateRules {
@@ -18,8 +18,8 @@ const ANSWERS = new SubjectMatcher(ANSWER_PREFIXES.map((prefix) => `${prefix}>`)
 export class SubjectGate {
   readonly #allow: SubjectMatcher | undefined;
   readonly #deny: SubjectMatcher;
-  readonly #allowed: readonly string[] | undefined;
-  readonly #denied: SubjectCover;
+  readonly #allowed: SubjectTree<true> | undefined;
+  readonly #denied: SubjectTree<true>;
 
   /** Combines several rules: only what all of them allow may pass. At most one may have `allow`. */
   constructor(...rules: readonly GateRules[]) {
@@ -27,8 +27,8 @@ export class SubjectGate {
     const deny = [...new Set(rules.flatMap((each) => each.deny ?? []))];
     this.#allow = allow && new SubjectMatcher(allow);
     this.#deny = new SubjectMatcher(deny);
-    this.#allowed = allow?.map(byteString);
-    this.#denied = new SubjectCover(deny.map(byteString));
+    this.#allowed = allow && treeOf(allow.map(byteString));
+    this.#denied = treeOf(deny.map(byteString));
   }
 
   /** True if a message with the subject in `buffer[start, end)` may pass. */
@@ -44,6 +44,6 @@ export class SubjectGate {
   passesInterest(filter: string): boolean {
     if (this.#denied.covers(filter)) return false;
     if (this.#allowed === undefined || ANSWER_PREFIXES.some((prefix) => filter.startsWith(prefix))) return true;
-    return this.#allowed.some((allowed) => subjectsCollide(allowed, filter));
+    return this.#allowed.colliding(filter).length > 0;
   }
 }

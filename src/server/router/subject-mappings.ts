@@ -6,6 +6,7 @@
 import { byteString } from '../../base/byte-string.ts';
 import { compileSubjectTransform, type SubjectTransform } from '../../base/matching/subject-transform.ts';
 import { invariant } from '../../base/errors.ts';
+import { SubjectTree } from '../../base/matching/subject-tree.ts';
 import { Message } from '../protocol/index.ts';
 
 /** A mapping as configured. Subjects are text. */
@@ -40,11 +41,6 @@ export class CompiledMapping {
     });
   }
 
-  matches({ addressBuffer, addressStart, addressEnd }: Message): boolean {
-    const [first] = this.#destinations;
-    return first !== undefined && first.transform.apply(addressBuffer, addressStart, addressEnd) >= 0;
-  }
-
   /** Returns the message with its new subject, in one new buffer, or `message` itself if it keeps its subject. */
   apply(message: Message): Message {
     const draw = this.#destinations.length === 1 && this.#destinations[0]!.below >= 1 ? 0 : this.#random();
@@ -66,16 +62,23 @@ export class SubjectMappings {
   /** The sources of the mappings, as byte strings. */
   readonly filters: readonly string[];
   readonly #mappings: readonly CompiledMapping[];
+  /** Positions in `#mappings`, by their sources. */
+  readonly #positions: SubjectTree<number>;
 
   /** The first mapping that matches is used. Mappings without wildcards come first. */
   constructor(mappings: readonly AccountMapping[], random: () => number) {
     const isLiteral = ({ source }: AccountMapping): boolean => !/(^|\.)[*>](\.|$)/.test(source);
-    const sorted = [...mappings.filter(isLiteral), ...mappings.filter((mapping) => !isLiteral(mapping))];
+    const usable = mappings.filter(({ destinations }) => destinations.length > 0);
+    const sorted = [...usable.filter(isLiteral), ...usable.filter((mapping) => !isLiteral(mapping))];
     this.filters = mappings.map(({ source }) => byteString(source));
     this.#mappings = sorted.map((mapping) => new CompiledMapping(mapping, random));
+    this.#positions = new SubjectTree(sorted.map(({ source }, position) => [byteString(source), position] as const));
   }
 
-  find(message: Message): CompiledMapping | undefined {
-    return this.#mappings.find((mapping) => mapping.matches(message));
+  find({ addressBuffer, addressStart, addressEnd }: Message): CompiledMapping | undefined {
+    const subject = addressBuffer.toString('latin1', addressStart, addressEnd);
+    return this.#positions.matches(subject)
+      ? this.#mappings[Math.min(...this.#positions.including(subject))]
+      : undefined;
   }
 }
