@@ -77,6 +77,11 @@ export class S2Decoder {
    * Decodes the next bytes of the archive, and passes the data of each complete chunk to `take`. @throws {ArchiveError}
    */
   decode(bytes: Buffer, take: (data: Buffer) => void): void {
+    for (const data of this.blocks(bytes)) take(data);
+  }
+
+  /** Like `decode`, but decompresses each chunk only when it is asked for. All must be taken before the next call. */
+  *blocks(bytes: Buffer): Generator<Buffer> {
     let input = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
     while (input.length >= CHUNK_HEADER_BYTES) {
       const length = input.readUIntLE(1, 3);
@@ -84,7 +89,7 @@ export class S2Decoder {
       const end = CHUNK_HEADER_BYTES + length;
       if (input.length < end) break;
       const data = this.#decodeChunk(input[0]!, input.subarray(CHUNK_HEADER_BYTES, end));
-      if (data !== undefined) take(data);
+      if (data !== undefined) yield data;
       input = input.subarray(end);
     }
     // Copied, because a view would keep the whole input in memory.

@@ -11,6 +11,11 @@ import type { TimestampUs } from './brand.ts';
 /** Larger requests are refused without being parsed: configurations are small, whatever `max_payload` allows. */
 const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
 
+/** Longest subject in a request: four times what a client can publish to with the default `max_control_line`. */
+const MAX_SUBJECT_BYTES = 16 * 1024;
+/** Each token of a stream's subjects, or of a filter, becomes a node of a tree. This is the limit for one request. */
+const MAX_TOKENS = 64 * 1024;
+
 export type DecodeResult<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: string };
 
 /**
@@ -36,6 +41,8 @@ export class DecodeContext {
   readonly strict: boolean;
   readonly path: (string | number)[] = [];
   error: string | undefined;
+  /** Tokens of the subjects that were read so far. */
+  tokens = 0;
 
   constructor(rootType: string, strict: boolean) {
     this.rootType = rootType;
@@ -106,6 +113,20 @@ export const text: Shape<string> = {
   decode(value, context) {
     if (value.kind === 'null') return undefined;
     return value.kind === 'string' ? value.value : context.mismatch(value, this.typeName);
+  },
+};
+
+/** A text that is a subject or a filter. Differs from the reference server, which limits neither length nor tokens. */
+export const subjectText: Shape<string> = {
+  typeName: text.typeName,
+  decode(value, context) {
+    const decoded = text.decode(value, context);
+    if (typeof decoded !== 'string') return decoded;
+    if (Buffer.byteLength(decoded) > MAX_SUBJECT_BYTES) {
+      return context.fail(`${context.path.join('.')} is longer than ${MAX_SUBJECT_BYTES} bytes`);
+    }
+    context.tokens += decoded.split('.').length;
+    return context.tokens > MAX_TOKENS ? context.fail(`the subjects have more than ${MAX_TOKENS} tokens`) : decoded;
   },
 };
 

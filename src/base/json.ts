@@ -20,6 +20,8 @@ export type JsonResult =
 
 /** Deepest nesting. API requests need only a few levels, and the limit keeps the stack small. */
 const MAX_DEPTH = 200;
+/** Most values in one text. Each becomes an object, which may take fifty times the memory of its text. */
+const MAX_VALUES = 100_000;
 const MAX_INT64 = '9223372036854775807';
 /** The smallest int64 without its sign. */
 const MIN_INT64 = '9223372036854775808';
@@ -57,6 +59,7 @@ class JsonParser {
   readonly #text: string;
   #at = 0;
   #depth = 0;
+  #values = 0;
   error = '';
 
   constructor(text: string) {
@@ -80,6 +83,7 @@ class JsonParser {
   }
 
   #value(): JsonValue | null {
+    if (++this.#values > MAX_VALUES) return this.#fail(`more than ${MAX_VALUES} values`);
     this.#skipSpace();
     switch (this.#text[this.#at]) {
       case undefined:

@@ -10,6 +10,8 @@ const STAR = 0x2a;
 const ALL = 0x3e;
 /** Up to this many patterns are compared byte by byte, which is faster than creating a string of the subject. */
 const MANY_PATTERNS = 16;
+/** Memory of the node for one token in a tree of filters. */
+const TREE_NODE_BYTES = 400;
 
 /** True if the subject consists of non-empty tokens without white space, with `>` only as the last one. */
 export function isValidSubject(subject: string): boolean {
@@ -22,6 +24,11 @@ export function isValidSubject(subject: string): boolean {
 export function hasWildcards(subject: string): boolean {
   if (!subject.includes('*') && !subject.includes('>')) return false;
   return subject.split('.').some((token) => token === '*' || token === '>');
+}
+
+/** About the memory that these subjects take as filters in a tree. */
+export function filterMemoryBytes(subjects: readonly string[]): number {
+  return subjects.reduce((sum, subject) => sum + subject.split('.').length * TREE_NODE_BYTES + 2 * subject.length, 0);
 }
 
 export function isLiteralSubject(subject: string): boolean {

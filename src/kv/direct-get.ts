@@ -2,6 +2,7 @@
  * Owns direct gets: reads from the local replica of a stream, of single messages, batches, and the last messages of
  * many subjects.
  */
+import type { MemoryBudget } from '../base/memory-budget.ts';
 import { yieldToEventLoop, type Runtime } from '../base/runtime.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { replyRun } from '../base/reply-run.ts';
@@ -19,11 +20,9 @@ import type { MessageSelector } from './message-lookup.ts';
 
 /** Most subjects that one multi-last request may name. */
 const MAX_SUBJECTS = 1024;
-/**
- * Largest response. It then ends early and reports how many messages are left, as with `max_bytes`. Differs from the
- * reference server, whose limit is 64 MiB, because responses to many clients share this node's memory.
- */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+/** A node with little memory makes responses so small that it can prepare this many at once. */
+const RESPONSES_AT_ONCE = 4;
 /** Messages read before other work gets its turn. */
 const MESSAGES_PER_TURN = 1024;
 
@@ -47,11 +46,23 @@ const EMPTY_REQUEST = statusReply('408 Empty Request');
 const BAD_REQUEST = statusReply('408 Bad Request');
 const TOO_MANY_RESULTS = statusReply('413 Too Many Results');
 
+/**
+ * Largest response. It then ends early and reports how many messages are left, as with `max_bytes`. Differs from the
+ * reference server, whose limit is 64 MiB, because responses to many clients share this node's memory.
+ */
+export function maxBatchBytes(budget: MemoryBudget): number {
+  return Math.min(MAX_RESPONSE_BYTES, Math.floor(budget.shares.answers.fullBytes / RESPONSES_AT_ONCE));
+}
+
 /** Answers a request from this replica. The result is never empty: errors are returned as a status. */
-export async function directGet(stream: StreamReader, request: DirectGetRequest, runtime: Runtime): Promise<Buffer[]> {
+export async function directGet(
+  stream: StreamReader,
+  request: DirectGetRequest,
+  { runtime, budget }: { readonly runtime: Runtime; readonly budget: MemoryBudget },
+): Promise<Buffer[]> {
   const refusal = refusalOf(request);
   if (refusal !== undefined) return [refusal];
-  const response = new Response(stream.config.name, request);
+  const response = new Response(stream.config.name, request, maxBatchBytes(budget));
   if (request.multiLast.length > 0) return getMultiLast(stream, request, response, runtime);
   if (request.batch > 0) return getBatch(stream, request, response, runtime);
   const found = await lookUpMessage(stream, request);
@@ -99,12 +110,14 @@ class Response {
   readonly #noHeaders: boolean;
   readonly #maxMessages: number;
   readonly #maxBytes: number;
+  readonly #maxMemoryBytes: number;
   /** Size as the client counts it: subject, headers and payload in stored form. */
   #bytes = 0;
   /** Size of the buffers that are full. */
   #memoryBytes = 0;
 
-  constructor(stream: string, request: DirectGetRequest) {
+  constructor(stream: string, request: DirectGetRequest, maxMemoryBytes: number) {
+    this.#maxMemoryBytes = maxMemoryBytes;
     this.#writer = new ReplyWriter(stream);
     this.#noHeaders = request.noHeaders && request.multiLast.length === 0;
     this.#maxMessages = request.batch > 0 ? request.batch : Number.MAX_SAFE_INTEGER;
@@ -113,7 +126,7 @@ class Response {
 
   get isFull(): boolean {
     return (
-      this.messages >= this.#maxMessages || this.#bytes >= this.#maxBytes || this.#memoryBytes >= MAX_RESPONSE_BYTES
+      this.messages >= this.#maxMessages || this.#bytes >= this.#maxBytes || this.#memoryBytes >= this.#maxMemoryBytes
     );
   }
 

@@ -1,5 +1,5 @@
 /** Public interface of kv/: direct gets, the reads that key-value clients use most. */
-export { directGet, NOT_FOUND } from './direct-get.ts';
+export { directGet, maxBatchBytes, NOT_FOUND } from './direct-get.ts';
 export type { DirectGetRequest } from './direct-get.ts';
 export { ReplyWriter, statusReply } from './direct-reply.ts';
 export { lookUpMessage } from './message-lookup.ts';

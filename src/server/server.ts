@@ -2,6 +2,7 @@
  * Owns one server from start to stop. Its parts are created in the order of their dependencies, started in the order in
  * which others may use them, and stopped in reverse order.
  */
+import { MemoryBudget } from '../base/memory-budget.ts';
 import { wallUsAt, type Runtime } from '../base/runtime.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import { connectionLimits } from './assembly/connection-limits.ts';
@@ -110,7 +111,15 @@ export class Server {
     const clientLog = protocolLog(logger, runtime, () => state.options.log);
     const serverInfo = () => introduction.info();
     const { announce } = this.#link;
-    this.#routing = createRouting({ runtime, protocolLog: clientLog, traffic: this.#link, announce, serverInfo });
+    const memoryBudget = new MemoryBudget(machine.memory.limits.process);
+    this.#routing = createRouting({
+      runtime,
+      protocolLog: clientLog,
+      traffic: this.#link,
+      announce,
+      serverInfo,
+      memoryBudget,
+    });
     const { router } = this.#routing;
     this.#logins = createLogins(options, {
       ...common,
@@ -303,6 +312,7 @@ export class Server {
     const { options } = this.#state;
     const open = await openNode(options, {
       machine: this.#machine,
+      memoryBudget: this.#routing.memoryBudget,
       logger: this.#logger,
       metrics: this.#metrics,
       serverId: this.#serverId,

@@ -2,6 +2,7 @@
  * Owns a node for tests of the API. The nodes of a test share a catalogue in memory, and their streams have no
  * messages.
  */
+import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import type { NodeId, Seq, TimestampUs } from '../../src/base/brand.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
@@ -120,7 +121,7 @@ export class FakeNode implements ApiBackend, ApiReplicas {
   readonly systemAccount = 'SYS';
   strict = true;
   serverLimits: ServerLimits = NO_LIMITS;
-  memory: ApiBackend['memory'] = { pressureOf: () => 'normal', lend: (_, task) => task() };
+  memory: ApiBackend['memory'] = { budget: new MemoryBudget(), pressureOf: () => 'normal', lend: (_, task) => task() };
   readonly node: NodeId;
   readonly api: Api;
   readonly #cluster: FakeCluster;

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'node:test';
+import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
 import { silentLogger } from '../../src/base/logger.ts';
@@ -59,6 +60,7 @@ class Bench {
       logger: silentLogger,
       api: {
         isCall: () => true,
+        onlyReads: () => false,
         mayRepeat: (subject: string) => subject !== CREATE,
         streamOf: () => undefined,
         groupFor: () => GROUP,
@@ -77,6 +79,7 @@ class Bench {
           this.published.push(payload.toString()),
         flushSoon: () => undefined,
       },
+      memoryBudget: new MemoryBudget(),
       advisories: { apiCall: () => undefined },
     };
     this.#gateway = new ApiGateway(parts as unknown as Options);

@@ -1,6 +1,7 @@
 /** Tests the decision about memory pressure, with a meter whose live bytes and garbage the test sets. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { MemoryGuard } from '../../src/server/jetstream/upkeep/memory-guard.ts';
 import { FakeRuntime } from '../stream/stream-fixture.ts';
@@ -13,6 +14,7 @@ class Node {
   garbage = { process: 0, heap: 0 };
   collections = 0;
   readonly changes: string[] = [];
+  readonly budget = new MemoryBudget(256 * MIB);
   readonly guard: MemoryGuard;
   readonly #runtime = new FakeRuntime();
 
@@ -21,6 +23,7 @@ class Node {
     this.guard = new MemoryGuard({
       runtime: this.#runtime,
       logger: silentLogger,
+      budget: this.budget,
       meter: {
         limits: { process: 256 * MIB, heap: 100 * MIB },
         read: () => ({ process: amount('process'), heap: amount('heap') }),

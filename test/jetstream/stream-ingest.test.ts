@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'node:test';
+import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { SenderQuota } from '../../src/server/jetstream/sender-quota.ts';
 import type { NodeId, Seq } from '../../src/base/brand.ts';
 import type { ClusterNode } from '../../src/cluster/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
@@ -63,6 +65,7 @@ class Bench {
       runtime,
       router,
       pool: new SubmissionPool(),
+      quota: new SenderQuota(new MemoryBudget().shares.publishes),
       route: new LeaderRoute(cluster as unknown as ClusterNode, runtime),
       port,
       acks: new PublishAckWriter(router, { account: 'A', stream: 'S', domain: '', refusals }),

@@ -1,6 +1,7 @@
 /** Publishes on their way between two nodes. Only the exchanges are real; the test decides what the stream answers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import type { NodeId, Seq } from '../../src/base/brand.ts';
 import type { ClusterNode, TrafficKind } from '../../src/cluster/index.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
@@ -17,6 +18,7 @@ const REFUSED: SubmissionOutcome = { kind: 'refused', reason: 'overloaded' };
 
 /** Frames arrive when the test says so. */
 class Link {
+  readonly budget = new MemoryBudget(2 ** 28);
   readonly #listeners = new Map<string, (from: NodeId, frame: Buffer) => void>();
   #frames: (() => void)[] = [];
 
@@ -39,6 +41,7 @@ class Link {
       cluster: cluster as ClusterNode,
       localStream: () => stream as StreamInstance | undefined,
       seen: new SeenIndexes(),
+      share: this.budget.shares.forwarded,
     });
   }
 

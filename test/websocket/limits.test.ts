@@ -12,8 +12,8 @@ const MIB = 1024 * 1024;
 /** Limit for resident memory, for everything that a test sends. */
 const MAX_GROWTH_BYTES = 150 * MIB;
 const DEFLATE = { 'Sec-WebSocket-Extensions': 'permessage-deflate' };
-/** Blanks, of which the protocol accepts any number before an operation. */
-const BOMB = fold(Buffer.alloc(200 * MIB, ' '));
+/** Valid operations, because a large message is parsed while it unfolds. */
+const BOMB = fold(Buffer.alloc(200 * MIB, `PUB nowhere 8000\r\n${' '.repeat(8000)}\r\n`));
 
 let servers: Servers;
 let port: number;

@@ -1,5 +1,19 @@
 /** Owns the table of a consumer's configuration. Checks and defaults that depend on limits are in consumer/config/. */
-import { choice, duration, flag, int, largeUint64, listOf, METADATA, text, texts, time, uint64 } from './member.ts';
+import {
+  choice,
+  duration,
+  flag,
+  int,
+  largeUint64,
+  listOf,
+  METADATA,
+  subject,
+  subjects,
+  text,
+  texts,
+  time,
+  uint64,
+} from './member.ts';
 
 export const CONSUMER_MEMBERS = {
   durableName: text('durable_name'),
@@ -21,8 +35,8 @@ export const CONSUMER_MEMBERS = {
   maxDeliver: int('max_deliver'),
   backoffMs: listOf(duration('backoff', 'always')),
   /** Only in requests and answers. A complete configuration has `singleFilter` instead. */
-  filterSubject: text('filter_subject'),
-  filterSubjects: texts('filter_subjects'),
+  filterSubject: subject('filter_subject'),
+  filterSubjects: subjects('filter_subjects'),
   replayPolicy: choice('replay_policy', ['instant', 'original'], 'instant'),
   rateLimitBps: largeUint64('rate_limit_bps'),
   sampleFreq: text('sample_freq'),
@@ -34,7 +48,7 @@ export const CONSUMER_MEMBERS = {
   maxRequestExpiresMs: duration('max_expires'),
   maxRequestMaxBytes: int('max_bytes'),
   /** Empty for a pull consumer. */
-  deliverSubject: text('deliver_subject'),
+  deliverSubject: subject('deliver_subject'),
   deliverGroup: text('deliver_group'),
   idleHeartbeatMs: duration('idle_heartbeat'),
   inactiveThresholdMs: duration('inactive_threshold'),

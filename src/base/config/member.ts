@@ -50,6 +50,7 @@ function plain<T>(shape: Shape<T>, zero: T) {
 }
 
 export const text = plain(shapes.text, '');
+export const subject = plain(shapes.subjectText, '');
 export const flag = plain(shapes.flag, false);
 export const int = plain(shapes.int, 0);
 export const int32 = plain(shapes.int32, 0);
@@ -86,6 +87,10 @@ export function listOf<Name extends string, Json, Value>(item: ConfigMember<Name
     (json): readonly Value[] => (json ?? []).map((each) => item.read(each)),
     (values, sentTimes) => (values.length > 0 ? values.map((each) => item.write(each, sentTimes)) : undefined),
   );
+}
+
+export function subjects<Name extends string>(name: Name) {
+  return listOf(subject(name, 'always'));
 }
 
 export function texts<Name extends string>(name: Name) {

@@ -12,6 +12,8 @@ import {
   METADATA,
   optional,
   struct,
+  subject,
+  subjects,
   text,
   texts,
   time,
@@ -19,7 +21,7 @@ import {
   type ConfigOf,
 } from './member.ts';
 
-const MAPPING = { src: text('src', 'always'), dest: text('dest', 'always') };
+const MAPPING = { src: subject('src', 'always'), dest: subject('dest', 'always') };
 /** A subject mapping: a subject that matches `src` becomes `dest`. */
 export type SubjectMapping = ConfigOf<typeof MAPPING>;
 
@@ -28,17 +30,17 @@ export const SOURCE = {
   name: text('name', 'always'),
   optStartSeq: uint64('opt_start_seq'),
   optStartTimeUs: time('opt_start_time'),
-  filterSubject: text('filter_subject'),
+  filterSubject: subject('filter_subject'),
   subjectTransforms: listOf(struct('subject_transforms', 'SubjectTransformConfig', MAPPING)),
   /** API and delivery prefixes of another account or domain. */
   external: optional(
-    struct('external', 'ExternalStream', { api: text('api', 'always'), deliver: text('deliver', 'always') }),
+    struct('external', 'ExternalStream', { api: subject('api', 'always'), deliver: subject('deliver', 'always') }),
   ),
   /** A durable consumer that the user created for this source. */
   consumer: optional(
     struct('consumer', 'StreamConsumerSource', {
       name: text('name', 'always'),
-      deliverSubject: text('deliver_subject', 'always'),
+      deliverSubject: subject('deliver_subject', 'always'),
     }),
   ),
 };
@@ -67,7 +69,7 @@ export const PLACEMENT = { cluster: text('cluster'), tags: texts('tags') };
 export const STREAM_MEMBERS = {
   name: text('name', 'always'),
   description: text('description'),
-  subjects: texts('subjects'),
+  subjects: subjects('subjects'),
   retention: choice('retention', ['limits', 'interest', 'workqueue'], 'limits'),
   maxConsumers: int('max_consumers', 'always'),
   maxMsgs: int64('max_msgs', 'always'),
@@ -90,7 +92,7 @@ export const STREAM_MEMBERS = {
   /** Changes the subject of every new message before any other check. */
   subjectTransform: optional(struct('subject_transform', 'SubjectTransformConfig', MAPPING)),
   republish: optional(
-    struct('republish', 'RePublish', { ...MAPPING, src: text('src'), headersOnly: flag('headers_only') }),
+    struct('republish', 'RePublish', { ...MAPPING, src: subject('src'), headersOnly: flag('headers_only') }),
   ),
   allowDirect: flag('allow_direct', 'always'),
   mirrorDirect: flag('mirror_direct', 'always'),

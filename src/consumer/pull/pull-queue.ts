@@ -25,6 +25,8 @@ import { isUnwilling, timeoutStatus, unfilled, type WaitingPull } from './waitin
  * it.
  */
 const CONGESTION_CHECK_MESSAGES = 32;
+/** A large message counts once more for each of these. */
+const CONGESTION_MESSAGE_BYTES = 2048;
 
 const MESSAGE_AT_HAND = (): boolean => true;
 
@@ -186,7 +188,7 @@ export class PullQueue {
   charge(request: WaitingPull, bytes: number, nowMs: number): void {
     request.remaining--;
     request.delivered++;
-    request.uncheckedMessages++;
+    request.uncheckedMessages += 1 + Math.floor(bytes / CONGESTION_MESSAGE_BYTES);
     if (request.heartbeatMs > 0) request.heartbeatAtMs = nowMs + request.heartbeatMs;
     if (request.hasBudget) request.bytesLeft -= bytes;
     if (request.remaining === 0) {

@@ -483,6 +483,7 @@ export class Group implements HandledGroup, UpkeptGroup {
       this.#core.step(input, runtime.monotonicMs(), this.#effects);
     }
     if (this.machine.expectsReads?.() === false) this.#evictApplied();
+    if (this.#host.logMemoryBytes < WINDOW_BYTES) this.#evictBeyond(this.#host.logMemoryBytes);
     this.#status.applied(this.#core, applier.lastApplied);
     this.#performAll(this.#checkpoints.beginIfDue(this));
     this.upkeep.applied();
@@ -494,6 +495,12 @@ export class Group implements HandledGroup, UpkeptGroup {
     let index = Math.min(this.lastApplied, this.#core.durableIndex) as LogIndex;
     this.storage.uncache(index);
     for (const { matchIndex } of this.#core.peers.values()) if (matchIndex < index) index = matchIndex;
+    this.#core.step({ kind: 'evict', index }, this.#host.runtime.monotonicMs(), this.#effects);
+  }
+
+  /** Evicts applied entries, except for the latest `keptBytes`. A follower that lacks them gets them from storage. */
+  #evictBeyond(keptBytes: number): void {
+    const index = this.#applier.sizes.startKeeping(this.lastApplied, keptBytes);
     this.#core.step({ kind: 'evict', index }, this.#host.runtime.monotonicMs(), this.#effects);
   }
 

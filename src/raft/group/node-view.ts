@@ -17,6 +17,8 @@ export interface NodeView {
   readonly tidyLanes: TidyLanes;
   /** Number of groups open on this node. */
   readonly groupCount: number;
+  /** One group's part of the memory for applied entries. */
+  readonly logMemoryBytes: number;
 
   isAlive(node: NodeId): boolean;
   lastContactMs(node: NodeId): number | undefined;

@@ -2,6 +2,7 @@
  * Owns the groups of a node, and gives them ticks, disk and network. Inputs are collected until the next turn. Each
  * turn steps every group with work, sends one frame per peer, and writes one batch for all groups (batch-writer.ts).
  */
+import { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { renewedIfEmpty } from '../../base/collections.ts';
 import { StorageError } from '../../base/errors.ts';
@@ -29,6 +30,7 @@ import { GroupStorage } from '../storage/group-storage.ts';
 import { INITIAL_HARD_STATE } from '../storage/hard-state.ts';
 import { IndexRanges } from '../storage/index-ranges.ts';
 import type { NodeStorage } from '../storage/node-storage.ts';
+import { MemoryArena } from '../storage/memory/memory-arena.ts';
 import { RecordMemory } from '../storage/memory/record-memory.ts';
 import { recoverGroup } from '../storage/recovery.ts';
 import { TickTimer } from './tick-timer.ts';
@@ -56,6 +58,8 @@ const VOTES_IN_PATIENCE = 3;
  * sixth of a core.
  */
 const BEATS_PER_REVIEW = 10;
+/** Part of the node's memory that the applied entries of all logs may take. */
+const LOG_MEMORY_SHARE = 1 / 24;
 /** Most steps per group and turn: a group may propose new entries while it is being stepped. */
 const MAX_PASSES = 4;
 /** A leader's frames below this size take less time on the disk than on the way to a follower and back. */
@@ -69,6 +73,8 @@ export interface RaftHostOptions {
   readonly storage: NodeStorage;
   readonly logger: Logger;
   readonly metrics?: HostMetrics;
+  /** Undefined: memory is unlimited. */
+  readonly memoryBudget?: MemoryBudget;
   readonly timing?: Partial<Timing>;
   readonly checkpoints?: Partial<CheckpointPolicy>;
   /** The disk failed: all groups have stopped, and the process should exit. */
@@ -92,7 +98,8 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly #transport: RaftTransport;
   readonly #groups = new Map<GroupId, Group>();
   readonly #opening = new Set<GroupId>();
-  readonly #memory = new RecordMemory();
+  readonly #budget: MemoryBudget;
+  readonly #memory: RecordMemory;
   readonly #outbox: MessageOutbox;
   readonly #peers: Peers;
   readonly #repair: RecordRepair;
@@ -125,6 +132,8 @@ class Host implements RaftHost, GroupHost<Group> {
     this.timing = { ...DEFAULT_TIMING, ...options.timing };
     this.metrics = options.metrics ?? NO_METRICS;
     this.checkpointPolicy = { ...DEFAULT_CHECKPOINT_POLICY, ...options.checkpoints };
+    this.#budget = options.memoryBudget ?? new MemoryBudget();
+    this.#memory = new RecordMemory({ arena: new MemoryArena(this.#budget.kept) });
     this.#storage = options.storage;
     this.#transport = options.transport;
     this.#outbox = new MessageOutbox(options.transport);
@@ -297,6 +306,7 @@ class Host implements RaftHost, GroupHost<Group> {
   }
 
   receive(from: NodeId, frame: Buffer): void {
+    this.#budget.allocated(frame.length);
     if (!this.#stopped) this.#intake.receive(from, frame);
   }
 
@@ -330,6 +340,10 @@ class Host implements RaftHost, GroupHost<Group> {
 
   get groupCount(): number {
     return this.#groups.size;
+  }
+
+  get logMemoryBytes(): number {
+    return (this.#budget.limitBytes * LOG_MEMORY_SHARE) / Math.max(1, this.#groups.size);
   }
 
   markDirty(group: Group): void {

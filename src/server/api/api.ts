@@ -53,6 +53,11 @@ export class Api {
     return findEndpoint(subject) !== undefined;
   }
 
+  /** True if the call changes nothing. Its answer may be far larger than its request. */
+  onlyReads(subject: string): boolean {
+    return findEndpoint(subject)?.endpoint.onlyReads === true;
+  }
+
   /** True if the call may go to the next leader although the previous one may have carried it out. */
   mayRepeat(subject: string): boolean {
     const endpoint = findEndpoint(subject)?.endpoint;

@@ -2,6 +2,7 @@
  * Owns the interface between the JetStream API and its node. The API knows streams; the node knows on which nodes they
  * are.
  */
+import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
 import type { MemoryPressure } from '../../base/memory-pressure.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -133,10 +134,11 @@ export interface RestoreRequest {
 }
 
 export interface ApiMemory {
+  readonly budget: MemoryBudget;
   /** `normal` for a node that is down. */
   pressureOf(node: NodeId): MemoryPressure;
-  /** Runs `task`, which needs about `bytes` on this node. Returns undefined instead if the node can't spare them. */
-  lend<T>(bytes: number, task: () => Promise<T>): Promise<T> | undefined;
+  /** Runs `task`, which needs about `bytes`, with `heapBytes` of them on the heap. Undefined: the node can't spare them. */
+  lend<T>(bytes: number, task: () => Promise<T>, heapBytes?: number): Promise<T> | undefined;
 }
 
 /** The replicas on this node, as far as they may answer calls. */

@@ -3,6 +3,7 @@
  * server with JetStream is a cluster of one node. A server without JetStream stores nothing.
  */
 import { join } from 'node:path';
+import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import {
@@ -43,6 +44,7 @@ export interface OpenNode {
 
 export interface NodeParts {
   readonly machine: Machine;
+  readonly memoryBudget: MemoryBudget;
   readonly logger: ServerLogger;
   readonly metrics: ServerMetrics;
   /** Differs from start to start. */
@@ -60,7 +62,7 @@ interface Named {
 
 /** Opens the storage and the links of the node. Start its `cluster` once everything that listens to it is ready. */
 export async function openNode(options: ServerOptions, parts: NodeParts): Promise<OpenNode> {
-  const { machine, logger, metrics, fatal } = parts;
+  const { machine, logger, metrics, memoryBudget, fatal } = parts;
   const { runtime } = machine;
   const { jetStream, cluster: clusterOptions } = options;
   // A node without a store needs no lasting name, but its name must be unique in the cluster.
@@ -70,7 +72,7 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
   const links = clusterOptions && (await openLinks(clusterOptions, named, machine));
   const storage = await (jetStream === undefined ? openVolatileStorage(named) : openStorage(jetStream, named, machine));
   const transport = links?.raft ?? NO_TRANSPORT;
-  const host = createRaftHost({ ...named, transport, storage, metrics, onFatal: fatal });
+  const host = createRaftHost({ ...named, transport, storage, metrics, memoryBudget, onFatal: fatal });
   const cluster = await joinCluster(options, { named, machine, host, links, fatal });
   return { cluster, storage, links };
 }

@@ -2,6 +2,7 @@
 import type { Runtime } from '../../base/runtime.ts';
 import type { ConnectionType } from '../config/index.ts';
 import type { AccountClients } from './account-clients.ts';
+import type { ClientMemory } from './memory/client-memory.ts';
 import type { Authenticator } from './rights/connection-auth.ts';
 import type { ProtocolLog } from '../logging/protocol-log.ts';
 import type { ChunkPool, ServerInfo } from '../protocol/index.ts';
@@ -59,6 +60,7 @@ export interface ConnectionContext {
   readonly router: SubjectRouter;
   readonly turnEnd: TurnEnd;
   readonly pool: ChunkPool;
+  readonly memory: ClientMemory;
   readonly limits: ConnectionLimits;
   readonly authenticator: Authenticator;
   readonly accountClients: AccountClients;

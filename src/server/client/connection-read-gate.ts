@@ -49,6 +49,10 @@ export class ConnectionReadGate {
     this.#parseOn = options.parseOn;
   }
 
+  get isPaused(): boolean {
+    return this.#pauses > 0;
+  }
+
   /**
    * Pauses the input until `resume` was called as often as `pause`. Nothing is lost: the parser can stop in the middle
    * of a chunk. With `listening` the transport is still read, up to a limit, because only reading shows that a client
@@ -81,9 +85,12 @@ export class ConnectionReadGate {
     if (this.#aheadBytes > MAX_AHEAD_BYTES) this.#transport.pause();
   }
 
-  /** Pauses the input for a few milliseconds. Returns false if that was already done for this chunk. */
-  stall(): boolean {
-    if (this.#stalled || this.#closed) return false;
+  /**
+   * Pauses the input for a few milliseconds. Returns false if that was already done for this chunk. An urgent stall is
+   * repeated for each message of the chunk.
+   */
+  stall(isUrgent = false): boolean {
+    if ((this.#stalled && (!isUrgent || this.isPaused)) || this.#closed) return false;
     this.#stalled = true;
     this.stalls++;
     this.pause();

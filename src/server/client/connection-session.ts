@@ -134,7 +134,7 @@ export class ClientSession implements OperationHandler {
     this.#identity = context.authenticator.anonymous ?? NOBODY;
     const account = this.#identity === NOBODY ? context.router.nobody : context.router.account(this.#identity.account);
     this.#source = new Source('client', account, connection);
-    this.subscriptions = new ConnectionSubscriptions(connection, this.#account);
+    this.subscriptions = new ConnectionSubscriptions(connection, this.#account, context.memory.budget);
   }
 
   get #account(): AccountSubjects {
@@ -245,6 +245,10 @@ export class ClientSession implements OperationHandler {
     if (!this.subscriptions.has(sid)) {
       if (this.#atSubscriptionLimit()) {
         this.#refuse(ERR.maxSubscriptions, subject, ERR.maxSubscriptions);
+        return;
+      }
+      if (!this.subscriptions.hasRoomFor({ subject, queue, sid })) {
+        this.#refuse(ERR.maxSubscriptions, subject, 'subscription refused for lack of memory');
         return;
       }
       if (classifySubject(subject) === 'invalid') {

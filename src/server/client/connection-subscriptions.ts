@@ -1,12 +1,34 @@
 /** Owns keeping a connection's subscriptions by the ids that the client chose, and registering them with the router. */
+import type { MemoryBudget } from '../../base/memory-budget.ts';
 import { type AccountSubjects, type Subscriber, Subscription } from '../router/index.ts';
+
+/** Memory of a subscription with a short subject. */
+const SUBSCRIPTION_BYTES = 800;
+/** Each further token needs a node of the trie, here and on every other node of the cluster. */
+const SHORT_SUBJECT_TOKENS = 6;
+const TOKEN_BYTES = 1024;
+/**
+ * Subscriptions that each connection may have under memory pressure, and when nothing more may be kept, so that its
+ * client can still read and purge.
+ */
+const FEW_SUBSCRIPTIONS_BYTES = 64 * 1024;
+const INBOXES_BYTES = 4 * 1024;
+
+export interface SubscriptionTerms {
+  readonly subject: string;
+  readonly queue: string | undefined;
+  readonly sid: string;
+}
 
 export class ConnectionSubscriptions {
   readonly #subscriber: Subscriber;
   readonly #bySid = new Map<string, Subscription>();
+  readonly #budget: MemoryBudget;
   #account: AccountSubjects;
+  #bytes = 0;
 
-  constructor(subscriber: Subscriber, account: AccountSubjects) {
+  constructor(subscriber: Subscriber, account: AccountSubjects, budget: MemoryBudget) {
+    this.#budget = budget;
     this.#subscriber = subscriber;
     this.#account = account;
   }
@@ -23,7 +45,17 @@ export class ConnectionSubscriptions {
     return this.#bySid.values();
   }
 
-  add(terms: { readonly subject: string; readonly queue: string | undefined; readonly sid: string }): void {
+  /** False if the node is too short of memory for this subscription. */
+  hasRoomFor(terms: SubscriptionTerms): boolean {
+    const { kept, pressure } = this.#budget;
+    if (!kept.isLow && pressure === 'normal') return true;
+    return this.#bytes + bytesOf(terms) <= (kept.isUsedUp ? INBOXES_BYTES : FEW_SUBSCRIPTIONS_BYTES);
+  }
+
+  add(terms: SubscriptionTerms): void {
+    const bytes = bytesOf(terms);
+    this.#bytes += bytes;
+    this.#budget.kept.charge(bytes);
     const subscription = new Subscription(this.#subscriber, terms);
     this.#bySid.set(terms.sid, subscription);
     this.#account.subscribe(subscription);
@@ -45,13 +77,19 @@ export class ConnectionSubscriptions {
   }
 
   remove(subscription: Subscription): void {
-    this.#bySid.delete(subscription.sid);
+    if (this.#bySid.delete(subscription.sid)) this.#release(bytesOf(subscription));
     this.#account.unsubscribe(subscription);
   }
 
   removeAll(): void {
     for (const subscription of this.#bySid.values()) this.#account.unsubscribe(subscription);
     this.#bySid.clear();
+    this.#release(this.#bytes);
+  }
+
+  #release(bytes: number): void {
+    this.#bytes -= bytes;
+    this.#budget.kept.release(bytes);
   }
 
   /** Assigns the connection to another account, and removes all its subscriptions. */
@@ -59,4 +97,11 @@ export class ConnectionSubscriptions {
     this.removeAll();
     this.#account = account;
   }
+}
+
+function bytesOf({ subject, queue = '', sid }: SubscriptionTerms): number {
+  let tokens = 1;
+  for (let dot = subject.indexOf('.'); dot >= 0; dot = subject.indexOf('.', dot + 1)) tokens++;
+  const textBytes = 2 * (subject.length + queue.length + sid.length);
+  return SUBSCRIPTION_BYTES + textBytes + Math.max(0, tokens - SHORT_SUBJECT_TOKENS) * TOKEN_BYTES;
 }

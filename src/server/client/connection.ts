@@ -14,6 +14,7 @@ import { ConnectionReadGate } from './connection-read-gate.ts';
 import type { ClientType, ConnectionReport, SubscriptionReport, TrafficCounters } from './connection-report.ts';
 import { ClientSession, type SessionConnection } from './connection-session.ts';
 import { LastPublishes } from './last-publishes.ts';
+import { ConnectionMemory } from './memory/connection-memory.ts';
 import { OpenQuestions } from './open-questions.ts';
 import {
   type CloseReason,
@@ -38,6 +39,8 @@ const FLUSH_BYTES = 256 * 1024;
 const STALL_SHARE = 0.75;
 /** If a client does not read the server's answers and they reach this share of its limit, it is not read either. */
 const HOLD_SHARE = 0.5;
+/** Even when the node has no room for output, publishers to a client with less pending than this are not stalled. */
+const TRIFLING_BYTES = 1024;
 /** How long a client can still read its last line before its transport is destroyed. */
 const LINGER_MS = 500;
 /** Replaces `LINGER_MS` for a client whose last messages are still published. */
@@ -85,6 +88,7 @@ export class ClientConnection implements SessionConnection, Flushable {
   /** Handles the operations from the parser. */
   #operations: OperationHandler;
   readonly #gate: ConnectionReadGate;
+  readonly #memory: ConnectionMemory;
   readonly #acceptedMs: number;
   #lastActivityMs: number;
   #stoppedMs: number | undefined;
@@ -114,19 +118,33 @@ export class ClientConnection implements SessionConnection, Flushable {
     this.liveness = new ConnectionLiveness(runtime, limits);
     this.#session = new ClientSession(this, context);
     this.#operations = this.#session;
-    this.#parser = new ProtocolParser(this.#session, {
-      maxControlLine: limits.maxControlLine,
-      terms: this.#session.parserTerms,
-    });
     this.#writer = new ProtocolWriter(transport, { pool: context.pool, nowMs: () => runtime.monotonicMs() });
     this.#gate = new ConnectionReadGate({
       runtime,
       transport,
-      parser: this.#parser,
+      parser: {
+        pause: () => {
+          this.#parser.pause();
+        },
+      },
       writer: this.#writer,
       parseOn: () => {
         this.#parse(undefined);
       },
+    });
+    this.#memory = new ConnectionMemory(context.memory, {
+      gate: this.#gate,
+      writer: this.#writer,
+      isEncrypted: origin.security !== undefined,
+      isWebSocket: context.connectionType === 'WEBSOCKET',
+      evict: (why) => {
+        this.#evict(why);
+      },
+    });
+    this.#parser = new ProtocolParser(this.#session, {
+      maxControlLine: limits.maxControlLine,
+      terms: this.#session.parserTerms,
+      room: this.#memory,
     });
     this.#acceptedMs = runtime.monotonicMs();
     this.#lastActivityMs = this.#acceptedMs;
@@ -166,6 +184,7 @@ export class ClientConnection implements SessionConnection, Flushable {
     });
     this.#transport.on('close', () => {
       this.close('Client Closed');
+      this.#memory.releaseAll();
       this.#context.onGone();
     });
     this.#transport.on('error', (error: NodeJS.ErrnoException) => {
@@ -187,6 +206,10 @@ export class ClientConnection implements SessionConnection, Flushable {
   }
 
   get pendingBytes(): number {
+    return this.#writer.pendingBytes;
+  }
+
+  get outputBytes(): number {
     return this.#writer.pendingBytes;
   }
 
@@ -240,12 +263,22 @@ export class ClientConnection implements SessionConnection, Flushable {
       this.#trace.delivered(subscription, message, { withHeaders: this.#session.options.headers, isLast });
     }
     this.#gathered();
-    const pending = this.#writer.pendingBytes;
-    const { maxPending } = this.#context.limits;
-    if (pending > maxPending * STALL_SHARE) publisher?.stall?.();
-    if (publisher === undefined && pending > maxPending * HOLD_SHARE) this.#gate.holdUntilDrained();
-    if (pending > maxPending) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
+    if (this.#writer.pendingBytes > TRIFLING_BYTES) this.#slowDown(publisher);
+    if (this.#writer.pendingBytes > this.#context.limits.maxPending)
+      this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
     return true;
+  }
+
+  /** Pauses the source of the last message, if this client's output or that of all clients nears its limit. */
+  #slowDown(publisher: Publisher | undefined): void {
+    const { limits, memory } = this.#context;
+    const pending = this.#writer.pendingBytes;
+    if (publisher === undefined) {
+      const maxPending = Math.min(limits.maxPending, memory.budget.shares.output.fullBytes);
+      if (pending > maxPending * HOLD_SHARE) this.#gate.holdUntilDrained();
+    } else if (pending > limits.maxPending * STALL_SHARE || memory.budget.outputMustWait(pending)) {
+      publisher.stall?.();
+    }
   }
 
   /** Call this when the client has published a message, before that is routed. */
@@ -286,7 +319,7 @@ export class ClientConnection implements SessionConnection, Flushable {
   }
 
   stall(): void {
-    if (this.#gate.stall()) this.#context.statistics.stalledClients++;
+    if (this.#gate.stall(this.#context.pool.share.isUsedUp)) this.#context.statistics.stalledClients++;
   }
 
   /** Undefined until the client has logged in. */
@@ -469,6 +502,7 @@ export class ClientConnection implements SessionConnection, Flushable {
       if (this.#lastBytes > MAX_LAST_BYTES) this.#parser.stop();
       this.#parser.feed(chunk);
     }
+    this.#memory.parsed(this.#parser.heldBytes);
     if (this.#session.operations === before) return;
     const task = this.#afterRead;
     this.#afterRead = undefined;
@@ -491,12 +525,24 @@ export class ClientConnection implements SessionConnection, Flushable {
 
   #gathered(): void {
     if (this.#writer.gatheredBytes > FLUSH_BYTES) this.#writer.flush();
+    if (this.#context.pool.share.isOverdrawn) this.#context.memory.closeSlowestReaders();
     if (this.#flushPending) return;
     this.#flushPending = true;
     this.#context.turnEnd.add(this);
   }
 
+  /** Frees the connection's memory, also if it is closed already and only waits for the client to read. */
+  #evict(why: string | undefined): void {
+    if (why === undefined) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
+    else if (!this.closed) this.#context.protocolLog.error(`${this.label} - closed for lack of memory: ${why}`);
+    this.kick('Memory Limit Exceeded');
+    this.#parser.stop();
+    this.#writer.discard();
+    this.#transport.destroy();
+  }
+
   #closeSlowConsumer(reason: CloseReason): void {
+    if (this.closed) return;
     this.#context.statistics.slowConsumers++;
     this.kick(reason);
   }

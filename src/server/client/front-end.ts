@@ -5,6 +5,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ConnectionType } from '../config/index.ts';
@@ -19,6 +20,7 @@ import {
   DEFAULT_LIMITS,
 } from './connection-context.ts';
 import { ConnectionHistory } from './connection-history.ts';
+import { ClientMemory } from './memory/client-memory.ts';
 import { closeOnceAnswered, sendOn } from './planned-close.ts';
 import { QueueDepartures } from './queue-departures.ts';
 import type { ConnectionReport, TrafficCounters } from './connection-report.ts';
@@ -107,6 +109,7 @@ interface Arrival {
 export class FrontEnd {
   readonly router: SubjectRouter;
   readonly turnEnd: TurnEnd;
+  readonly memoryBudget: MemoryBudget;
   readonly history: ConnectionHistory;
   readonly statistics: ConnectionStatistics = { total: 0, slowConsumers: 0, staleConnections: 0, stalledClients: 0 };
   /** Counts refused logins and publishes. */
@@ -132,20 +135,22 @@ export class FrontEnd {
   /** True if new clients are accepted, and soon disconnected, so that they try another node. */
   #sendsOn = false;
 
-  constructor(options: FrontEndOptions, { router, turnEnd }: Routing) {
+  constructor(options: FrontEndOptions, { router, turnEnd, memoryBudget }: Routing) {
     this.#options = options;
     this.#departures = new QueueDepartures(options.runtime);
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
     const { runtime, protocolLog = NO_PROTOCOL_LOG } = options;
     this.router = router;
     this.turnEnd = turnEnd;
+    this.memoryBudget = memoryBudget;
     this.history = new ConnectionHistory(this.#limits.maxClosedClients);
     this.#context = {
       connectionType: 'STANDARD',
       runtime,
       turnEnd,
       router,
-      pool: new ChunkPool(),
+      pool: new ChunkPool(memoryBudget.shares.output),
+      memory: new ClientMemory(memoryBudget, runtime),
       limits: this.#limits,
       authenticator: options.authenticator ?? openAuthenticator,
       accountClients: this.accountClients,
@@ -179,7 +184,7 @@ export class FrontEnd {
       onSocket: (socket, origin, hasRoom) => {
         const tls = options.tls?.();
         if (!hasRoom) this.accept(socket, origin, false);
-        else if (tls === undefined) this.accept(withSharedReads(socket), origin, true);
+        else if (tls === undefined) this.accept(withSharedReads(socket, this.#context.memory), origin, true);
         else entrance.admit(socket, origin, tls);
       },
     });
@@ -297,7 +302,7 @@ export class FrontEnd {
     const connection = new ClientConnection(transport, { connectionId, ...origin }, context);
     this.statistics.total++;
     this.#transports++;
-    const full = !hasRoom || this.#connections.size >= this.#limits.maxConnections;
+    const full = !hasRoom || !context.memory.admitsConnection || this.#connections.size >= this.#limits.maxConnections;
     this.#connections.set(connection.connectionId, connection);
     connection.open();
     if (full) connection.close('Maximum Connections Exceeded', ERR.maxConnections);
@@ -479,12 +484,13 @@ export class FrontEnd {
       this.#tickTimer = undefined;
       const nowMs = this.#options.runtime.monotonicMs();
       for (const connection of [...this.#connections.values()]) connection.tick(nowMs);
+      this.#context.memory.review(nowMs);
       if (this.#connections.size > 0) this.#tickLater();
     });
   }
 }
 
-export type LoneFrontEndOptions = FrontEndOptions & Pick<RoutingOptions, 'traffic' | 'announce'>;
+export type LoneFrontEndOptions = FrontEndOptions & Pick<RoutingOptions, 'traffic' | 'announce' | 'memoryBudget'>;
 
 /** Creates a front end with its own router. */
 export function createFrontEnd(options: LoneFrontEndOptions): FrontEnd {

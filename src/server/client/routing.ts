@@ -1,4 +1,5 @@
 /** Owns setting up the subject router, before there are clients. */
+import { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { NO_PROTOCOL_LOG, type ProtocolLog } from '../logging/protocol-log.ts';
 import type { Message, ServerInfo } from '../protocol/index.ts';
@@ -9,6 +10,8 @@ export interface Routing {
   readonly router: SubjectRouter;
   /** For other parts that send to nodes: their output is sent after changes of interest from the same turn. */
   readonly turnEnd: TurnEnd;
+  /** The account to which senders and receivers charge the messages that they hold. */
+  readonly memoryBudget: MemoryBudget;
 }
 
 export interface RoutingOptions {
@@ -17,6 +20,8 @@ export interface RoutingOptions {
   /** Sends messages to other nodes. Undefined: there are none. */
   readonly traffic?: RoutedTraffic;
   readonly announce?: Announce;
+  /** Undefined: memory is unlimited. */
+  readonly memoryBudget?: MemoryBudget;
   /** Returns the current INFO. */
   readonly serverInfo: () => ServerInfo;
 }
@@ -25,7 +30,7 @@ const NO_TRAFFIC: RoutedTraffic = { send: () => false, pendingTraffic: () => 0 }
 
 export function createRouting(options: RoutingOptions): Routing {
   const { runtime, traffic = NO_TRAFFIC, announce = () => undefined, serverInfo } = options;
-  const { protocolLog = NO_PROTOCOL_LOG } = options;
+  const { protocolLog = NO_PROTOCOL_LOG, memoryBudget = new MemoryBudget() } = options;
   const turnEnd = new TurnEnd(runtime);
   const ownTrace = new ClientTrace(protocolLog, () => 'SYSTEM');
   const onOwnMessage = (message: Message): void => {
@@ -37,7 +42,7 @@ export function createRouting(options: RoutingOptions): Routing {
   };
   const describeServer = (): object => describe(serverInfo(), runtime);
   const router = new SubjectRouter({ runtime, turnEnd, traffic, announce, names, describeServer, onOwnMessage });
-  return { turnEnd, router };
+  return { turnEnd, router, memoryBudget };
 }
 
 /** Describes the server as traces name it. */

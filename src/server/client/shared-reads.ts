@@ -7,6 +7,13 @@ import { Socket, type SocketConstructorOpts } from 'node:net';
 /** libuv reads a busy socket up to 32 times in a row, so a larger buffer would keep other sockets waiting longer. */
 const READ_BYTES = 64 * 1024;
 const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
+/** The whole buffer, its first half, its first quarter, and so on. */
+const views = [1, 2, 4, 8, 16, 32].map((part) => buffer.subarray(0, READ_BYTES / part));
+
+export interface ReadLimit {
+  /** Most bytes for a socket's next read. */
+  readonly readBytes: number;
+}
 
 /**
  * Node.js offers its `onread` option only for new sockets, not for accepted ones. So the connection's handle moves to a
@@ -21,20 +28,31 @@ interface HandleOwner {
  * and each chunk is valid only during its event. Returns `accepted` itself if that has already read something, or if
  * this version of Node.js has other handles.
  */
-export function withSharedReads(accepted: Socket): Socket {
+export function withSharedReads(accepted: Socket, limit: ReadLimit = { readBytes: READ_BYTES }): Socket {
   const owner = accepted as HandleOwner;
   const handle = owner._handle;
   if (typeof handle?.useUserBuffer !== 'function' || accepted.bytesRead > 0 || !accepted.readable) return accepted;
   owner._handle = null;
   accepted.destroy();
-  return socketOf(handle, accepted.allowHalfOpen);
+  return socketOf(handle, accepted.allowHalfOpen, limit);
 }
 
-function socketOf(handle: object, allowHalfOpen: boolean): Socket {
+function socketOf(handle: object, allowHalfOpen: boolean, limit: ReadLimit): Socket {
   const callback = (bytes: number): boolean => {
     socket.emit('data', bytes === READ_BYTES ? buffer : buffer.subarray(0, bytes));
     return true;
   };
-  const socket = new Socket({ handle, allowHalfOpen, onread: { buffer, callback } } as SocketConstructorOpts);
+  const nextBuffer = (): Buffer => viewOfAtMost(limit.readBytes);
+  const socket = new Socket({
+    handle,
+    allowHalfOpen,
+    onread: { buffer: nextBuffer, callback },
+  } as SocketConstructorOpts);
   return socket.on('error', () => socket.destroy());
+}
+
+function viewOfAtMost(bytes: number): Buffer {
+  let at = 0;
+  while (at < views.length - 1 && views[at]!.length > bytes) at++;
+  return views[at]!;
 }

@@ -5,6 +5,7 @@ import type { Timer } from '../../base/runtime.ts';
 import type { Api, ApiMemory } from '../api/index.ts';
 import type { SharedParts } from './service-parts.ts';
 import type { StreamHolder } from './stream-holder.ts';
+import { AnswerTurns } from './requests/answer-turns.ts';
 import { ApiGateway } from './requests/api-gateway.ts';
 import { ConsumerGateway } from './consume/consumer-gateway.ts';
 import { DomainGateway, domainPrefix } from './requests/domain-gateway.ts';
@@ -32,22 +33,29 @@ export class RequestSide {
 
   constructor(parts: SharedParts, holder: StreamHolder) {
     this.#parts = parts;
-    const { cluster, streams, accounts } = parts;
+    const { cluster, streams, accounts, memoryBudget } = parts;
     const seen = new SeenIndexes();
     const captures = new StreamCaptures({
       ...parts,
-      exchange: new SubmissionExchange({ cluster, localStream: (group) => streams.get(group)?.instance, seen }),
+      exchange: new SubmissionExchange({
+        cluster,
+        localStream: (group) => streams.get(group)?.instance,
+        seen,
+        share: memoryBudget.shares.forwarded,
+      }),
       hasJetStream: (account) => accounts.get(account) !== undefined,
     });
     const consumers = new ConsumerGateway({ ...parts, localConsumers: (group) => streams.get(group)?.consumers });
     const memory: ApiMemory = {
+      budget: memoryBudget,
       pressureOf: (member) => holder.pressure.ofNode(member),
-      lend: (bytes, task) => holder.memory.lend(bytes, task),
+      lend: (bytes, task, heapBytes) => holder.memory.lend(bytes, task, heapBytes),
     };
     const backend = new NodeBackend({ ...parts, memory, seen, usage: holder.usage, balancer: holder.balancer });
     const { api } = backend;
-    const remoteGets = new RemoteGets({ ...parts, replicas: backend.replicas });
-    this.#gateway = new ApiGateway({ ...parts, api, backend, consumers, captures, seen, remoteGets });
+    const turns = new AnswerTurns(memoryBudget.shares.answers, parts.runtime);
+    const remoteGets = new RemoteGets({ ...parts, turns, replicas: backend.replicas });
+    this.#gateway = new ApiGateway({ ...parts, api, backend, consumers, captures, seen, remoteGets, turns });
     this.api = api;
     this.backend = backend;
     this.#captures = captures;

@@ -1,4 +1,5 @@
 /** Owns the options of JetStream on this node, and the parts that its two sides share. */
+import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
@@ -41,6 +42,7 @@ export interface JetStreamServiceOptions {
   /** Whether the disk is almost full. */
   readonly lowOnSpace: () => boolean;
   readonly memoryMeter: MemoryMeter;
+  readonly memoryBudget: MemoryBudget;
   readonly batchLimits: Partial<BatchLimits>;
   /** Counts refused publishes. */
   readonly refusals: RefusalCounts;

@@ -33,7 +33,7 @@ export class StreamHolder {
     this.#parts = parts;
     const { cluster, streams, advisories, memoryMeter: meter, runtime, logger } = parts;
     const ledger = new StoreLedger();
-    this.memory = new MemoryGuard({ meter, runtime, logger });
+    this.memory = new MemoryGuard({ meter, budget: parts.memoryBudget, runtime, logger });
     this.pressure = new ClusterPressure(cluster, this.memory, runtime);
     this.usage = new ClusterUsage(cluster, streams);
     this.quotas = new AccountQuotas({

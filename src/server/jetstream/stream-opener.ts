@@ -2,6 +2,7 @@
  * Owns the life of the replicas on this node. Opens their groups according to the catalogue, passes configuration
  * changes on to them, and removes streams that were deleted.
  */
+import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { HeldGroups, type ClusterNode, type StreamAssignment } from '../../cluster/index.ts';
@@ -42,6 +43,7 @@ interface Options {
   readonly upstream: UpstreamNetwork;
   readonly deadLetters: (account: string) => DeadLetterPort;
   readonly batchLimits: Partial<BatchLimits>;
+  readonly memoryBudget: MemoryBudget;
   readonly advisories: Advisories;
   /** A group's status changed on this node. */
   readonly statusChanged: (group: GroupId, status: GroupStatus) => void;
@@ -74,7 +76,7 @@ export class StreamOpener {
         cluster.groupClosed(group);
       },
     });
-    this.#batches = new BatchBudget(options.batchLimits);
+    this.#batches = new BatchBudget(options.batchLimits, options.memoryBudget.shares.batches);
   }
 
   /** From now on, streams that the catalogue assigns to this node are opened. */
@@ -96,7 +98,7 @@ export class StreamOpener {
   #createStream(assignment: StreamAssignment, group: Parameters<typeof createStream>[0]['group']): StateMachine {
     const { cluster, advisories, runtime, router, domain, replyLayout } = this.#options;
     const logger = this.#options.logger.child({ account: assignment.account, stream: assignment.name });
-    const outlet = new RouterOutlet(router, assignment.account);
+    const outlet = new RouterOutlet(router, assignment.account, this.#options.memoryBudget);
     const deadLetters = this.#options.deadLetters(assignment.account);
     let consumers: ConsumerSet | undefined;
     let sourcing: StreamSourcing | undefined = undefined;

@@ -103,7 +103,7 @@ export class LeafNodes {
     this.#spares = new SpareLinks(parts.runtime);
     const { runtime, logger, frontEnd, options, cluster } = parts;
     this.#options = options;
-    const pool = new ChunkPool();
+    const pool = new ChunkPool(frontEnd.memoryBudget.shares.leafOutput);
     const refusalLog = new LimitedLog(runtime, logger);
     this.#context = { runtime, logger, refusalLog, turnEnd: frontEnd.turnEnd, pool, limits: () => this.#limits() };
     const { listener } = options;

@@ -28,6 +28,8 @@ import { ToldInterest } from './told-interest.ts';
 
 /** If the pending output reaches this share of its limit, publishers are stalled, provided that the link is fast. */
 const STALL_SHARE = 0.5;
+/** When all links together are short of memory, those with more pending than this count as slow. */
+const BACKLOG_BYTES = 64 * 1024;
 /**
  * A link that has accepted no data for this long is not fast. It then loses messages instead of stalling publishers.
  */
@@ -201,7 +203,9 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     const { writer, context } = connection;
     const { maxPending } = connection.limits;
     const pending = writer.pendingBytes;
-    if (pending > maxPending) {
+    const { share } = context.pool;
+    const hasBacklog = pending > BACKLOG_BYTES;
+    if (pending > maxPending || (hasBacklog && share.isUsedUp)) {
       if (traffic.dropped++ === 0) {
         context.logger.warn({}, `${connection.label} - leaf link is too slow, messages to it are dropped`);
       }
@@ -219,7 +223,8 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     );
     this.#requested(message);
     connection.gathered();
-    if (pending > maxPending * STALL_SHARE && writer.stalledMs(context.runtime.monotonicMs()) < FAST_WRITE_MS) {
+    const isNearlyFull = pending > maxPending * STALL_SHARE || (hasBacklog && share.isLow);
+    if (isNearlyFull && writer.stalledMs(context.runtime.monotonicMs()) < FAST_WRITE_MS) {
       publisher?.stall?.();
     }
     return true;

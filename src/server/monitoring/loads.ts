@@ -21,6 +21,8 @@ export interface LoadSources {
   storage(): StorageLoad | undefined;
   /** Undefined while the node starts. */
   memory(): MemoryLoad | undefined;
+  /** The bytes in each share of the memory budget. */
+  heldMemory(): Record<string, number>;
   /** Usage of the accounts that have a storage limit. */
   accountQuotas(): readonly QuotaLoad[];
   /** All known servers of the cluster, including this one. Empty on a standalone server. */

@@ -62,6 +62,7 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       const guard = running()?.service.holder.memory;
       return guard && { used: guard.used(), limits: guard.limits };
     },
+    heldMemory: () => parts.frontEnd.memoryBudget.held(),
     accountQuotas: () => [...(running()?.service.holder.quotas.usage() ?? [])],
     nodes: () => {
       const cluster = running()?.cluster;

@@ -5,7 +5,13 @@ export { type ConnectOptions, type Credentials, DEFAULT_OPTIONS, parseConnectOpt
 export { isBlank, isSeparator, readSize } from './control-line.ts';
 export { formatInfo, type ServerInfo } from './info.ts';
 export { Message } from './message.ts';
-export { type OperationHandler, type ParseFailure, type ParserTerms, ProtocolParser } from './parser.ts';
+export {
+  type InputRoom,
+  type OperationHandler,
+  type ParseFailure,
+  type ParserTerms,
+  ProtocolParser,
+} from './parser.ts';
 export type { Publication } from './publication.ts';
 export {
   type CloseReason,
@@ -16,4 +22,4 @@ export {
   subscriptionViolation,
 } from './refusals.ts';
 export { classifySubject, isServerReply, isServerSubject, subjectMatches } from './subjects.ts';
-export { ProtocolWriter } from './writer.ts';
+export { ProtocolWriter, SHARED_PAYLOAD_BYTES } from './writer.ts';

@@ -98,6 +98,18 @@ export class Message implements Publication {
     return copy;
   }
 
+  /** Returns the same message with its body in a buffer that never changes, so that all receivers can share it. */
+  shareable(): Message {
+    if (this.buffer === this.immutableBuffer) return this;
+    const headers = this.buffer.subarray(this.headersStart, this.headersEnd);
+    const body = Buffer.concat([headers, this.buffer.subarray(this.payloadStart, this.payloadEnd)]);
+    const shared = new Message();
+    shared.assign(this);
+    shared.setBody(body, 0, headers.length, body.length);
+    shared.immutableBuffer = body;
+    return shared;
+  }
+
   /** Sets headers and payload, which are next to each other in `buffer[headersStart, end)`. */
   setBody(buffer: Buffer, headersStart: number, payloadStart: number, end: number): void {
     this.buffer = buffer;

@@ -49,6 +49,21 @@ export interface ParserTerms {
   readonly connectRequired: boolean;
 }
 
+/** Grants the memory for a large operation, one at a time. */
+export interface InputRoom {
+  /** Returns false if there is no room for `bytes` now. No further input must then be fed until there is. */
+  reserve(bytes: number): boolean;
+  /** The operation is complete, or will never be. */
+  release(): void;
+}
+
+export interface ParserOptions {
+  readonly maxControlLine: number;
+  readonly terms: ParserTerms;
+  /** Undefined: there is always room. */
+  readonly room?: InputRoom;
+}
+
 const INITIAL_CARRY_BYTES = 512;
 /** If the carry buffer is larger than this, it is released after use. */
 const KEPT_CARRY_BYTES = 16 * 1024;
@@ -69,6 +84,7 @@ const LOOKED_AT_BYTES = 96;
 export class ProtocolParser {
   #terms: ParserTerms;
   readonly #maxControlLine: number;
+  readonly #room: InputRoom | undefined;
   #handler: OperationHandler;
   readonly #message = new Message();
   readonly #arguments = new ArgumentList();
@@ -88,10 +104,18 @@ export class ProtocolParser {
   #lineBytes = 0;
   readonly #lineParts = { subjectStart: 0, subjectEnd: 0, replyStart: 0, replyEnd: 0, headers: 0, total: 0 };
 
-  constructor(handler: OperationHandler, options: { readonly maxControlLine: number; readonly terms: ParserTerms }) {
+  constructor(handler: OperationHandler, options: ParserOptions) {
+    this.#room = options.room;
     this.#handler = handler;
     this.#maxControlLine = options.maxControlLine;
     this.#terms = options.terms;
+  }
+
+  /** Memory of the input that was fed but not handled yet. */
+  get heldBytes(): number {
+    let bytes = this.#carried > 0 ? this.#carry.length : 0;
+    for (const chunk of this.#backlog) bytes += chunk.length;
+    return bytes;
   }
 
   /** `handler` gets the next operation and all later ones. */
@@ -127,6 +151,7 @@ export class ProtocolParser {
   stop(): void {
     this.#stopped = true;
     this.#backlog.length = 0;
+    this.#room?.release();
     this.#carry = NO_BYTES;
     this.#carried = 0;
   }
@@ -179,8 +204,7 @@ export class ProtocolParser {
   #append(chunk: Buffer, start: number, end: number): void {
     const size = this.#carried + end - start;
     if (size > this.#carry.length) {
-      const wanted = this.#needed === 0 ? size * 2 : Math.min(size * CARRY_GROWTH, this.#needed);
-      const larger = Buffer.allocUnsafeSlow(Math.max(wanted, size, INITIAL_CARRY_BYTES));
+      const larger = Buffer.allocUnsafeSlow(Math.max(this.#carryBytesFor(size), size, INITIAL_CARRY_BYTES));
       this.#carry.copy(larger, 0, 0, this.#carried);
       this.#carry = larger;
     }
@@ -188,7 +212,14 @@ export class ProtocolParser {
     this.#carried = size;
   }
 
+  #carryBytesFor(size: number): number {
+    if (this.#needed === 0) return size * 2;
+    const wanted = Math.min(size * CARRY_GROWTH, this.#needed);
+    return wanted <= KEPT_CARRY_BYTES || (this.#room?.reserve(this.#needed) ?? true) ? wanted : size;
+  }
+
   #releaseCarry(): void {
+    if (this.#needed > KEPT_CARRY_BYTES) this.#room?.release();
     this.#carried = 0;
     this.#needed = 0;
     if (this.#carry.length > KEPT_CARRY_BYTES) this.#carry = NO_BYTES;

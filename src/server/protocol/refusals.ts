@@ -51,6 +51,7 @@ export type CloseReason =
   | 'Message Header Violation'
   | 'No Responders Requires Headers'
   | 'Missing Account'
+  | 'Memory Limit Exceeded'
   | 'Server Shutdown'
   | 'Kicked';
 

@@ -12,8 +12,8 @@ import type { Message } from './message.ts';
 const MAX_WRITE_BYTES = 1024 * 1024;
 /** Room for `HMSG` with its blanks, two sizes of at most ten digits, and three line ends. */
 const FRAMING_BYTES = 40;
-/** A smaller payload is copied, which is cheaper than a separate part of a write. */
-const SHARED_PAYLOAD_BYTES = 16 * 1024;
+/** A smaller payload is always copied: as a separate part of a write, it would need a chunk for its control line. */
+export const SHARED_PAYLOAD_BYTES = 2 * 1024;
 const UPPER_H = 0x48;
 const UPPER_M = 0x4d;
 const UPPER_S = 0x53;
@@ -26,11 +26,15 @@ interface FilledChunk {
   readonly isPooled: boolean;
 }
 
+const NO_CHUNKS: readonly FilledChunk[] = [];
+
 export class ProtocolWriter {
   readonly #transport: Writable;
   readonly #pool: ChunkPool;
   /** Full chunks, oldest first. */
   #filled: FilledChunk[] = [];
+  /** The chunks of the current write. */
+  #leaving: readonly FilledChunk[] = NO_CHUNKS;
   #chunk: Buffer | undefined;
   readonly #replies = new WordCopier();
   readonly #bodies = new WordCopier();
@@ -47,6 +51,9 @@ export class ProtocolWriter {
     this.#transport = transport;
     this.#pool = options.pool;
     this.#nowMs = options.nowMs;
+    transport.once('close', () => {
+      this.discard();
+    });
   }
 
   /** Bytes that the transport has not accepted yet. */
@@ -142,6 +149,7 @@ export class ProtocolWriter {
 
   #share(payload: Buffer): void {
     this.#closeChunk();
+    this.#pool.holdShared(payload);
     this.#filled.push({ chunk: payload, bytes: payload.length, isPooled: false });
     this.#gatheredBytes += payload.length;
   }
@@ -153,6 +161,7 @@ export class ProtocolWriter {
     if (this.#gatheredBytes === 0 || this.#writingSinceMs !== undefined) return;
     this.#closeChunk();
     const leaving = this.#takeChunks();
+    this.#leaving = leaving;
     this.#writingSinceMs = this.#nowMs();
     const last = leaving.length - 1;
     if (last > 0) this.#transport.cork();
@@ -161,7 +170,7 @@ export class ProtocolWriter {
       if (i < last) this.#transport.write(view);
       else
         this.#transport.write(view, () => {
-          this.#written(leaving);
+          this.#written();
         });
     });
     if (last > 0) this.#transport.uncork();
@@ -176,9 +185,11 @@ export class ProtocolWriter {
   /** Discards the pending output. The chunks of the current write are not reused: the transport may still read them. */
   discard(): void {
     this.#onDrained = undefined;
-    for (const { chunk, isPooled } of this.#filled) if (isPooled) this.#pool.giveBack(chunk);
+    this.#giveBack(this.#leaving, false);
+    this.#leaving = NO_CHUNKS;
+    this.#giveBack(this.#filled, true);
     this.#filled = [];
-    if (this.#chunk !== undefined) this.#pool.giveBack(this.#chunk);
+    if (this.#chunk !== undefined) this.#pool.giveBack(this.#chunk, true);
     this.#chunk = undefined;
     this.#replies.clear();
     this.#bodies.clear();
@@ -186,8 +197,16 @@ export class ProtocolWriter {
     this.#gatheredBytes = 0;
   }
 
-  #written(leaving: readonly FilledChunk[]): void {
-    for (const { chunk, isPooled } of leaving) if (isPooled) this.#pool.giveBack(chunk);
+  #giveBack(chunks: readonly FilledChunk[], isReusable: boolean): void {
+    for (const { chunk, isPooled } of chunks) {
+      if (isPooled) this.#pool.giveBack(chunk, isReusable);
+      else this.#pool.dropShared(chunk);
+    }
+  }
+
+  #written(): void {
+    this.#giveBack(this.#leaving, true);
+    this.#leaving = NO_CHUNKS;
     this.#bytesUnderWay = 0;
     this.#writingSinceMs = undefined;
     if (this.#gatheredBytes > 0) {

@@ -11,12 +11,15 @@
  * stream are part of the match, and get the message under the subject of their account.
  */
 import type { Runtime } from '../../base/runtime.ts';
-import { Message } from '../protocol/index.ts';
+import { Message, SHARED_PAYLOAD_BYTES } from '../protocol/index.ts';
 import { mayReach } from './interest.ts';
 import type { FarMember, MatchedGroup, MatchResult } from './match/match-result.ts';
 import { type Origin, ORIGINS } from './origins.ts';
 import type { Source } from './source.ts';
 import type { Handler, Hop, StreamImport, Subscription } from './subscription.ts';
+
+/** If the copies of one message for its subscribers would take more, they share one. */
+const MAX_COPIED_BYTES = 1024 * 1024;
 
 export class MessagePath {
   readonly #runtime: Runtime;
@@ -53,7 +56,9 @@ export class MessagePath {
       for (const handler of match.handlers) if (this.#toHandler(handler, message, source, origin)) taken = true;
     }
     if (source.choice.plain) {
-      for (const subscription of match.plain) if (this.#toLocal(subscription, message, source, origin)) taken = true;
+      const sent =
+        match.plain.length > 1 && isWorthSharing(message, match.plain.length) ? message.shareable() : message;
+      for (const subscription of match.plain) if (this.#toLocal(subscription, sent, source, origin)) taken = true;
     }
     // Receivers above may have published other messages. None below does, so the hops can collect their groups.
     for (const group of match.queues) {
@@ -151,6 +156,11 @@ export class MessagePath {
     this.#imported.setAddress(toLocal.output, 0, length);
     return this.#imported;
   }
+}
+
+function isWorthSharing({ payloadStart, payloadEnd }: Message, subscribers: number): boolean {
+  const bytes = payloadEnd - payloadStart;
+  return bytes >= SHARED_PAYLOAD_BYTES && bytes * subscribers > MAX_COPIED_BYTES;
 }
 
 /** Whether the server gets the message for its subscribers without a queue group. */

@@ -22,6 +22,8 @@ export interface Publisher extends Stallable {
   /** Stops reading from the publisher until `resume` was called as often as `pause`. */
   pause(): void;
   resume(): void;
+  /** Output that waits for the publisher, if it is a client. */
+  readonly outputBytes?: number | undefined;
   /** The linked server, if the publisher is a leaf link. */
   readonly leaf?: { readonly isHub: boolean; readonly spokeCluster: string } | undefined;
   /** Facts about the publisher for API audit and monitoring, ready for JSON. */

@@ -28,6 +28,7 @@ import { BATCH_COMMIT, BATCH_ID, BATCH_SEQUENCE, REQUIRED_API_LEVEL } from '../m
 import type { PublishReplies } from '../publish/publish-replies.ts';
 import type { StreamConfig, SubmissionOutcome } from '../types.ts';
 
+const MIB = 2 ** 20;
 const MAX_ID_BYTES = 64;
 const REQUIRED_API_LEVEL_HEADER = 'Nats-Required-Api-Level';
 const COMMIT_HEADER = 'Nats-Batch-Commit';
@@ -135,9 +136,12 @@ export class AtomicIntake {
       batch.messages.push(asLast(batch.messages.pop()!));
       return undefined;
     }
-    if (this.#batches.add(batch, Buffer.from(message.toStored()))) return undefined;
+    const stored = Buffer.from(message.toStored());
+    if (this.#batches.add(batch, stored)) return undefined;
+    const { maxAtomicBytes } = this.#options.budget;
+    const isTooLarge = batch.bytes + stored.length > maxAtomicBytes;
     this.#abandon(batch, 'large');
-    return atomicBatchTooLarge('64 MiB');
+    return isTooLarge ? atomicBatchTooLarge(`${Math.floor(maxAtomicBytes / MIB)} MiB`) : TOO_MANY_ATOMIC_BATCHES;
   }
 
   #abandon(batch: OpenBatch, reason: AbandonReason): void {
@@ -148,12 +152,15 @@ export class AtomicIntake {
   #commit(batch: OpenBatch, answer: (reply: string | undefined) => void): void {
     const count = batch.messages.length;
     this.#batches.close(batch);
+    const release = this.#options.budget.holdCommitted(batch.bytes);
+    const { id } = batch;
     this.#options.proposer.submit({
       messages: Buffer.concat(batch.messages),
       count,
       kind: ENTRY_ATOMIC_BATCH,
       settle: (outcome) => {
-        answer(this.#reply(batch.id, count, outcome));
+        release();
+        answer(this.#reply(id, count, outcome));
       },
     });
   }

@@ -1,4 +1,5 @@
 /** Owns the limits of uncommitted batches, which all streams of a node share. */
+import { MemoryBudget, type MemoryShare } from '../../base/memory-budget.ts';
 
 export interface BatchLimits {
   /** Most messages of an atomic batch. */
@@ -26,18 +27,22 @@ const DEFAULTS: BatchLimits = {
  * Most bytes of an atomic batch, because its messages share one log entry. Differs from the reference server, which
  * only limits the number of messages.
  */
-export const MAX_ATOMIC_BYTES = 64 * 1024 * 1024;
-/** Memory for the messages of all open atomic batches. */
+const MAX_ATOMIC_BYTES = 64 * 1024 * 1024;
+/** Most memory for the messages of all atomic batches, however large their share is. */
 const MAX_HELD_BYTES = 256 * 1024 * 1024;
 
 export class BatchBudget {
   readonly limits: BatchLimits;
+  /** Most bytes of one atomic batch on this node. */
+  readonly maxAtomicBytes: number;
+  readonly #share: MemoryShare;
   #open = 0;
   #openFast = 0;
-  #heldBytes = 0;
 
   /** A limit of zero or less means the default. */
-  constructor(limits: Partial<BatchLimits> = {}) {
+  constructor(limits: Partial<BatchLimits> = {}, share = new MemoryBudget().shares.batches) {
+    this.#share = share;
+    this.maxAtomicBytes = Math.min(MAX_ATOMIC_BYTES, share.fullBytes / 2);
     const given = Object.entries(limits).filter(([, limit]) => limit > 0);
     this.limits = { ...DEFAULTS, ...(Object.fromEntries(given) as Partial<BatchLimits>) };
   }
@@ -62,14 +67,22 @@ export class BatchBudget {
 
   /** Reserves memory for a message. Returns false if there is not enough. */
   hold(bytes: number): boolean {
-    if (this.#heldBytes + bytes > MAX_HELD_BYTES) return false;
-    this.#heldBytes += bytes;
+    if (this.#share.heldBytes + bytes > MAX_HELD_BYTES || !this.#share.hasRoomFor(bytes)) return false;
+    this.#share.charge(bytes);
     return true;
   }
 
   /** Releases an atomic batch that held `bytes`, after its commit or when it was abandoned. */
   close(bytes: number): void {
     this.#open--;
-    this.#heldBytes -= bytes;
+    this.#share.release(bytes);
+  }
+
+  /** Holds the `bytes` of a batch that was closed by its commit, until the returned function is called. */
+  holdCommitted(bytes: number): () => void {
+    this.#share.charge(bytes);
+    return () => {
+      this.#share.release(bytes);
+    };
   }
 }

@@ -4,7 +4,6 @@
  */
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { BatchBudget } from './batch-limits.ts';
-import { MAX_ATOMIC_BYTES } from './batch-limits.ts';
 
 export interface OpenBatch {
   readonly id: string;
@@ -47,7 +46,7 @@ export class OpenBatches {
 
   /** Adds a message. Returns false if there is not enough memory for it. */
   add(batch: OpenBatch, message: Buffer): boolean {
-    if (batch.bytes + message.length > MAX_ATOMIC_BYTES || !this.#budget.hold(message.length)) return false;
+    if (batch.bytes + message.length > this.#budget.maxAtomicBytes || !this.#budget.hold(message.length)) return false;
     batch.messages.push(message);
     batch.bytes += message.length;
     batch.deadlineMs = this.#runtime.monotonicMs() + this.#budget.limits.timeoutMs;

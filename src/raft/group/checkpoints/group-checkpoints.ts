@@ -13,6 +13,7 @@ import type { NodeView } from '../node-view.ts';
 import type { GroupStorage } from '../../storage/group-storage.ts';
 import type { WriteBatch } from '../../storage/write-batch.ts';
 import type { LogIndex, StateMachine } from '../../types.ts';
+import { SMALL_LOG_BYTES } from '../upkeep/log-budget.ts';
 import { Checkpointer, isCheckpointDue } from './checkpointer.ts';
 import { LastingKeeper } from './lasting-keeper.ts';
 import { replayMs, type Replayed } from './replay-bound.ts';
@@ -79,7 +80,11 @@ export class GroupCheckpoints implements Replayed {
     const { bytesSinceCheckpoint, entriesSinceCheckpoint: entries } = applier;
     const { checkpointPolicy, groupCount: groups } = this.#node;
     let bytes = Math.max(bytesSinceCheckpoint, machine.records?.releasedBytes ?? 0);
-    if (storage.storage === 'memory') bytes = (bytes + entries * ENTRY_MEMORY_BYTES) * MEMORY_WEIGHT;
+    if (storage.storage === 'memory') {
+      bytes += entries * ENTRY_MEMORY_BYTES;
+      if (bytes > Math.max(SMALL_LOG_BYTES, this.#node.logMemoryBytes)) return this.begin(group);
+      bytes *= MEMORY_WEIGHT;
+    }
     return isCheckpointDue(checkpointPolicy, { bytes, entries, groups }) ? this.begin(group) : NO_ACTIONS;
   }
 

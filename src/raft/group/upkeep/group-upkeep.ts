@@ -77,9 +77,10 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
   /** The checkpoint at `index` is durable: shortens the log, and frees what the checkpoint no longer needs. */
   checkpointed(index: LogIndex): void {
     const { trailingEntries, trailingBytes } = this.#node.checkpointPolicy;
-    const share = this.storage.storage === 'memory' ? MEMORY_SHARE : 1;
+    const memoryBytes = Math.min(trailingBytes * MEMORY_SHARE, this.#node.logMemoryBytes);
+    const keptBytes = this.storage.storage === 'memory' ? memoryBytes : trailingBytes;
     const hasFollowers = this.#group.members.all.length > 1;
-    const start = this.#applier.sizes.startKeeping(index, hasFollowers ? trailingBytes * share : SMALL_LOG_BYTES);
+    const start = this.#applier.sizes.startKeeping(index, hasFollowers ? keptBytes : SMALL_LOG_BYTES);
     this.#cutLog(Math.max(start, index - trailingEntries));
   }
 

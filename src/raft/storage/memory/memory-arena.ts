@@ -3,6 +3,8 @@
  * allocator as long as any later one lives. So values are copied into slabs that are resizable array buffers: V8 maps
  * these itself, and returns their pages as soon as they shrink. No view of a slab leaves this file.
  */
+import { type Charges, MemoryBudget } from '../../../base/memory-budget.ts';
+import { cacheBytes } from '../../../base/platform/memory-limit.ts';
 
 const SLAB_BYTES = 2 * 1024 * 1024;
 /** Empty slabs that are kept for reuse, because the first write to each new page is slow. */
@@ -11,7 +13,7 @@ const MAX_SPARE_SLABS = 2;
 const SLACK_BYTES = 2 * SLAB_BYTES;
 const GARBAGE_SHARE = 1 / 8;
 /** Copies of the values that were read last: readers often want several messages of one record. */
-const MAX_COPIES_BYTES = 8 * 1024 * 1024;
+const MAX_COPIES_BYTES = Math.max(2 * SLAB_BYTES, cacheBytes(8));
 
 interface Slab {
   readonly memory: ArrayBuffer;
@@ -40,6 +42,12 @@ export class MemoryArena {
   /** Oldest first. */
   readonly #copies = new Map<ArenaValue, Buffer>();
   #copiesBytes = 0;
+
+  readonly #charges: Charges;
+
+  constructor(charges: Charges = new MemoryBudget().kept) {
+    this.#charges = charges;
+  }
 
   /** Memory that the slabs take. */
   get bytes(): number {
@@ -98,6 +106,7 @@ export class MemoryArena {
     slab.usedBytes += value.length;
     slab.liveBytes += value.length;
     this.#usedBytes += value.length;
+    this.#charges.charge(value.length);
     this.#liveBytes += value.length;
   }
 
@@ -118,6 +127,7 @@ export class MemoryArena {
     if (slab.values.size > 0) return;
     this.#slabs.delete(slab);
     this.#usedBytes -= slab.usedBytes;
+    this.#charges.release(slab.usedBytes);
     if (slab === this.#open) this.#open = undefined;
     if (slab.memory.byteLength === SLAB_BYTES && this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(slab.memory);
     else slab.memory.resize(0);

@@ -12,9 +12,10 @@ const PACK_CACHE_BYTES = cacheBytes(24);
 export class RecordMemory {
   readonly records: RecordCache;
   readonly packs: PackCache;
-  readonly arena = new MemoryArena();
+  readonly arena: MemoryArena;
 
-  constructor({ recordBytes = RECORD_CACHE_BYTES, packBytes = PACK_CACHE_BYTES } = {}) {
+  constructor({ recordBytes = RECORD_CACHE_BYTES, packBytes = PACK_CACHE_BYTES, arena = new MemoryArena() } = {}) {
+    this.arena = arena;
     this.records = new RecordCache(recordBytes);
     this.packs = new PackCache(packBytes);
   }

@@ -43,9 +43,10 @@ async function answer(call: Call, lastBySubject: string | undefined): Promise<An
   if (lastBySubject === undefined && isEmptyBody(body)) return raw([EMPTY_REQUEST]);
   const request = body.length === 0 ? NOTHING : decode(body);
   if (request === undefined) return raw([MALFORMED_REQUEST]);
-  if (lastBySubject === undefined) return raw(await directGet(stream, request, call.backend.runtime));
+  const node = { runtime: call.backend.runtime, budget: call.backend.memory.budget };
+  if (lastBySubject === undefined) return raw(await directGet(stream, request, node));
   if (selectsAnything(request)) return raw([BAD_REQUEST]);
-  return raw(await directGet(stream, { ...request, lastBySubject }, call.backend.runtime));
+  return raw(await directGet(stream, { ...request, lastBySubject }, node));
 }
 
 function raw(runs: readonly Buffer[]): Answer {

@@ -1,15 +1,15 @@
 /** Owns the members that requests for messages have in common: STREAM.MSG.GET and DIRECT.GET. */
-import { flag, int, list, text, time, uint64, type Decoded } from '../../../base/api-decoder.ts';
+import { flag, int, list, subjectText, time, uint64, type Decoded } from '../../../base/api-decoder.ts';
 import type { MessageSelector } from '../../../kv/index.ts';
 
 export const GET_FIELDS = {
   seq: uint64,
-  last_by_subj: text,
-  next_by_subj: text,
+  last_by_subj: subjectText,
+  next_by_subj: subjectText,
   batch: int,
   max_bytes: int,
   start_time: time,
-  multi_last: list(text),
+  multi_last: list(subjectText),
   up_to_seq: uint64,
   up_to_time: time,
   no_hdr: flag,

@@ -1,5 +1,5 @@
 /** Owns STREAM.INFO. On request it also counts messages by subject, in pages, and lists deleted sequences. */
-import { flag, int, text } from '../../../base/api-decoder.ts';
+import { flag, int, subjectText } from '../../../base/api-decoder.ts';
 import type { Seq } from '../../../base/brand.ts';
 import { requestedFilter, type StreamReader, type SubjectFilter } from '../../../stream/index.ts';
 import { INSUFFICIENT_RESOURCES, JETSTREAM_UNAVAILABLE } from '../../../base/api-errors.ts';
@@ -22,7 +22,7 @@ const NO_PAGE = { total: 0, offset: 0, limit: 0 };
 
 const REQUEST = {
   rootType: 'JSApiStreamInfoRequest',
-  fields: { offset: int, deleted_details: flag, subjects_filter: text },
+  fields: { offset: int, deleted_details: flag, subjects_filter: subjectText },
 } as const;
 
 export const STREAM_INFO: Endpoint = {

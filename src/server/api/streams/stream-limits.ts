@@ -6,6 +6,7 @@ import {
   NO_LIMITS_FOR_TIER,
   noSuitablePeers,
 } from '../../../base/api-errors.ts';
+import { filterMemoryBytes } from '../../../base/subjects.ts';
 import type { ApiError } from '../../../base/api-errors.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
@@ -13,6 +14,9 @@ import type { StreamConfig, StreamConfigLimits } from '../../../stream/index.ts'
 import { limitsFor } from '../account-tiers.ts';
 import type { AccountLimits, ApiBackend } from '../backend.ts';
 import { assignedConfig } from './stream-info-json.ts';
+
+/** Even under memory pressure, an update may make a configuration larger by this much. */
+const TRIFLING_GROWTH_BYTES = 16 * 1024;
 
 /** Returns the limits for a stream with this many replicas. If the account has no tier for it, `checkRoom` refuses it. */
 export function configLimits(backend: ApiBackend, account: string, replicas: number): StreamConfigLimits {
@@ -51,7 +55,11 @@ export function checkRoom(
   const before = previous && assignedConfig(previous);
   const refusal = checkAccount(backend, account, config, before);
   if (refusal !== undefined) return refusal;
-  if (previous === undefined && !haveMemory(backend, config)) return INSUFFICIENT_MEMORY;
+  if (
+    (before === undefined || memoryBytesOf(config) > memoryBytesOf(before) + TRIFLING_GROWTH_BYTES) &&
+    !haveMemory(backend, config)
+  )
+    return INSUFFICIENT_MEMORY;
   if (before !== undefined && claim(config) * config.numReplicas <= claim(before) * before.numReplicas)
     return undefined;
   if (haveRoom(backend, config, previous)) return undefined;
@@ -108,6 +116,11 @@ function haveRoom(backend: ApiBackend, config: StreamConfig, previous: StreamAss
   // If the cluster has too few nodes at all, placing the stream reports that.
   if (previous === undefined) return fitting.length >= Math.min(numReplicas, storing.length);
   return previous.members.every((member) => fitting.some(({ node }) => node === member));
+}
+
+/** About the memory that every node needs for a stream's configuration. */
+function memoryBytesOf(config: StreamConfig): number {
+  return filterMemoryBytes(config.subjects) + JSON.stringify(config).length;
 }
 
 /** Whether enough nodes for a new stream are free of memory pressure. */

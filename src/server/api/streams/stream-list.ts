@@ -2,7 +2,7 @@
  * Owns STREAM.LIST: asks the leaders of one page of streams at the same time. Streams whose leader does not answer in
  * time are listed in `missing`.
  */
-import { int, text } from '../../../base/api-decoder.ts';
+import { int, subjectText } from '../../../base/api-decoder.ts';
 import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../../base/asset.ts';
 import { clampOffset, decodeOptionalBody, failure, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
@@ -12,7 +12,7 @@ import { streamsWithSubject } from './stream-names.ts';
 const STREAMS_PER_PAGE = 256;
 const GATHER_TIMEOUT_MS = 4000;
 
-const REQUEST = { rootType: 'JSApiStreamListRequest', fields: { offset: int, subject: text } } as const;
+const REQUEST = { rootType: 'JSApiStreamListRequest', fields: { offset: int, subject: subjectText } } as const;
 
 export const STREAM_LIST: Endpoint = {
   subject: 'STREAM.LIST',

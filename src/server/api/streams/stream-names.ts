@@ -2,7 +2,7 @@
  * Owns STREAM.NAMES, and selecting streams by subject, which STREAM.LIST uses as well. Lists are sorted and come in
  * pages.
  */
-import { int, text } from '../../../base/api-decoder.ts';
+import { int, subjectText } from '../../../base/api-decoder.ts';
 import { subjectsCollide } from '../../../base/subjects.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
 import { clampOffset, decodeOptionalBody, failure, success } from '../call.ts';
@@ -11,7 +11,7 @@ import { assignedConfig } from './stream-info-json.ts';
 
 const NAMES_PER_PAGE = 1024;
 
-const REQUEST = { rootType: 'JSApiStreamNamesRequest', fields: { offset: int, subject: text } } as const;
+const REQUEST = { rootType: 'JSApiStreamNamesRequest', fields: { offset: int, subject: subjectText } } as const;
 
 export const STREAM_NAMES: Endpoint = {
   subject: 'STREAM.NAMES',

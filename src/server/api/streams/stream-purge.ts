@@ -2,13 +2,16 @@
  * Owns STREAM.PURGE: removes all messages, or those whose subject matches `filter`. With `seq` it removes only messages
  * before that sequence, with `keep` all but the newest ones. A request has one of the two at most.
  */
-import { text, uint64 } from '../../../base/api-decoder.ts';
+import { subjectText, uint64 } from '../../../base/api-decoder.ts';
 import { BAD_REQUEST, purgeFailed, STREAM_SEALED } from '../../../base/api-errors.ts';
 import { MAX_CHOSEN_SEQ } from '../../../stream/index.ts';
 import { decodeOptionalBody, failure, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 
-const REQUEST = { rootType: 'JSApiStreamPurgeRequest', fields: { filter: text, seq: uint64, keep: uint64 } } as const;
+const REQUEST = {
+  rootType: 'JSApiStreamPurgeRequest',
+  fields: { filter: subjectText, seq: uint64, keep: uint64 },
+} as const;
 
 export const STREAM_PURGE: Endpoint = {
   subject: 'STREAM.PURGE.*',

@@ -8,6 +8,7 @@
 import { flag, int64, list, mapOf, struct, text, uint64 } from '../../../base/api-decoder.ts';
 import {
   BAD_REQUEST,
+  INSUFFICIENT_RESOURCES,
   JETSTREAM_UNAVAILABLE,
   noSuitablePeers,
   restoreFailed,
@@ -68,6 +69,7 @@ export const STREAM_RESTORE: Endpoint = {
   async handle(call) {
     const prepared = prepare(call);
     if (!prepared.ok) return failure(prepared.error);
+    if (call.backend.memory.budget.shares.archives.isUsedUp) return failure(INSUFFICIENT_RESOURCES);
     const { config } = prepared;
     const begun =
       config === undefined ? await findMirror(call) : await call.turns.run(call.account, () => begin(call, config));

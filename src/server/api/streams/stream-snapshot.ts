@@ -1,6 +1,6 @@
 /** Owns STREAM.SNAPSHOT: answers the request. The backup itself is sent separately. */
-import { flag, int, text } from '../../../base/api-decoder.ts';
-import { BAD_REQUEST, SNAPSHOT_SUBJECT_INVALID } from '../../../base/api-errors.ts';
+import { flag, int, subjectText } from '../../../base/api-decoder.ts';
+import { BAD_REQUEST, INSUFFICIENT_RESOURCES, SNAPSHOT_SUBJECT_INVALID } from '../../../base/api-errors.ts';
 import { hasWildcards, isValidSubject } from '../../../base/subjects.ts';
 import { streamSettingsOf } from '../../../stream/index.ts';
 import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
@@ -10,7 +10,7 @@ import { shownMetadata, streamConfigJson, streamStateJson } from './stream-wire.
 const REQUEST = {
   rootType: 'JSApiStreamSnapshotRequest',
   fields: {
-    deliver_subject: text,
+    deliver_subject: subjectText,
     no_consumers: flag,
     chunk_size: int,
     window_size: int,
@@ -38,6 +38,7 @@ export const STREAM_SNAPSHOT: Endpoint = {
     if (!isValidSubject(deliverSubject) || hasWildcards(deliverSubject)) return failure(SNAPSHOT_SUBJECT_INVALID);
     const chunkBytes = clamp(chunk || DEFAULT_CHUNK_BYTES, KIB, MIB);
     const { stream, backend } = call;
+    if (backend.memory.budget.shares.archives.isUsedUp) return failure(INSUFFICIENT_RESOURCES);
     backend.sendArchive(call, {
       deliverSubject,
       withConsumers: body.value.no_consumers !== true,

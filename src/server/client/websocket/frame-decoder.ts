@@ -1,7 +1,8 @@
 /**
  * Owns decoding a client's WebSocket frames, however the bytes are split. The payloads in one chunk are joined and
- * passed on as they arrive, so frames may have any size. Only compressed messages are collected, up to a limit.
+ * passed on as they arrive, so frames may have any size. Only compressed messages are collected, into pieces.
  */
+import { PIECE_BYTES } from './compression.ts';
 import {
   CLOSE_STATUS,
   COMPRESSED_BIT,
@@ -31,8 +32,11 @@ export interface FrameFailure {
 export interface FrameEvents {
   /** Payload bytes as they arrive. The receiver may keep them. */
   onData(bytes: Buffer): void;
-  /** A complete compressed message. If this returns false, decoding stops until `resume` is called. */
-  onCompressed(message: Buffer): boolean;
+  /**
+   * A compressed message, or the next piece of a large one. If this returns false, decoding stops until `resume` is
+   * called.
+   */
+  onCompressed(piece: Buffer, isLast: boolean): boolean;
   onPing(payload: Buffer): void;
   /** The client sends no more frames. */
   onClose(payload: Buffer): void;
@@ -68,6 +72,8 @@ export class FrameDecoder {
   #isCompressed = false;
   readonly #payloads = new PayloadJoiner();
   readonly #message = new GatheredBytes();
+  /** Size of the compressed message so far, with the pieces that were passed on. */
+  #compressedBytes = 0;
   readonly #control = new GatheredBytes();
   /** Bytes that arrived while a compressed message is still being decompressed. */
   #held: Buffer = NOTHING;
@@ -195,8 +201,23 @@ export class FrameDecoder {
     if (!isControl && !this.#isCompressed) return;
     const bytes = payloads.take();
     if (isControl) this.#control.add(bytes);
-    else if (this.#message.length + length <= this.#options.maxCompressedBytes()) this.#message.add(bytes);
-    else this.#fail(CLOSE_STATUS.tooBig, 'compressed message too large');
+    else this.#takeCompressed(bytes);
+  }
+
+  #takeCompressed(bytes: Buffer): void {
+    this.#compressedBytes += bytes.length;
+    if (this.#compressedBytes > this.#options.maxCompressedBytes()) {
+      this.#fail(CLOSE_STATUS.tooBig, 'compressed message too large');
+      return;
+    }
+    this.#message.add(bytes);
+    const isComplete = this.#isFinal && this.#remaining === 0;
+    if (this.#message.length >= PIECE_BYTES && !isComplete) this.#passPiece(false);
+  }
+
+  #passPiece(isLast: boolean): void {
+    if (isLast) this.#compressedBytes = 0;
+    if (!this.#events.onCompressed(this.#message.take(), isLast)) this.#state = 'waiting';
   }
 
   #endFrame(): void {
@@ -204,7 +225,7 @@ export class FrameDecoder {
     if (this.#opcode >= OPCODE.close) {
       this.#endControl(this.#control.take());
     } else if (this.#isCompressed && this.#isFinal) {
-      if (!this.#events.onCompressed(this.#message.take())) this.#state = 'waiting';
+      this.#passPiece(true);
     }
   }
 

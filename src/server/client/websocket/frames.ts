@@ -50,6 +50,7 @@ const STATUS_OF_REASON: Record<CloseReason, keyof typeof CLOSE_STATUS> = {
   'No Responders Requires Headers': 'protocolError',
   'Missing Account': 'policyViolation',
   'Server Shutdown': 'goingAway',
+  'Memory Limit Exceeded': 'serverError',
   Kicked: 'serverError',
 };
 

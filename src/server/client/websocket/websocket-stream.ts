@@ -1,13 +1,13 @@
 /**
  * Owns reading and writing the client protocol over a WebSocket as one stream of bytes, in which the borders of frames
- * have no meaning. Every write is sent as one message, and neither side is read faster than the other accepts data.
+ * have no meaning. Neither side is read faster than the other accepts data.
  */
 import { Duplex } from 'node:stream';
 import type { Runtime } from '../../../base/runtime.ts';
 import { translateSocket } from '../../../base/translating-stream.ts';
 import type { Identity } from '../rights/connection-auth.ts';
 import type { CloseReason } from '../../protocol/index.ts';
-import { deflateMessage, inflateMessage, type Inflated } from './compression.ts';
+import { deflateMessage, type InflateFailure, inflateSmall, Inflation, PIECE_BYTES } from './compression.ts';
 import { FrameDecoder, type FrameEvents, type FrameFailure } from './frame-decoder.ts';
 import { CLOSE_STATUS, closeFrame, closeFrameFor, frameHeader, OPCODE, withEmptyMask } from './frames.ts';
 
@@ -17,6 +17,11 @@ const MIN_COMPRESSED_BYTES = 64;
 const MAX_JOINED_BYTES = 4096;
 /** How long a client can still read why it was closed, before its socket is destroyed. */
 const LINGER_MS = 500;
+
+const INFLATE_FAILURES: Record<InflateFailure, FrameFailure> = {
+  tooLarge: { status: CLOSE_STATUS.tooBig, reason: 'message unfolds to more than allowed' },
+  malformed: { status: CLOSE_STATUS.protocolError, reason: 'malformed compressed message' },
+};
 
 /** The WebSocket stream's view of the connection that uses it. */
 export interface StreamUser {
@@ -42,7 +47,11 @@ export class WebSocketStream extends Duplex implements FrameEvents {
   readonly #socket: Duplex;
   readonly #terms: WebSocketTerms;
   readonly #decoder: FrameDecoder;
-  #inflating = false;
+  /** The large message that is being decompressed, and the piece of it that is in progress. */
+  #inflation: Inflation | undefined;
+  #inflating: 'piece' | 'lastPiece' | undefined;
+  /** True while the reader has enough unread bytes. */
+  #isBackedUp = false;
   #closeSent = false;
   #failed = false;
   /** The latest unanswered ping, while the answer to an earlier one is being written. */
@@ -62,34 +71,62 @@ export class WebSocketStream extends Duplex implements FrameEvents {
   }
 
   onData(bytes: Buffer): void {
-    if (!this.push(bytes)) this.#socket.pause();
-  }
-
-  onCompressed(message: Buffer): boolean {
-    const result = inflateMessage(message, this.#terms.maxCompressedBytes());
-    if (!(result instanceof Promise)) return this.#unfolded(result);
-    this.#inflating = true;
+    if (this.push(bytes)) return;
+    this.#isBackedUp = true;
     this.#socket.pause();
-    void result.then((late) => {
-      this.#inflating = false;
-      if (this.destroyed || !this.#unfolded(late)) return;
-      this.#decoder.resume();
-      this._read();
-    });
+  }
+
+  onCompressed(piece: Buffer, isLast: boolean): boolean {
+    const maxBytes = this.#terms.maxCompressedBytes();
+    const whole = isLast && this.#inflation === undefined ? inflateSmall(piece, maxBytes) : undefined;
+    if (typeof whole === 'string') {
+      this.#inflateFailed(whole);
+      return false;
+    }
+    if (whole !== undefined) {
+      if (whole.length > 0) this.onData(whole);
+      return !this.#isBackedUp;
+    }
+    this.#inflating = isLast ? 'lastPiece' : 'piece';
+    this.#socket.pause();
+    (this.#inflation ??= this.#beginInflation(maxBytes)).add(piece, isLast);
     return false;
   }
 
-  /** Handles a decompressed message. Returns false if the connection has failed. */
-  #unfolded(result: Inflated): boolean {
-    if (result === 'tooLarge') {
-      this.onFailure({ status: CLOSE_STATUS.tooBig, reason: 'message unfolds to more than allowed' });
-    } else if (result === 'malformed') {
-      this.onFailure({ status: CLOSE_STATUS.protocolError, reason: 'malformed compressed message' });
-    } else {
-      if (result.length > 0) this.onData(result);
-      return true;
-    }
-    return false;
+  #beginInflation(maxBytes: number): Inflation {
+    return new Inflation(maxBytes, {
+      unfolded: (bytes) => {
+        this.onData(bytes);
+        return !this.#isBackedUp;
+      },
+      pieceDone: () => {
+        if (this.#inflating === 'lastPiece') this.#endInflation();
+        this.#inflating = undefined;
+        this.#readOn();
+      },
+      failed: (failure) => {
+        this.#inflateFailed(failure);
+      },
+    });
+  }
+
+  #endInflation(): void {
+    this.#inflation?.close();
+    this.#inflation = undefined;
+  }
+
+  #inflateFailed(failure: InflateFailure): void {
+    if (!this.destroyed) this.onFailure(INFLATE_FAILURES[failure]);
+  }
+
+  /** Decodes the frames that had to wait, and then reads the socket again. */
+  #readOn(): void {
+    if (this.#mayRead()) this.#decoder.resume();
+    if (this.#mayRead()) this.#socket.resume();
+  }
+
+  #mayRead(): boolean {
+    return this.#inflating === undefined && !this.#isBackedUp && !this.destroyed;
   }
 
   /**
@@ -123,7 +160,9 @@ export class WebSocketStream extends Duplex implements FrameEvents {
   }
 
   override _read(): void {
-    if (!this.#inflating) this.#socket.resume();
+    this.#isBackedUp = false;
+    this.#inflation?.resume();
+    this.#readOn();
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, callback: (error?: Error | null) => void): void {
@@ -144,6 +183,7 @@ export class WebSocketStream extends Duplex implements FrameEvents {
   }
 
   override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
+    this.#endInflation();
     if (this.#failed) this.#linger();
     else this.#socket.destroy();
     callback(error);
@@ -180,10 +220,24 @@ export class WebSocketStream extends Duplex implements FrameEvents {
       this.#sendFrame(frameHeader(OPCODE.binary, bytes), chunks, bytes, callback);
       return;
     }
-    deflateMessage(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks), (message) => {
-      const { length } = message;
-      if (this.#closeSent || this.destroyed) callback();
-      else this.#sendFrame(frameHeader(OPCODE.binary, length, true), [message], length, callback);
+    this.#sendCompressed([...chunks], callback);
+  }
+
+  /**
+   * Sends `chunks` as messages of one piece each. The next piece is compressed when the socket has taken the previous
+   * one, so a client that reads slowly keeps no second copy of its output.
+   */
+  #sendCompressed(chunks: Buffer[], callback: (error?: Error | null) => void): void {
+    const message = deflateMessage(takePiece(chunks));
+    this.#sendFrame(frameHeader(OPCODE.binary, message.length, true), [message], message.length, (error) => {
+      if (error != null || chunks.length === 0) {
+        callback(error);
+        return;
+      }
+      this.#terms.runtime.defer(() => {
+        if (this.#closeSent || this.destroyed) callback();
+        else this.#sendCompressed(chunks, callback);
+      });
     });
   }
 
@@ -212,4 +266,15 @@ export class WebSocketStream extends Duplex implements FrameEvents {
     });
     socket.uncork();
   }
+}
+
+/** Removes up to `PIECE_BYTES` from the start of `chunks`, and returns them. */
+function takePiece(chunks: Buffer[]): Buffer {
+  const parts: Buffer[] = [];
+  for (let room = PIECE_BYTES; room > 0 && chunks.length > 0; room -= parts.at(-1)!.length) {
+    const chunk = chunks.shift()!;
+    parts.push(chunk.subarray(0, room));
+    if (chunk.length > room) chunks.unshift(chunk.subarray(room));
+  }
+  return parts.length === 1 ? parts[0]! : Buffer.concat(parts);
 }

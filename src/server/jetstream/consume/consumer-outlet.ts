@@ -2,6 +2,7 @@
  * Owns delivering messages of a stream's consumers through this node's subject router. Implements `Outlet` of
  * consumer/.
  */
+import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import { invariant } from '../../../base/errors.ts';
 import type { DeliveryTarget, Outlet } from '../../../consumer/index.ts';
 import type { StoredMessage } from '../../../stream/index.ts';
@@ -42,8 +43,10 @@ class RoutedTarget implements DeliveryTarget {
 export class RouterOutlet implements Outlet {
   readonly #router: Router;
   readonly #account: string;
+  readonly #budget: MemoryBudget;
 
-  constructor(router: Router, account: string) {
+  constructor(router: Router, account: string, budget: MemoryBudget) {
+    this.#budget = budget;
     this.#router = router;
     this.#account = account;
   }
@@ -96,7 +99,8 @@ export class RouterOutlet implements Outlet {
   }
 
   congested(target: DeliveryTarget): boolean {
-    return routeOf(target).pendingBytes() > CONGESTED_BYTES;
+    const pendingBytes = routeOf(target).pendingBytes();
+    return pendingBytes > CONGESTED_BYTES || this.#budget.outputMustWait(pendingBytes);
   }
 }
 

@@ -21,6 +21,16 @@ const INITIAL_MESSAGES = 32;
 /** Larger buffers are not reused. They were needed for a burst, or for one large message. */
 const MAX_KEPT_BYTES = 512 * 1024;
 const MAX_SPARE_SUBMISSIONS = 64;
+/** Memory of an empty submission, and of the objects that describe a message on its way to the log. */
+const SUBMISSION_BYTES = 6 * 1024;
+const MESSAGE_BYTES = 64;
+/** A message is held in its submission, and again in its log entry or in the frame for its leader. */
+const COPIES = 2;
+
+/** The memory that `count` messages of together `bytes` in stored form need until they are answered. */
+export function publishMemoryBytes(count: number, bytes: number): number {
+  return count * MESSAGE_BYTES + bytes * COPIES;
+}
 const FAST_SUFFIX = Buffer.from(FAST_REPLY_SUFFIX);
 const SPACE = 0x20;
 const CR = 0x0d;
@@ -38,6 +48,8 @@ export class OpenSubmission {
   /** Publishers of consecutive messages: `#publishers[i]` sent those before index `#publisherEnds[i]`. */
   readonly #publishers: Publisher[] = [];
   readonly #publisherEnds: number[] = [];
+  /** The memory that was charged to `#publishers[i]` for those messages. */
+  readonly #charges: number[] = [];
   #batchReplies: BatchReply[] = [];
 
   /** Messages of fast batches, which their reply subjects identify. Undefined: there are none. */
@@ -63,13 +75,19 @@ export class OpenSubmission {
     return this.#publishers;
   }
 
+  /** The memory that was charged to each of `publishers`. */
+  get charges(): readonly number[] {
+    return this.#charges;
+  }
+
   /** The messages in stored form. The view is valid until the next `add` or `reset`. */
   get messages(): Buffer {
     return this.#messages.subarray(0, this.#messageBytes);
   }
 
-  /** Copies a message. Its reply subject is stored only with `keepReply`. */
-  add(publication: Publication, publisher: Publisher, keepReply: boolean): void {
+  /** Copies a message, with its reply subject only if `keepReply`. Returns the memory to charge to its publisher. */
+  add(publication: Publication, publisher: Publisher, keepReply: boolean): number {
+    const before = this.#messageBytes + this.#replyBytes;
     const { buffer, subjectStart, subjectEnd, headersEnd, payloadStart, payloadEnd } = publication;
     const statusEnd = statusLineEnd(publication);
     const headersStart = statusEnd === 0 ? publication.headersStart : statusEnd;
@@ -89,7 +107,10 @@ export class OpenSubmission {
 
     if (endsLikeBatch(publication)) this.#addBatchReply(publication);
     if (keepReply) this.#addReply(publication);
-    this.#endMessage(publisher);
+    const added = this.#messageBytes + this.#replyBytes - before;
+    const charge = publishMemoryBytes(1, added) + (this.#count === 0 ? SUBMISSION_BYTES : 0);
+    this.#endMessage(publisher, charge);
+    return charge;
   }
 
   /** Returns where a message's reply subject begins in `replies`. An empty range means that no reply is wanted. */
@@ -125,6 +146,7 @@ export class OpenSubmission {
     this.#count = 0;
     clearArray(this.#publishers);
     clearArray(this.#publisherEnds);
+    clearArray(this.#charges);
     if (this.#batchReplies.length > 0) this.#batchReplies = [];
   }
 
@@ -141,7 +163,7 @@ export class OpenSubmission {
     this.#replyBytes = copyBytes(this.#replies, this.#replyBytes, buffer, replyStart, replyEnd);
   }
 
-  #endMessage(publisher: Publisher): void {
+  #endMessage(publisher: Publisher, charge: number): void {
     if (this.#count === this.#replyEnds.length) {
       const larger = new Uint32Array(this.#count * 2);
       larger.set(this.#replyEnds);
@@ -152,9 +174,11 @@ export class OpenSubmission {
     const run = this.#publishers.length - 1;
     if (run >= 0 && this.#publishers[run] === publisher) {
       this.#publisherEnds[run] = this.#count;
+      this.#charges[run]! += charge;
     } else {
       this.#publishers.push(publisher);
       this.#publisherEnds.push(this.#count);
+      this.#charges.push(charge);
     }
   }
 
@@ -167,15 +191,26 @@ export class OpenSubmission {
 /** The unused submissions of all streams on a node, so that a stream that was busy once keeps no memory. */
 export class SubmissionPool {
   readonly #spare: OpenSubmission[] = [];
+  readonly #maxBytes: number;
+  #bytes = 0;
+
+  /** `maxBytes`: most memory for unused submissions. */
+  constructor(maxBytes = Infinity) {
+    this.#maxBytes = maxBytes;
+  }
 
   take(): OpenSubmission {
-    return this.#spare.pop() ?? new OpenSubmission();
+    const spare = this.#spare.pop();
+    this.#bytes -= spare?.memoryBytes ?? 0;
+    return spare ?? new OpenSubmission();
   }
 
   /** No view of the submission's memory may be in use any more. */
   giveBack(submission: OpenSubmission): void {
     submission.reset();
-    if (this.#spare.length < MAX_SPARE_SUBMISSIONS) this.#spare.push(submission);
+    if (this.#spare.length >= MAX_SPARE_SUBMISSIONS || this.#bytes + submission.memoryBytes > this.#maxBytes) return;
+    this.#spare.push(submission);
+    this.#bytes += submission.memoryBytes;
   }
 }
 

@@ -2,6 +2,8 @@
  * Owns capturing messages for streams. Every node captures the subjects of all streams in the catalogue, with one
  * ingest per stream.
  */
+import { filterMemoryBytes } from '../../../base/subjects.ts';
+import type { Charges, MemoryBudget } from '../../../base/memory-budget.ts';
 import { byteString } from '../../../base/byte-string.ts';
 import { waitAtMost, type Runtime } from '../../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
@@ -11,6 +13,7 @@ import { assignedConfig } from '../../api/index.ts';
 import type { RefusalCounts } from '../../client/refusal-counts.ts';
 import type { Router } from '../../router/types.ts';
 import type { LeaderRoute } from '../leader-route.ts';
+import { SenderQuota } from '../sender-quota.ts';
 import { SubmissionPool } from './open-submission.ts';
 import { PublishAckWriter } from './publish-ack.ts';
 import { StreamIngest } from './stream-ingest.ts';
@@ -32,7 +35,9 @@ export class StreamCaptures {
   readonly #refusals: RefusalCounts;
   readonly #hasJetStream: (account: string) => boolean;
   readonly #captures = new Map<GroupId, Capture>();
-  readonly #pool = new SubmissionPool();
+  readonly #pool: SubmissionPool;
+  readonly #quota: SenderQuota;
+  readonly #kept: Charges;
 
   constructor(options: {
     readonly cluster: ClusterNode;
@@ -42,9 +47,14 @@ export class StreamCaptures {
     readonly exchange: SubmissionExchange;
     readonly domain: string;
     readonly refusals: RefusalCounts;
+    readonly memoryBudget: MemoryBudget;
     /** Whether the account has JetStream now. Streams of other accounts are kept, but capture nothing. */
     readonly hasJetStream: (account: string) => boolean;
   }) {
+    const { publishes } = options.memoryBudget.shares;
+    this.#pool = new SubmissionPool(publishes.fullBytes / 4);
+    this.#kept = options.memoryBudget.kept;
+    this.#quota = new SenderQuota(publishes);
     this.#hasJetStream = options.hasJetStream;
     this.#cluster = options.cluster;
     this.#router = options.router;
@@ -99,7 +109,7 @@ export class StreamCaptures {
     if (sameSubjects(capture.subjects, subjects)) return;
     const withdrawOld = capture.withdraw;
     capture.subjects = subjects;
-    capture.withdraw = this.#router.addCapture(assignment.account, subjects, capture.ingest);
+    capture.withdraw = this.#addCapture(assignment.account, subjects, capture.ingest);
     withdrawOld();
   }
 
@@ -116,11 +126,23 @@ export class StreamCaptures {
       acks: new PublishAckWriter(this.#router, { account, stream: name, domain: this.#domain, refusals }),
       refusals,
       pool: this.#pool,
+      quota: this.#quota,
       noAck: config.noAck,
     });
     const subjects = this.#subjectsOf(assignment);
-    const withdraw = this.#router.addCapture(account, subjects, ingest);
+    const withdraw = this.#addCapture(account, subjects, ingest);
     this.#captures.set(group, { ingest, subjects, withdraw });
+  }
+
+  /** Returns the function that withdraws the capture. */
+  #addCapture(account: string, subjects: readonly string[], ingest: StreamIngest): () => void {
+    const bytes = filterMemoryBytes(subjects);
+    const withdraw = this.#router.addCapture(account, subjects, ingest);
+    this.#kept.charge(bytes);
+    return () => {
+      withdraw();
+      this.#kept.release(bytes);
+    };
   }
 
   #subjectsOf({ account, config }: StreamAssignment): readonly string[] {

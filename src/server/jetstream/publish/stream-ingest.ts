@@ -12,6 +12,7 @@ import type { SubmissionOutcome } from '../../../stream/index.ts';
 import type { RefusalCounts } from '../../client/refusal-counts.ts';
 import type { CaptureHandler, Publication, Publisher, Router } from '../../router/types.ts';
 import { LeaderTask, type Lane, type LeaderRoute } from '../leader-route.ts';
+import type { SenderQuota } from '../sender-quota.ts';
 import type { OpenSubmission, SubmissionPool } from './open-submission.ts';
 import type { PublishAckWriter } from './publish-ack.ts';
 
@@ -100,6 +101,7 @@ export class StreamIngest implements CaptureHandler {
   #keepReplies: boolean;
   #open: OpenSubmission | undefined;
   readonly #pool: SubmissionPool;
+  readonly #quota: SenderQuota;
   #flushScheduled = false;
   /**
    * True if the latest answer was for a single message, and no other message waited. The next one probably comes alone
@@ -125,6 +127,7 @@ export class StreamIngest implements CaptureHandler {
     readonly acks: PublishAckWriter;
     readonly refusals: RefusalCounts;
     readonly pool: SubmissionPool;
+    readonly quota: SenderQuota;
     readonly noAck: boolean;
   }) {
     this.stream = options.stream;
@@ -133,6 +136,7 @@ export class StreamIngest implements CaptureHandler {
     this.#route = options.route;
     this.#lane = options.route.openLane(options.group);
     this.#pool = options.pool;
+    this.#quota = options.quota;
     this.#acks = options.acks;
     this.#refusals = options.refusals;
     this.#keepReplies = !options.noAck;
@@ -165,9 +169,13 @@ export class StreamIngest implements CaptureHandler {
 
   capture(publication: Publication, publisher: Publisher): boolean {
     if (this.#closed) return false;
+    if (this.#quota.isOverdrawn) {
+      this.#refusals.publishes.no_room++;
+      return false;
+    }
     const open = (this.#open ??= this.#pool.take());
     const before = open.bytes;
-    open.add(publication, publisher, this.#keepReplies);
+    this.#quota.charge(publisher, open.add(publication, publisher, this.#keepReplies));
     this.#unsettledBytes += open.bytes - before;
     if (this.#unsettledBytes > PAUSE_AT_BYTES) this.#pause(publisher);
     if (open.bytes >= MAX_SUBMISSION_BYTES) {
@@ -255,6 +263,8 @@ export class StreamIngest implements CaptureHandler {
     this.#pending = renewedIfEmpty(this.#pending);
     this.#unsettledBytes -= submission.bytes;
     for (const barrier of this.#barriers) this.#passBarrier(barrier, pending);
+    const { publishers, charges } = submission;
+    for (let run = 0; run < publishers.length; run++) this.#quota.release(publishers[run]!, charges[run]!);
     this.#pool.giveBack(submission);
     if (this.#unsettledBytes > RESUME_AT_BYTES || this.#paused.size === 0) return;
     const resuming = [...this.#paused];

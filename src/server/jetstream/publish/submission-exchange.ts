@@ -5,11 +5,12 @@
  * A leader that has refused a submission also refuses those that were sent after it, until the sender has had all
  * answers and starts again. Otherwise publishes of one connection could be stored in another order.
  */
+import type { MemoryShare } from '../../../base/memory-budget.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import { TRAFFIC, type ClusterNode } from '../../../cluster/index.ts';
 import type { GroupId, LogIndex } from '../../../raft/index.ts';
 import type { StreamInstance, SubmissionOutcome } from '../../../stream/index.ts';
-import type { OpenSubmission } from './open-submission.ts';
+import { type OpenSubmission, publishMemoryBytes } from './open-submission.ts';
 import type { SeenIndexes } from '../requests/seen-indexes.ts';
 import type { SubmissionPort } from './stream-ingest.ts';
 import {
@@ -34,6 +35,7 @@ export class SubmissionExchange {
   readonly #cluster: ClusterNode;
   readonly #localStream: (group: GroupId) => StreamInstance | undefined;
   readonly #seen: SeenIndexes;
+  readonly #share: MemoryShare;
   readonly #outstanding = new Map<NodeId, Map<number, Settle>>();
   /** By sending node: groups of which a submission was refused, and later ones may still arrive. */
   readonly #refusing = new Map<NodeId, Set<GroupId>>();
@@ -43,11 +45,14 @@ export class SubmissionExchange {
     readonly cluster: ClusterNode;
     readonly localStream: (group: GroupId) => StreamInstance | undefined;
     readonly seen: SeenIndexes;
+    /** Forwarded publishes are charged to it. A refused one waits at its sender, which then pauses its clients. */
+    readonly share: MemoryShare;
   }) {
     const { cluster } = options;
     this.#cluster = cluster;
     this.#localStream = options.localStream;
     this.#seen = options.seen;
+    this.#share = options.share;
     cluster.onTraffic(TRAFFIC.submissions, (from, frame) => {
       this.#receiveSubmission(from, frame);
     });
@@ -112,13 +117,18 @@ export class SubmissionExchange {
     const { group, id, messages, count } = submission;
     const batchReplies = submission.batchReplies.length === 0 ? undefined : submission.batchReplies;
     const stream = this.#localStream(group);
+    const bytes = publishMemoryBytes(count, messages.length);
+    const hasRoom = !this.#share.isUsedUp;
+    this.#share.charge(bytes);
     const settle = (outcome: SubmissionOutcome): void => {
+      this.#share.release(bytes);
       if (outcome.kind === 'refused' && id >= LATER_SUBMISSION) this.#refuseLater(from, group);
       const appliedIndex = stream?.appliedIndex ?? (0 as LogIndex);
       this.#cluster.send(from, TRAFFIC.submissionOutcomes, encodeOutcome({ group, id, outcome, appliedIndex }));
     };
     if (id >= FIRST_SUBMISSION) this.#refusing.get(from)?.delete(group);
     if (stream === undefined || this.#refusing.get(from)?.has(group) === true) settle(REFUSED);
+    else if (!hasRoom) settle(OVERLOADED);
     else stream.submit({ messages, count, batchReplies, settle });
   }
 

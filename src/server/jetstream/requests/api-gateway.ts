@@ -2,12 +2,15 @@
  * Owns handling API requests on the node where they arrive: determines which node has to answer, asks it, and publishes
  * exactly one answer. Above a limit of open requests, further ones are dropped, as in the reference server.
  */
+import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import type { ClusterNode } from '../../../cluster/index.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { Api, ApiRequest, ApiResponse } from '../../api/index.ts';
 import type { Publication, Publisher, Router, ServiceHandler } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
+import { SenderQuota } from '../sender-quota.ts';
+import { answerBytes, type AnswerTurns } from './answer-turns.ts';
 import { decodeApiResponse, encodeApiRequest } from './api-frames.ts';
 import type { ConsumerGateway } from '../consume/consumer-gateway.ts';
 import { WorkerNames } from '../consume/worker-names.ts';
@@ -30,6 +33,9 @@ const NEXT_PREFIX = Buffer.from('$JS.API.CONSUMER.MSG.NEXT.');
 /** The reference server does not report this call in its audit advisories. */
 const RESET_PREFIX = '$JS.API.CONSUMER.RESET.';
 const PURGE_PREFIX = '$JS.API.STREAM.PURGE.';
+/** Memory of an open request: its objects, and its bytes as buffer, text and parsed value. */
+const REQUEST_BYTES = 4 * 1024;
+const REQUEST_COPIES = 4;
 const NO_ENVELOPE = { group: 0, revision: 0, timeoutMs: 0 };
 
 export class ApiGateway implements ServiceHandler {
@@ -44,6 +50,9 @@ export class ApiGateway implements ServiceHandler {
   readonly #directGets: DirectGetGateway;
   readonly #captures: StreamCaptures;
   readonly #seen: SeenIndexes;
+  readonly #budget: MemoryBudget;
+  readonly #quota: SenderQuota;
+  readonly #turns: AnswerTurns;
   #underWay = 0;
 
   constructor(options: {
@@ -58,6 +67,8 @@ export class ApiGateway implements ServiceHandler {
     readonly captures: StreamCaptures;
     readonly seen: SeenIndexes;
     readonly remoteGets: RemoteGets;
+    readonly memoryBudget: MemoryBudget;
+    readonly turns: AnswerTurns;
   }) {
     this.#api = options.api;
     this.#cluster = options.cluster;
@@ -69,10 +80,14 @@ export class ApiGateway implements ServiceHandler {
     this.#workers = new WorkerNames(options.backend.runtime);
     this.#captures = options.captures;
     this.#seen = options.seen;
+    this.#budget = options.memoryBudget;
+    this.#quota = new SenderQuota(options.memoryBudget.shares.requests);
+    this.#turns = options.turns;
     this.#directGets = new DirectGetGateway({
       backend: options.backend,
       router: options.router,
       remote: options.remoteGets,
+      budget: options.memoryBudget,
       callApi: (request, publisher) => this.#start(request, publisher),
     });
   }
@@ -91,7 +106,7 @@ export class ApiGateway implements ServiceHandler {
     // A subject with an empty token is invalid, so the client gets "no responders".
     if (subject.includes('..') || subject.endsWith('.')) return false;
     // A subject that matches no call gets no answer, not even "no responders", as the API is subscribed to all of them.
-    if (!this.#api.isCall(subject) || this.#underWay >= MAX_REQUESTS_UNDER_WAY) return true;
+    if (!this.#api.isCall(subject) || this.#underWay >= MAX_REQUESTS_UNDER_WAY || this.#quota.isOverdrawn) return true;
     const notBefore = this.#api.notBefore(publisher.account, subject);
     const request: ApiRequest = {
       account: publisher.account,
@@ -101,9 +116,13 @@ export class ApiGateway implements ServiceHandler {
       body: Buffer.from(buffer.subarray(publication.payloadStart, publication.payloadEnd)),
     };
     const reply = buffer.toString('latin1', publication.replyStart, publication.replyEnd);
-    this.#answer(request)
+    const bytes =
+      REQUEST_BYTES + REQUEST_COPIES * (subject.length + reply.length + request.headers.length + request.body.length);
+    this.#quota.charge(publisher, bytes);
+    this.#answer(request, publisher)
       .catch((error: unknown) => this.#api.failed(subject, error))
       .then((response) => {
+        this.#quota.release(publisher, bytes);
         if (response.kind === 'json' && response.progress !== undefined) {
           this.#seen.note(response.progress.group, response.progress.appliedIndex);
         }
@@ -117,7 +136,7 @@ export class ApiGateway implements ServiceHandler {
     return true;
   }
 
-  async #answer(request: ApiRequest): Promise<ApiResponse> {
+  async #answer(request: ApiRequest, publisher: Publisher): Promise<ApiResponse> {
     const { account, subject, body, headers } = request;
     const arrivedMs = this.#route.nowMs();
     const earlier = this.#earlierMessages(request);
@@ -127,10 +146,10 @@ export class ApiGateway implements ServiceHandler {
     const response = await callLeader(lane, {
       bytes: body.length + headers.length,
       mayRepeat: this.#api.mayRepeat(subject),
-      ask: (node) => this.#ask(node, request),
+      ask: (node) => this.#askInTurn(node, request, publisher),
       patienceMs: Math.max(PATIENCE_MS - (this.#route.nowMs() - arrivedMs), PUBLISH_PATIENCE_MS),
     });
-    return response ?? (await this.#answerWithoutLeader(request));
+    return response ?? (await this.#answerWithoutLeader(request, publisher));
   }
 
   /**
@@ -157,11 +176,20 @@ export class ApiGateway implements ServiceHandler {
     }
   }
 
-  async #answerWithoutLeader(request: ApiRequest): Promise<ApiResponse> {
+  async #answerWithoutLeader(request: ApiRequest, publisher: Publisher): Promise<ApiResponse> {
     const node = this.#api.nodeWithoutLeader(request.account, request.subject);
     // A forwarded request does not wait for the leader again.
-    const response = node && (await this.#ask(node, { ...request, forwarded: true }).catch(() => undefined));
+    const response =
+      node && (await this.#askInTurn(node, { ...request, forwarded: true }, publisher).catch(() => undefined));
     return response ?? this.#api.unavailable(request.subject);
+  }
+
+  /** Like `#ask`. A call that reads first waits until there is memory for its answer. */
+  #askInTurn(node: NodeId, request: ApiRequest, publisher: Publisher): Promise<ApiResponse | undefined> {
+    if (!this.#api.onlyReads(request.subject)) return this.#ask(node, request);
+    const budget = this.#budget;
+    const receiver = { key: publisher.connectionId, mustWait: () => budget.outputMustWait(publisher.outputBytes ?? 0) };
+    return this.#turns.run(receiver, answerBytes(request, budget), () => this.#ask(node, request));
   }
 
   /** Resolves with undefined if the node could not handle the request. Rejects with `UnavailableError` if it failed. */

@@ -3,6 +3,7 @@
  * confirmation if the stream has linearizable reads (read-confirmations.ts). Without a replica here, they go to another
  * node in batches (remote-gets.ts). All other requests take the normal path of API calls.
  */
+import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { StreamReader } from '../../../stream/index.ts';
 import type { Publication, Publisher, Router } from '../../router/types.ts';
 import type { NodeBackend } from './node-backend.ts';
@@ -14,6 +15,7 @@ export interface DirectGetGatewayOptions {
   readonly backend: NodeBackend;
   readonly router: Router;
   readonly remote: RemoteGets;
+  readonly budget: MemoryBudget;
   /** Takes a request that has waited here, and now needs the normal path of API calls. */
   readonly callApi: (request: Publication, publisher: Publisher) => void;
 }
@@ -22,6 +24,7 @@ export class DirectGetGateway {
   readonly #backend: NodeBackend;
   readonly #router: Router;
   readonly #remote: RemoteGets;
+  readonly #budget: MemoryBudget;
   readonly #callApi: DirectGetGatewayOptions['callApi'];
   readonly #answer = new SimpleAnswer();
 
@@ -29,13 +32,14 @@ export class DirectGetGateway {
     this.#backend = options.backend;
     this.#router = options.router;
     this.#remote = options.remote;
+    this.#budget = options.budget;
     this.#callApi = options.callApi;
   }
 
   /** Answers the request, now or later, and returns true. Or returns false without any effect. */
   answer(request: Publication, publisher: Publisher): boolean {
     if (request.replyEnd === request.replyStart || request.headersEnd > request.headersStart) return false;
-    if (!isDirectGet(request)) return false;
+    if (!isDirectGet(request) || !this.#takesAnswers(publisher)) return false;
     const backend = this.#backend;
     const { account } = publisher;
     const nameEnd = endOfName(request);
@@ -66,9 +70,16 @@ export class DirectGetGateway {
     const { account } = publisher;
     const nameEnd = endOfName(get);
     const local =
-      outcome === 'confirmed' ? this.#backend.replicas.linearizableReplica(account, nameOf(get, nameEnd)) : undefined;
+      outcome === 'confirmed' && this.#takesAnswers(publisher)
+        ? this.#backend.replicas.linearizableReplica(account, nameOf(get, nameEnd))
+        : undefined;
     if (local === undefined || !this.#answerFrom(local.instance, get, nameEnd, account)) this.#callApi(get, publisher);
   };
+
+  /** False if the answer has to wait for memory, which the normal path does. */
+  #takesAnswers(publisher: Publisher): boolean {
+    return !this.#budget.outputMustWait(publisher.outputBytes ?? 0);
+  }
 
   /** Answers from the replica as it is now. Returns false if the request needs the normal path. */
   #answerFrom(stream: StreamReader, request: Publication, nameEnd: number, account: string): boolean {

@@ -39,6 +39,7 @@ import {
   encodeApiResponse,
   type ApiEnvelope,
 } from './api-frames.ts';
+import { answerBytes, AnswerTurns } from './answer-turns.ts';
 import { ArchiveService } from './archives/archive-service.ts';
 import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
@@ -103,6 +104,7 @@ export class NodeBackend implements ApiBackend {
   readonly #advisories: Advisories;
   readonly #usage: ClusterUsage;
   readonly #balancer: LeaderBalancer;
+  readonly #peerTurns: AnswerTurns;
 
   constructor(options: NodeBackendOptions) {
     this.runtime = options.runtime;
@@ -119,11 +121,12 @@ export class NodeBackend implements ApiBackend {
     this.#advisories = options.advisories;
     this.#usage = options.usage;
     this.#balancer = options.balancer;
+    this.#peerTurns = new AnswerTurns(options.memory.budget.shares.peerAnswers, options.runtime);
     this.catalogue = new VisibleCatalogue(options.cluster.catalogue);
     this.replicas = new ReadableReplicas({ ...options, catalogue: this.catalogue });
     this.#archives = new ArchiveService({ ...options, backend: this });
     this.api = new Api(this, options.logger);
-    this.#cluster.serve(API_SERVICE, (_from, body) => this.#answerPeer(body));
+    this.#cluster.serve(API_SERVICE, (from, body) => this.#answerPeer(from, body));
   }
 
   /** Call it when the cluster has started. */
@@ -248,10 +251,24 @@ export class NodeBackend implements ApiBackend {
     return response?.kind === 'leaderless' ? undefined : response;
   }
 
-  async #answerPeer(frame: Buffer): Promise<Buffer> {
+  async #answerPeer(from: NodeId, frame: Buffer): Promise<Buffer> {
     const decoded = decodeApiRequest(frame);
     if (decoded === undefined) return encodeApiResponse(NO_ANSWER);
-    if (decoded.envelope.group === 0) return encodeApiResponse(await this.api.handle(decoded.request));
+    if (decoded.envelope.group === 0) return encodeApiResponse(await this.#handleInTurn(from, decoded.request));
     return encodeApiResponse((await this.#answerWhenReady(decoded)) ?? { kind: 'leaderless' });
+  }
+
+  /**
+   * A call that reads waits until there is memory for its answer, and until the link has taken earlier ones. The
+   * questions that it asks a stream's leader take no turn, so two nodes never wait for each other's memory.
+   */
+  #handleInTurn(from: NodeId, request: ApiRequest): Promise<ApiResponse> {
+    if (!this.api.onlyReads(request.subject)) return this.api.handle(request);
+    const { budget } = this.memory;
+    const receiver = {
+      key: from,
+      mustWait: () => this.#cluster.pendingTraffic(from) > budget.shares.peerAnswers.limitBytes,
+    };
+    return this.#peerTurns.run(receiver, answerBytes(request, budget), () => this.api.handle(request));
   }
 }

@@ -7,6 +7,8 @@
  *                | u32 bytes of the body | subject | body
  *     answer     for each of the first gets: u32 bytes, 0 if it has no answer | a run of one reply
  */
+import type { NodeId } from '../../../base/brand.ts';
+import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import { readUint32, writeUint32 } from '../../../base/bytes/big-endian.ts';
 import { copyBytes, enlarged } from '../../../base/bytes/byte-writing.ts';
 import { holdsReplies } from '../../../base/reply-run.ts';
@@ -16,6 +18,7 @@ import type { GroupId, LogIndex } from '../../../raft/index.ts';
 import type { StreamReader } from '../../../stream/index.ts';
 import { assignedConfig } from '../../api/index.ts';
 import type { Router } from '../../router/types.ts';
+import type { AnswerTurns } from './answer-turns.ts';
 import type { ReadableReplicas } from './readable-replicas.ts';
 import { endOfName, isDirectGet, isSimple, SimpleAnswer } from './simple-gets.ts';
 import type { WaitingGet } from './waiting-get.ts';
@@ -39,6 +42,8 @@ export interface RemoteGetsOptions {
   readonly replicas: Pick<ReadableReplicas, 'caughtUp' | 'currentReplica' | 'seenIndex'>;
   readonly router: Pick<Router, 'publishReplies' | 'flushSoon'>;
   readonly runtime: Runtime;
+  readonly memoryBudget: MemoryBudget;
+  readonly turns: AnswerTurns;
 }
 
 export class RemoteGets {
@@ -77,12 +82,14 @@ export class RemoteGets {
   };
 
   async #send(assignment: StreamAssignment, gets: readonly WaitingGet[]): Promise<void> {
-    const { cluster, replicas, runtime } = this.#options;
+    const { cluster, replicas, runtime, turns, memoryBudget } = this.#options;
     const holders = assignment.members.filter((member) => cluster.isUp(member));
     const replica = holders[Math.floor(runtime.random() * holders.length)];
     const question = encodeQuestion(assignment.group, replicas.seenIndex(assignment), gets);
     // The normal path handles whatever failed.
-    const asking = replica && cluster.request(replica, SERVICE, question, ANSWER_TIMEOUT_MS).catch(() => undefined);
+    const ask = (node: NodeId) => cluster.request(node, SERVICE, question, ANSWER_TIMEOUT_MS).catch(() => undefined);
+    const receiver = { key: SERVICE, mustWait: () => memoryBudget.outputMustWait(0) };
+    const asking = replica && turns.run(receiver, MAX_ANSWER_BYTES, () => ask(replica));
     const answers = await asking;
     this.#open -= gets.length;
     this.#publish(assignment.account, gets, answers ?? NO_ANSWERS);

@@ -3,9 +3,12 @@
  * for reads, acks and purges, and for opening the store again. The pressure is high once the reserve is touched, and
  * critical once half of it is gone.
  *
- * Garbage must not count, so the pressure rises only after a collection that the guard has asked for. The exception: a
- * process far into its reserve is critical at once, because the kernel doesn't wait for a collection.
+ * The guard measures, and so covers what the memory budget doesn't count: indexes, consumers, caches and garbage. It looks
+ * regularly, and whenever the budget reports that much was allocated. Garbage must not count, so the pressure rises only
+ * after a collection that the guard has asked for. The kernel doesn't wait for one, so a process that is far into its
+ * reserve stops for a collection, and is critical at once if that doesn't help.
  */
+import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { higherPressure, type MemoryPressure } from '../../../base/memory-pressure.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
@@ -17,6 +20,7 @@ const NEAR_LOOK_MS = 100;
 const FAR_LOOK_MS = 1000;
 const NEAR = 2;
 /** Shares of the reserve in use. */
+const STOP_FOR_COLLECTION_AT = 0.25;
 const CRITICAL_AT = 0.5;
 const CRITICAL_AT_ONCE = 0.65;
 /** The pressure falls only this far below where it rose, so that it doesn't change with every reading. */
@@ -24,11 +28,14 @@ const HYSTERESIS = 0.1;
 const HEAP_RESERVE_SHARE = 0.3;
 /** Least pause after a collection, also as a multiple of its duration: if the pressure may have to rise, or to fall. */
 const PAUSE = { rise: { ms: 200, times: 2 }, fall: { ms: 2000, times: 20 } };
+/** The process stops for another collection only when it has grown by this share of the reserve. */
+const GROWTH_WORTH_STOPPING = 0.15;
 /** Requests for less memory than this are never refused. */
 const SMALL_BYTES = MIB;
 
 export interface MemoryGuardOptions {
   readonly meter: MemoryMeter;
+  readonly budget: MemoryBudget;
   readonly runtime: Runtime;
   readonly logger: Logger;
 }
@@ -36,12 +43,18 @@ export interface MemoryGuardOptions {
 export class MemoryGuard {
   readonly #options: MemoryGuardOptions;
   readonly #reserves: MemoryAmounts;
+  /** The measured pressure. */
   #pressure: MemoryPressure = 'normal';
   /** `done`: the next reading is the first after a collection. */
   #collection: 'none' | 'running' | 'done' = 'none';
   #collected = { atMs: -Infinity, tookMs: 0, depth: 0 };
   /** Bytes promised to requests in progress. */
   #lentBytes = 0;
+  /** The lowest depth of the process since it last stopped for a collection. */
+  #leastDepth = -Infinity;
+  /** The pressure that `#changed` was last told. */
+  #announced: MemoryPressure = 'normal';
+  #isLookDue = false;
   #changed: (() => void) | undefined;
   #timer: Timer | undefined;
 
@@ -52,7 +65,7 @@ export class MemoryGuard {
   }
 
   get pressure(): MemoryPressure {
-    return this.#pressure;
+    return this.#pressure === 'normal' && this.#options.budget.kept.isLow ? 'high' : this.#pressure;
   }
 
   get limits(): MemoryAmounts {
@@ -60,7 +73,7 @@ export class MemoryGuard {
   }
 
   used(): MemoryAmounts {
-    return this.#options.meter.read();
+    return this.#options.meter.read(this.#options.budget.kept.heldBytes);
   }
 
   /** `listener` is called when `pressure` has changed. */
@@ -69,43 +82,75 @@ export class MemoryGuard {
   }
 
   start(): void {
+    this.#options.budget.onAllocated(this.#lookSoon);
+    this.#lookRegularly();
+  }
+
+  readonly #lookSoon = (): void => {
+    if (this.#isLookDue) return;
+    this.#isLookDue = true;
+    this.#options.runtime.soon(() => {
+      this.#isLookDue = false;
+      this.#look();
+    });
+  };
+
+  #lookRegularly(): void {
     const isNear = this.#look() > -NEAR;
     this.#timer = this.#options.runtime.after(isNear ? NEAR_LOOK_MS : FAR_LOOK_MS, () => {
-      this.start();
+      this.#lookRegularly();
     });
   }
 
   stop(): void {
+    this.#options.budget.onAllocated(undefined);
     this.#timer?.cancel();
   }
 
   /**
-   * Runs `task`, which needs about `bytes` outside the heap. Returns undefined instead if the pressure isn't normal, or if
+   * Runs `task`, which needs about `bytes`, of which `heapBytes` are on the heap. Returns undefined instead if the pressure isn't normal, or if
    * the tasks in progress could together make it critical.
    */
-  lend<T>(bytes: number, task: () => Promise<T>): Promise<T> | undefined {
+  lend<T>(bytes: number, task: () => Promise<T>, heapBytes = 0): Promise<T> | undefined {
     if (bytes < SMALL_BYTES) return task();
-    const freeBytes = this.limits.process - this.#reserves.process * (1 - CRITICAL_AT) - this.used().process;
-    if (this.#pressure !== 'normal' || this.#lentBytes + bytes > freeBytes) return undefined;
+    const used = this.used();
+    const freeOf = (kind: keyof MemoryAmounts): number =>
+      (CRITICAL_AT - this.#depthOf(kind, used)) * this.#reserves[kind];
+    if (this.pressure !== 'normal' || this.#lentBytes + bytes > freeOf('process')) return undefined;
+    if (heapBytes >= SMALL_BYTES && this.#lentBytes + heapBytes > freeOf('heap')) return undefined;
     this.#lentBytes += bytes;
+    this.#options.budget.allocated(bytes);
     return task().finally(() => (this.#lentBytes -= bytes));
   }
 
   /** Takes a reading and returns its depth. */
   #look(): number {
-    const used = this.used();
+    const used = this.#usedWithoutDangerousGarbage();
     const depth = this.#depth(used);
     if (this.#collection === 'done') {
       // Buffers are freed shortly after a collection, while new garbage begins to pile up.
       this.#collection = 'none';
-      this.#change(this.#pressureAt(Math.min(depth, this.#collected.depth)), used);
+      this.#pressure = this.#pressureAt(Math.min(depth, this.#collected.depth));
     }
     const wanted = this.#pressureAt(depth);
     const isRise = higherPressure(wanted, this.#pressure) !== this.#pressure;
-    if (this.#depthOf('process', used) >= CRITICAL_AT_ONCE) this.#change('critical', used);
-    else if (!isRise) this.#change(wanted, used);
+    if (this.#depthOf('process', used) >= CRITICAL_AT_ONCE) this.#pressure = 'critical';
+    else if (!isRise) this.#pressure = wanted;
     if (isRise || this.#pressure !== 'normal') this.#collectIfDue(isRise ? PAUSE.rise : PAUSE.fall);
+    this.#options.budget.pressure = this.#pressure;
+    this.#announce(used);
     return depth;
+  }
+
+  #usedWithoutDangerousGarbage(): MemoryAmounts {
+    const before = this.used();
+    const depth = this.#depthOf('process', before);
+    this.#leastDepth = Math.min(this.#leastDepth, depth);
+    if (depth < STOP_FOR_COLLECTION_AT || depth < this.#leastDepth + GROWTH_WORTH_STOPPING) return before;
+    this.#options.meter.collectNow?.();
+    const after = this.used();
+    this.#leastDepth = this.#depthOf('process', after);
+    return after;
   }
 
   /** The share of a reserve that is in use; negative while it is untouched. */
@@ -135,15 +180,17 @@ export class MemoryGuard {
     });
   }
 
-  #change(pressure: MemoryPressure, used: MemoryAmounts): void {
-    if (pressure === this.#pressure) return;
-    this.#pressure = pressure;
+  #announce(used: MemoryAmounts): void {
+    const { pressure } = this;
+    if (pressure === this.#announced) return;
+    this.#announced = pressure;
     const { logger } = this.#options;
     const fields = {
       usedBytes: used.process,
       limitBytes: this.limits.process,
       heapBytes: used.heap,
       heapLimitBytes: this.limits.heap,
+      keptBytes: this.#options.budget.kept.heldBytes,
     };
     if (pressure === 'normal') logger.info(fields, 'memory.normal');
     else logger.warn(fields, pressure === 'high' ? 'memory.high' : 'memory.critical');

@@ -1,7 +1,7 @@
 /** Owns measuring the memory of this process, and asking V8 to collect its garbage. */
 import { readFileSync } from 'node:fs';
-import { getHeapStatistics } from 'node:v8';
-import { measureMemory } from 'node:vm';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { measureMemory, runInNewContext } from 'node:vm';
 import { memoryLimitBytes } from '../../../base/platform/memory-limit.ts';
 
 const MIB = 2 ** 20;
@@ -19,20 +19,25 @@ export interface MemoryAmounts {
 
 export interface MemoryMeter {
   readonly limits: MemoryAmounts;
-  /** The memory in use now, including garbage. */
-  read(): MemoryAmounts;
+  /** The memory in use now, including garbage. `slabBytes`: at least the memory that memory streams have mapped. */
+  read(slabBytes: number): MemoryAmounts;
   /** Resolves after a full collection, most of which runs in small steps. */
   collect(): Promise<unknown>;
+  /** Stops the process for a full collection, and frees the buffers that it finds unused. */
+  collectNow?(): void;
 }
 
 export class ProcessMemory implements MemoryMeter {
   readonly limits = { process: memoryLimitBytes(), heap: heapLimitBytes() };
+  #gc: ((options?: { readonly type: 'minor' }) => void) | undefined;
 
-  read(): MemoryAmounts {
+  read(slabBytes: number): MemoryAmounts {
     const { heapUsed, heapTotal, arrayBuffers, rss } = process.memoryUsage();
+    // V8 doesn't count the slabs of memory streams as array buffers.
+    const buffers = arrayBuffers + slabBytes;
     // Memory that was freed may stay resident in the allocator, which uses it again. Counting all of that could keep a node
     // refusing after a purge.
-    const most = (heapTotal + arrayBuffers) * (1 + UNCOUNTED_SHARE) + UNCOUNTED_BYTES;
+    const most = (heapTotal + buffers) * (1 + UNCOUNTED_SHARE) + UNCOUNTED_BYTES;
     return { process: Math.min(anonymousBytes() ?? rss, most), heap: heapUsed };
   }
 
@@ -45,6 +50,16 @@ export class ProcessMemory implements MemoryMeter {
     } finally {
       process.emitWarning = emitWarning;
     }
+  }
+
+  collectNow(): void {
+    if (this.#gc === undefined) {
+      setFlagsFromString('--expose-gc');
+      this.#gc = runInNewContext('gc') as () => void;
+    }
+    this.#gc();
+    // Another thread frees the buffers. The next collection, even a small one, waits until it has finished.
+    this.#gc({ type: 'minor' });
   }
 }
 

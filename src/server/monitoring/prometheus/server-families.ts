@@ -40,6 +40,11 @@ export const SERVER_FAMILIES: readonly Family[] = [
     label: 'of',
     values: ({ sources }) => sources.loads.memory()?.used ?? {},
   }),
+  byWord('gauge', 'millrace_memory_held_bytes', {
+    help: 'Bytes that are charged to each share of the memory budget.',
+    label: 'share',
+    values: ({ sources }) => sources.loads.heldMemory(),
+  }),
   byWord('gauge', 'millrace_memory_limit_bytes', {
     help: 'Memory at which the process would end.',
     label: 'of',

@@ -33,6 +33,10 @@ export class ImportedPublisher implements Publisher {
     return this.origin.connectionId;
   }
 
+  get outputBytes(): number | undefined {
+    return this.origin.outputBytes;
+  }
+
   /** Hides the client's details from the account of the service. */
   get description(): Publisher['description'] {
     const importer = this.origin.description.importer ?? this.origin.account;

@@ -18,6 +18,9 @@ const SLOTS_PER_ENTRY = 16;
  * would fill the memory.
  */
 const MAX_TARGETS = 1_000_000;
+/** The cache is emptied when long subjects have added this many bytes, because its slots only limit their number. */
+const MAX_LONG_KEY_BYTES = 2 * 1024 * 1024;
+const LONG_KEY_BYTES = 256;
 /** Slots checked for each new entry. A result that is no longer valid may keep closed connections in memory. */
 const SWEPT_PER_STORE = 16;
 const DOT = 0x2e;
@@ -34,6 +37,7 @@ export class MatchCache {
   #slots: (Entry | undefined)[] = new Array<Entry | undefined>(INITIAL_SLOTS).fill(undefined);
   #count = 0;
   #targets = 0;
+  #longKeyBytes = 0;
   #nextSwept = 0;
   /** For the subject of the last look-up: its hash, the hash of its prefix, and the end of the prefix. */
   #subjectHash = 0;
@@ -74,7 +78,8 @@ export class MatchCache {
     if (this.#prefixEnd === end) return;
     const hash = entry.byPrefix ? this.#prefixHash : this.#subjectHash;
     const key = lastingCopy(buffer, start, entry.byPrefix ? this.#prefixEnd : end);
-    if (this.#targets + entry.result.targets > MAX_TARGETS) this.clear();
+    if (key.length > LONG_KEY_BYTES) this.#longKeyBytes += key.length;
+    if (this.#targets + entry.result.targets > MAX_TARGETS || this.#longKeyBytes > MAX_LONG_KEY_BYTES) this.clear();
     this.#place({ hash, key, result: entry.result });
   }
 
@@ -88,6 +93,7 @@ export class MatchCache {
   clear(): void {
     for (const entry of this.#slots) entry?.result.invalidate();
     this.#slots.fill(undefined);
+    this.#longKeyBytes = 0;
     this.#count = 0;
     this.#targets = 0;
   }

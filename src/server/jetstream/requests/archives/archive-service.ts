@@ -19,6 +19,9 @@ import { SnapshotSession } from './snapshot-session.ts';
 /** How long to wait before the next attempt to delete a stream whose restore failed. */
 const CLEANING_RETRY_MS = 500;
 
+/** Memory of a backup or restore in progress: a chunk, a block, and their copies. */
+const SESSION_BYTES = 2 * 1024 * 1024;
+
 export interface ArchiveServiceOptions {
   readonly cluster: ClusterNode;
   readonly route: LeaderRoute;
@@ -55,11 +58,16 @@ export class ArchiveService {
   send(local: ApiStream & { readonly account: string }, request: SnapshotRequest): void {
     const { router, runtime, advisories, logger } = this.#options;
     const { account, stream } = local;
-    const session = new SnapshotSession({ router, runtime, account, local, request, id: advisories.newId() });
+    const { budget } = this.#options.backend.memory;
+    const session = new SnapshotSession({ router, runtime, budget, account, local, request, id: advisories.newId() });
     const startUs = runtime.wallUs();
     advisories.snapshotCreated(account, stream.config.name, stream.state());
+    budget.shares.archives.reserve(SESSION_BYTES);
     session
       .run()
+      .finally(() => {
+        budget.shares.archives.release(SESSION_BYTES);
+      })
       .then((problem) => {
         advisories.snapshotCompleted(account, stream.config.name, { startUs, problem });
       })
@@ -73,7 +81,10 @@ export class ArchiveService {
     const { account, name, group } = assignment;
     const deliverSubject = `$JS.SNAPSHOT.RESTORE.${name}.${advisories.newId()}`;
     const startUs = runtime.wallUs();
+    const share = this.#options.backend.memory.budget.shares.archives;
+    share.reserve(SESSION_BYTES);
     const ended = (problem: string | undefined, bytes: number): void => {
+      share.release(SESSION_BYTES);
       this.#restores.delete(group);
       advisories.restoreCompleted(account, name, { startUs, bytes });
       if (problem === undefined) return;
@@ -84,6 +95,7 @@ export class ArchiveService {
       router,
       runtime,
       target: this.#target,
+      share,
       assignment,
       request,
       deliverSubject,

@@ -1,6 +1,7 @@
 /**
  * Owns receiving one backup: sends the contents of each chunk to the stream's leader, and then acknowledges the chunk.
  */
+import type { MemoryShare } from '../../../../base/memory-budget.ts';
 import { byteString } from '../../../../base/byte-string.ts';
 import type { Seq, TimestampUs } from '../../../../base/brand.ts';
 import type { Runtime, Timer } from '../../../../base/runtime.ts';
@@ -33,6 +34,8 @@ export interface RestoreSessionOptions {
   readonly router: Router;
   readonly runtime: Runtime;
   readonly target: RestoreTarget;
+  /** Waiting chunks and consumers are charged to it. */
+  readonly share: MemoryShare;
   readonly assignment: StreamAssignment;
   readonly request: RestoreRequest;
   readonly deliverSubject: string;
@@ -90,7 +93,8 @@ export class RestoreSession {
   #receive(message: ReceivedMessage): void {
     if (this.#ended) return;
     this.#waitingBytes += message.payload.length;
-    if (this.#waitingBytes > MAX_WAITING_BYTES) {
+    this.#options.share.charge(message.payload.length);
+    if (this.#waitingBytes > MAX_WAITING_BYTES || (this.#working && this.#options.share.isOverdrawn)) {
       this.#end('chunks come without waiting for their acknowledgement');
       return;
     }
@@ -105,6 +109,7 @@ export class RestoreSession {
     this.#idle?.cancel();
     for (let message = this.#waiting.shift(); message !== undefined; message = this.#waiting.shift()) {
       this.#waitingBytes -= message.payload.length;
+      this.#options.share.release(message.payload.length);
       await this.#take(message);
       if (this.#ended) return;
     }
@@ -130,10 +135,12 @@ export class RestoreSession {
   }
 
   async #load(chunk: Buffer): Promise<void> {
-    this.#decoder.decode(chunk, (data) => {
+    // A chunk may unfold to thousands of times its size, so each block is stored before the next one is decompressed.
+    for (const data of this.#decoder.blocks(chunk)) {
       this.#reader.read(data);
-    });
-    await this.#sendParts();
+      await this.#sendParts();
+      if (this.#ended) return;
+    }
   }
 
   async #finish(reply: string): Promise<void> {
@@ -172,6 +179,8 @@ export class RestoreSession {
 
   #keepConsumer(name: string, json: Buffer): void {
     this.#consumerBytes += json.length;
+    this.#options.share.charge(json.length);
+    if (this.#options.share.isOverdrawn) throw new ArchiveError('the server has too little memory for its consumers');
     if (name === '' || this.#consumers.length >= MAX_CONSUMERS || this.#consumerBytes > MAX_CONSUMER_BYTES) {
       throw new ArchiveError('the archive has a consumer without a name, or too many of them');
     }
@@ -215,6 +224,7 @@ export class RestoreSession {
     this.#ended = true;
     this.#idle?.cancel();
     this.#waiting.length = 0;
+    this.#options.share.release(this.#waitingBytes + this.#consumerBytes);
     this.#unsubscribe();
     this.#options.ended(problem, this.#receivedBytes);
   }

@@ -2,6 +2,7 @@
  * Owns sending one backup. It reads the stream on its leader, and sends chunks as fast as the receiver acknowledges
  * them. Messages that are removed meanwhile are left out, and new ones are not included.
  */
+import type { MemoryBudget } from '../../../../base/memory-budget.ts';
 import { byteString } from '../../../../base/byte-string.ts';
 import type { Seq } from '../../../../base/brand.ts';
 import type { Runtime, Timer } from '../../../../base/runtime.ts';
@@ -35,6 +36,7 @@ class Aborted extends Error {
 export interface SnapshotSessionOptions {
   readonly router: Router;
   readonly runtime: Runtime;
+  readonly budget: MemoryBudget;
   readonly account: string;
   readonly local: ApiStream;
   readonly request: SnapshotRequest;
@@ -152,11 +154,19 @@ export class SnapshotSession {
     while (this.#framed.length >= chunkBytes) {
       const room = (): boolean => (this.#unacked + 1) * chunkBytes <= windowBytes;
       if (!(await this.#until(room, ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
+      await this.#awaitRoomForOutput();
       const reply = `${this.#ackSubject}.${chunkBytes}.${++this.#chunks}`;
       this.#unacked++;
       this.#publish(this.#framed.subarray(0, chunkBytes), { reply });
       this.#framed = this.#framed.subarray(chunkBytes);
     }
+  }
+
+  /** The window of one backup may be larger than the node's memory for the output of all clients. */
+  async #awaitRoomForOutput(): Promise<void> {
+    const { budget } = this.#options;
+    const hasRoom = (): boolean => this.#unacked <= 0 || !budget.shares.output.isLow;
+    if (!(await this.#until(hasRoom, ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
   }
 
   #publish(
