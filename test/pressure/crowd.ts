@@ -1,0 +1,64 @@
+/**
+ * Owns the connections of one round of loads. They write raw protocol as fast as the server takes it, never wait for
+ * answers, and ignore what they receive. All of them end with the round.
+ */
+import { connect, type Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+/** A slow client reads one chunk in this time, which makes about 5 Mbit/s. */
+const SLOW_READ_MS = 100;
+export const CONNECT = 'CONNECT {"verbose":false,"headers":true,"no_responders":true}\r\n';
+
+export type Pace = 'fast' | 'slow' | 'never';
+export type Output = string | Buffer | readonly (string | Buffer)[];
+
+export interface ClientPlan {
+  readonly port: number;
+  readonly reads?: Pace;
+  /** Replaces CONNECT. The rest is sent when the server has answered it. */
+  readonly greeting?: Output;
+  readonly first?: Output;
+  /** Is asked for further output until the round ends, or until it returns undefined. */
+  readonly next?: (count: number) => Output | undefined;
+}
+
+export class Crowd {
+  readonly #sockets: Socket[] = [];
+
+  add({ port, reads = 'fast', greeting = CONNECT, first = '', next }: ClientPlan): void {
+    const socket = connect({ host: '127.0.0.1', port, onread: { buffer: SCRATCH, callback: () => received() } });
+    let isGreeted = false;
+    const received = (): boolean => {
+      if (!isGreeted) {
+        write(socket, first);
+        if (next !== undefined) void flood(socket, next);
+      }
+      isGreeted = true;
+      if (reads === 'slow') setTimeout(() => socket.resume(), SLOW_READ_MS);
+      return reads === 'fast';
+    };
+    // The server may close a connection for lack of memory.
+    socket.on('error', () => undefined);
+    write(socket, greeting);
+    this.#sockets.push(socket);
+  }
+
+  disperse(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
+}
+
+const SCRATCH = Buffer.alloc(64 * 1024);
+
+function write(socket: Socket, output: Output): void {
+  for (const part of [output].flat()) socket.write(part);
+}
+
+async function flood(socket: Socket, next: NonNullable<ClientPlan['next']>): Promise<void> {
+  for (let count = 0; !socket.destroyed; count++) {
+    const output = next(count);
+    if (output === undefined) return;
+    write(socket, output);
+    await (socket.writableNeedDrain ? new Promise((resolve) => socket.once('drain', resolve)) : nextTurn());
+  }
+}

@@ -1,0 +1,224 @@
+/** Owns the loads of the run under memory pressure. Each makes only requests that a server's default limits allow. */
+import { randomBytes } from 'node:crypto';
+import { constants, deflateRawSync } from 'node:zlib';
+import type { Random } from '../sim/random.ts';
+import { frame } from '../websocket/raw-websocket.ts';
+import { CONNECT, type Crowd, type Output, type Pace } from './crowd.ts';
+
+const KIB = 1024;
+/** Leaves room for headers below the default `max_payload`. */
+export const LARGE_BYTES = 1000 * KIB;
+export const FILE_STREAMS = 40;
+export const MEMORY_STREAMS = 8;
+/** Number of messages of `LARGE_BYTES` in the stream STOCK. */
+export const STOCK_MESSAGES = 48;
+/** Streams that loads create, and that the run removes again. */
+export const CREATED_PREFIX = 'MADE';
+const NOISE = randomBytes(LARGE_BYTES);
+const PACES: readonly Pace[] = ['fast', 'slow', 'never'];
+const UPGRADE =
+  'GET / HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n' +
+  'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Extensions: permessage-deflate\r\n\r\n';
+/** The first reserved bit marks a WebSocket message as compressed. */
+const COMPRESSED = 0x40;
+
+export interface Stage {
+  readonly crowd: Crowd;
+  readonly random: Random;
+  /** Return a port of any node. */
+  readonly port: () => number;
+  readonly webSocketPort: () => number;
+  /** Returns a name that no other call returns. */
+  readonly name: () => string;
+}
+
+function publish(subject: string, reply: string, payload: string | Buffer, header?: string): (string | Buffer)[] {
+  const bytes = Buffer.byteLength(payload);
+  if (header === undefined) return [`PUB ${subject} ${reply} ${bytes}\r\n`, payload, '\r\n'];
+  const block = `NATS/1.0\r\n${header}\r\n\r\n`;
+  return [`HPUB ${subject} ${reply} ${block.length} ${block.length + bytes}\r\n${block}`, payload, '\r\n'];
+}
+
+function call(path: string, reply: string, body: object): string {
+  return publish(`$JS.API.${path}`, reply, JSON.stringify(body)).join('');
+}
+
+function times<T>(count: number, make: (at: number) => T): T[] {
+  return Array.from({ length: count }, (_, at) => make(at));
+}
+
+/** Adds `count` clients, each with an inbox of its own. */
+function clients(
+  { crowd, port, name }: Stage,
+  { count, reads = 'fast' }: { readonly count: number; readonly reads?: Pace },
+  next: (inbox: string, count: number) => Output | undefined,
+): void {
+  times(count, () => {
+    const inbox = name();
+    crowd.add({ port: port(), reads, first: `SUB ${inbox} 1\r\n`, next: (sent) => next(inbox, sent) });
+  });
+}
+
+function payloadOf(random: Random): Buffer {
+  return NOISE.subarray(0, random.pick([12 * KIB, 60 * KIB, 500 * KIB, LARGE_BYTES]));
+}
+
+function compressed(text: Buffer): Buffer {
+  const message = deflateRawSync(text, { finishFlush: constants.Z_SYNC_FLUSH }).subarray(0, -4);
+  return frame(message, { reserved: COMPRESSED });
+}
+
+export const LOADS: Readonly<Record<string, (stage: Stage) => void>> = {
+  largePublishes(stage) {
+    const { random } = stage;
+    const payload = payloadOf(random);
+    clients(stage, { count: random.pick([1, 20, 300]) }, (inbox) =>
+      publish(`file.${random.below(FILE_STREAMS)}`, inbox, payload),
+    );
+  },
+
+  smallPublishes(stage) {
+    const { random } = stage;
+    const burst = (inbox: string) =>
+      times(200, () => publish(`file.${random.below(FILE_STREAMS)}`, inbox, 'small').join(''));
+    clients(stage, { count: random.pick([1, 50, 500]), reads: random.pick(PACES) }, (inbox) => burst(inbox).join(''));
+  },
+
+  memoryStreams(stage) {
+    const { random } = stage;
+    const payload = random.chance(0.3) ? NOISE.subarray(0, 900) : payloadOf(random);
+    clients(stage, { count: 8 }, (inbox) =>
+      times(8, () => publish(`memory.${random.below(MEMORY_STREAMS)}`, inbox, payload)).flat(),
+    );
+  },
+
+  newSubjectsAndIds(stage) {
+    const padding = 'x'.repeat(stage.random.pick([20, 3500]));
+    const one = (inbox: string, id: string) =>
+      publish(`keys.${id}${padding}`, inbox, '', `Nats-Msg-Id: ${id}${padding}`).join('');
+    clients(stage, { count: 4 }, (inbox) => times(100, () => one(inbox, stage.name())).join(''));
+  },
+
+  atomicBatches(stage) {
+    const { random } = stage;
+    const [length, payload] = [random.pick([3, 60]), payloadOf(random)];
+    clients(stage, { count: 30 }, (inbox, sent) => {
+      const [id, seq] = [Math.floor(sent / length), (sent % length) + 1];
+      const commit = seq === length ? '\r\nNats-Batch-Commit: 1' : '';
+      return publish('atomic', inbox, payload, `Nats-Batch-Id: ${inbox}-${id}\r\nNats-Batch-Sequence: ${seq}${commit}`);
+    });
+  },
+
+  unfinishedMessages({ crowd, port, random }) {
+    const part = NOISE.subarray(0, random.pick([KIB, 900 * KIB]));
+    times(400, () => {
+      crowd.add({ port: port(), first: [`PUB nowhere ${LARGE_BYTES}\r\n`, part] });
+    });
+  },
+
+  gets(stage) {
+    const { random } = stage;
+    const seq = () => 1 + random.below(STOCK_MESSAGES);
+    const get = random.pick([
+      (inbox: string) => call('DIRECT.GET.STOCK', inbox, { seq: 1, batch: 500 }),
+      (inbox: string) => call('DIRECT.GET.STOCK', inbox, { seq: seq() }),
+      (inbox: string) => call('STREAM.MSG.GET.STOCK', inbox, { seq: seq() }),
+      (inbox: string) => call('STREAM.INFO.KEYS', inbox, { subjects_filter: '>' }),
+      (inbox: string) => call('STREAM.LIST', inbox, {}),
+    ]);
+    const plan = { count: random.pick([1, 30, 200]), reads: random.pick(PACES) };
+    clients(stage, plan, (inbox, sent) => (sent < 5 ? times(200, () => get(inbox)).join('') : undefined));
+  },
+
+  consumers(stage) {
+    const { random } = stage;
+    const plan = { count: random.pick([5, 200]), reads: random.pick(PACES) };
+    clients(stage, plan, (inbox, sent) => {
+      const config = { deliver_subject: inbox, ack_policy: 'none', inactive_threshold: 1e9 };
+      return sent > 0 ? undefined : call('CONSUMER.CREATE.STOCK', inbox, { stream_name: 'STOCK', config });
+    });
+  },
+
+  backups(stage) {
+    clients(stage, { count: 50, reads: stage.random.pick(PACES) }, (inbox, sent) => {
+      const request = { deliver_subject: inbox, chunk_size: 1024 * KIB, window_size: 32 * 1024 * KIB };
+      return sent > 0 ? undefined : call('STREAM.SNAPSHOT.STOCK', inbox, request);
+    });
+  },
+
+  subscribers(stage) {
+    const { crowd, port, random } = stage;
+    const [subject, reads] = [stage.name(), random.pick(PACES)];
+    times(random.pick([3, 300]), (at) => {
+      crowd.add({ port: port(), reads, first: `SUB ${subject}.${random.chance(0.5) ? '*' : at % 3} 1\r\n` });
+    });
+    const payload = random.chance(0.3) ? NOISE.subarray(0, 900) : payloadOf(random);
+    clients(stage, { count: random.pick([1, 20]) }, (_, sent) => publish(`${subject}.${sent % 3}`, '', payload));
+  },
+
+  manyConnections({ crowd, port, name }) {
+    times(3000, () => {
+      const inbox = name();
+      crowd.add({
+        port: port(),
+        first: [`SUB ${inbox} 1\r\n`, ...publish('file.0', inbox, NOISE.subarray(0, 40 * KIB))],
+      });
+    });
+  },
+
+  manySubscriptions(stage) {
+    const tail = '.a'.repeat(stage.random.pick([1, 1900]));
+    const subscribe = (sid: string): string => `SUB ${sid}${tail} ${sid}\r\n`;
+    clients(stage, { count: 5 }, (_, sent) =>
+      sent < 300 ? times(100, () => subscribe(stage.name())).join('') : undefined,
+    );
+  },
+
+  hugeSubjects(stage) {
+    const [count, tokens] = stage.random.pick([
+      [1, 250_000],
+      [8, 8000],
+      [60, 8000],
+    ] as const);
+    clients(stage, { count: 2 }, (inbox, sent) => {
+      if (sent >= 8) return undefined;
+      const name = `${CREATED_PREFIX}${stage.name()}`;
+      const subjects = times(count, (at) => `${name}${at}${'.a'.repeat(tokens)}`);
+      const config = { filter_subjects: subjects.map((subject) => `keys.${subject}`), inactive_threshold: 1e9 };
+      return sent % 2 === 0
+        ? call(`STREAM.CREATE.${name}`, inbox, { name, subjects })
+        : call('CONSUMER.CREATE.KEYS', inbox, { stream_name: 'KEYS', config });
+    });
+  },
+
+  largeRequests(stage) {
+    const body = `{"offset":[${'0,'.repeat(LARGE_BYTES / 2 - 10)}0]}`;
+    clients(stage, { count: 20 }, (inbox, sent) =>
+      sent < 3 ? publish('$JS.API.STREAM.NAMES', inbox, body) : undefined,
+    );
+  },
+
+  compressedFrames({ crowd, webSocketPort, random }) {
+    const zeros = Buffer.alloc(LARGE_BYTES);
+    const parts = times(8, () => publish(`file.${random.below(FILE_STREAMS)}`, '', zeros)).flat();
+    const message = compressed(Buffer.concat(parts.map((part) => Buffer.from(part))));
+    const burst = Buffer.concat(times(60, () => message));
+    times(random.pick([1, 60]), () => {
+      crowd.add({ port: webSocketPort(), greeting: UPGRADE, first: frame(CONNECT), next: () => burst });
+    });
+  },
+
+  webSocketReaders(stage) {
+    const { crowd, random } = stage;
+    const [subject, reads] = [stage.name(), random.pick(PACES)];
+    times(100, () => {
+      crowd.add({
+        port: stage.webSocketPort(),
+        reads,
+        greeting: UPGRADE,
+        first: frame(`${CONNECT}SUB ${subject} 1\r\n`),
+      });
+    });
+    clients(stage, { count: 1 }, () => publish(subject, '', NOISE));
+  },
+};
