@@ -248,7 +248,7 @@ export class ClientSession implements OperationHandler {
         return;
       }
       if (!this.subscriptions.hasRoomFor({ subject, queue, sid })) {
-        this.#refuse(ERR.maxSubscriptions, subject, 'subscription refused for lack of memory');
+        this.#refuse('Subscription Refused For Lack Of Memory', subject, ERR.maxSubscriptions);
         return;
       }
       if (classifySubject(subject) === 'invalid') {

@@ -534,8 +534,7 @@ export class ClientConnection implements SessionConnection, Flushable {
   /** Frees the connection's memory, also if it is closed already and only waits for the client to read. */
   #evict(why: string | undefined): void {
     if (why === undefined) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
-    else if (!this.closed) this.#context.protocolLog.error(`${this.label} - closed for lack of memory: ${why}`);
-    this.kick('Memory Limit Exceeded');
+    else if (!this.closed) this.#end('Memory Limit Exceeded', why);
     this.#parser.stop();
     this.#writer.discard();
     this.#transport.destroy();

@@ -302,10 +302,16 @@ export class FrontEnd {
     const connection = new ClientConnection(transport, { connectionId, ...origin }, context);
     this.statistics.total++;
     this.#transports++;
-    const full = !hasRoom || !context.memory.admitsConnection || this.#connections.size >= this.#limits.maxConnections;
+    const lacksMemory = !context.memory.admitsConnection;
+    const full = !hasRoom || lacksMemory || this.#connections.size >= this.#limits.maxConnections;
     this.#connections.set(connection.connectionId, connection);
     connection.open();
-    if (full) connection.close('Maximum Connections Exceeded', ERR.maxConnections);
+    if (full)
+      connection.close(
+        'Maximum Connections Exceeded',
+        ERR.maxConnections,
+        lacksMemory ? 'the node is short of memory' : undefined,
+      );
     this.#tickLater();
     if (this.#sendsOn && !full) {
       connection.watchQuestions({ isNew: true });
