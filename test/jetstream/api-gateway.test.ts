@@ -80,6 +80,7 @@ class Bench {
         flushSoon: () => undefined,
       },
       memoryBudget: new MemoryBudget(),
+      backend: { runtime: this.runtime },
       advisories: { apiCall: () => undefined },
     };
     this.#gateway = new ApiGateway(parts as unknown as Options);
