@@ -44,6 +44,8 @@ const NO_BODY = Buffer.alloc(0);
 /** Name of the request by which a stream's leader reports that its group has reached its new members. */
 const SETTLE_SERVICE = 'cluster.settle';
 const SETTLE_TIMEOUT_MS = 5_000;
+/** Less than the shortest election timeout. */
+const RECENT_CONTACT_MS = 300;
 
 type TrafficListener = (from: NodeId, frame: Buffer) => void;
 
@@ -243,6 +245,10 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     return this.#leaders.leaderOf(group);
   }
 
+  termOf(group: GroupId): number {
+    return this.#leaders.termOf(group);
+  }
+
   change(change: CatalogueChange): Promise<CatalogueResult> {
     return this.#meta.writer.change(change);
   }
@@ -323,6 +329,13 @@ export class ClusteredNode implements ClusterNode, LinkListener {
 
   isUp(node: NodeId): boolean {
     return node === this.node || this.#links.isUp(node);
+  }
+
+  isResponsive(node: NodeId): boolean {
+    if (node === this.node) return true;
+    if (!this.#links.isUp(node)) return false;
+    // Raft's frames may be held up while those of clients arrive.
+    return this.host.isAlive(node) || (this.#links.lastContactMs(node) ?? Infinity) < RECENT_CONTACT_MS;
   }
 
   pendingTraffic(to: NodeId): number {

@@ -40,14 +40,27 @@ export class LeaderTable {
   }
 
   leaderOf(group: GroupId): NodeId | undefined {
+    return this.#leading(group)?.leader;
+  }
+
+  /** See `ClusterNode.termOf`. */
+  termOf(group: GroupId): number {
+    const leading = this.#leading(group);
+    return leading?.term ?? Math.max(this.#members.get(group)?.term ?? 0, this.#told.get(group)?.term ?? 0);
+  }
+
+  /** Undefined if no leader is known. */
+  #leading(group: GroupId): Known | undefined {
     const own = this.#members.get(group);
+    if (own?.leader !== undefined) return own;
     // A member that knows no leader may be cut off from its group, while the leader still reaches other nodes.
-    return own?.leader ?? this.#told.get(group)?.leader;
+    const told = this.#told.get(group);
+    return told?.leader === undefined ? undefined : told;
   }
 
   /** This node is a member of the group, and its status changed. */
   statusChanged(group: GroupId, { leader, term }: GroupStatus): void {
-    const before = this.leaderOf(group);
+    const before = this.#leading(group);
     const own = this.#members.get(group);
     const led = own?.leader === this.#self;
     const leading = leader === this.#self;
@@ -66,7 +79,7 @@ export class LeaderTable {
     if (own.leader !== undefined && own.leader !== this.#self && (told?.term ?? own.term) <= own.term) {
       this.#told.set(group, own);
     }
-    const before = this.leaderOf(group);
+    const before = this.#leading(group);
     this.#members.delete(group);
     this.#announce(group, before);
   }
@@ -79,7 +92,7 @@ export class LeaderTable {
 
   /** The group was deleted. */
   forget(group: GroupId): void {
-    const before = this.leaderOf(group);
+    const before = this.#leading(group);
     const own = this.#members.get(group);
     if (own?.leader === this.#self) this.#tell({ group, term: own.term, leading: false });
     this.#members.delete(group);
@@ -106,7 +119,7 @@ export class LeaderTable {
       if (known !== undefined && known.term > term) continue;
       // A node that steps down only ends its own leadership, not that of its successor in the same turn.
       if (!leading && known?.leader !== from) continue;
-      const before = this.leaderOf(group);
+      const before = this.#leading(group);
       this.#told.set(group, { leader: leading ? from : undefined, term });
       this.#announce(group, before);
     }
@@ -117,15 +130,16 @@ export class LeaderTable {
   lost(node: NodeId, groups: ReadonlySet<GroupId> = new Set()): void {
     for (const [group, known] of this.#told) {
       if (known.leader !== node || groups.has(group)) continue;
-      const before = this.leaderOf(group);
+      const before = this.#leading(group);
       this.#told.set(group, { leader: undefined, term: known.term });
       this.#announce(group, before);
     }
   }
 
-  #announce(group: GroupId, before: NodeId | undefined): void {
-    const now = this.leaderOf(group);
-    if (now !== before) for (const listener of this.#listeners) listener(group, now);
+  #announce(group: GroupId, before: Known | undefined): void {
+    const now = this.#leading(group);
+    if (now?.leader === before?.leader && now?.term === before?.term) return;
+    for (const listener of this.#listeners) listener(group, now?.leader);
   }
 
   #tell(leadership: Leadership): void {

@@ -109,6 +109,10 @@ export class StandaloneNode implements ClusterNode {
     return this.#meta.status;
   }
 
+  termOf(group: GroupId): number {
+    return this.host.group(group)?.status.term ?? 0;
+  }
+
   leaderOf(group: GroupId): NodeId | undefined {
     return this.#leaders.get(group);
   }
@@ -175,6 +179,10 @@ export class StandaloneNode implements ClusterNode {
   }
 
   isUp(node: NodeId): boolean {
+    return node === this.node;
+  }
+
+  isResponsive(node: NodeId): boolean {
     return node === this.node;
   }
 

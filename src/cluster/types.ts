@@ -210,6 +210,8 @@ export interface ClusterNode {
   metaStatus(): GroupStatus | undefined;
   /** Leader of any group, even if this node is not a member: nodes report leaders to each other. */
   leaderOf(group: GroupId): NodeId | undefined;
+  /** The term in which that leader was elected; without a leader, the latest term that this node knows. */
+  termOf(group: GroupId): number;
 
   /**
    * Changes the catalogue. Only on the meta leader, which chooses placement, group id and creation time. Resolves when
@@ -251,7 +253,7 @@ export interface ClusterNode {
   groupClosed(group: GroupId): void;
 
   /**
-   * The listener is called when the known leader of any group changed. `onNodesChange`: when a node connected or
+   * The listener is called when the known leader of any group, or its term, changed. `onNodesChange`: when a node connected or
    * disconnected.
    */
   onLeaderChange(listener: (group: GroupId, leader: NodeId | undefined) => void): void;
@@ -283,6 +285,11 @@ export interface ClusterNode {
   onTraffic(kind: TrafficKind, listener: (from: NodeId, frame: Buffer) => void): void;
   /** True if the link to the node works right now. Always true for this node. */
   isUp(node: NodeId): boolean;
+  /**
+   * True if the node is up and was heard from within the time after which Raft replaces a leader. Work for a node that
+   * is up but silent should wait, or go to another node.
+   */
+  isResponsive(node: NodeId): boolean;
   /** Bytes that wait to be sent to `to` on the traffic link. */
   pendingTraffic(to: NodeId): number;
 

@@ -385,6 +385,8 @@ export interface RaftHost {
   destroyGroup(id: GroupId): Promise<void>;
   /** Handles a frame that `from` sent with `RaftTransport.send`. */
   receive(from: NodeId, frame: Buffer): void;
+  /** False if `node` has been silent for so long that its groups elect other leaders. */
+  isAlive(node: NodeId): boolean;
   /** The link to `node` was established or broke. Hibernating groups depend on this to detect failures. */
   linkChanged(node: NodeId, up: boolean): void;
   /** Transfers leadership of as many groups as possible (if requested), then stops. */

@@ -170,6 +170,10 @@ export class FakeNode implements ApiBackend, ApiReplicas {
     return Promise.resolve({ memoryBytes: 1, storageBytes: 2, consumers: 3 });
   }
 
+  isResponsive(): boolean {
+    return this.isUp();
+  }
+
   isUp(): boolean {
     return true;
   }

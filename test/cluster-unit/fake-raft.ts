@@ -151,6 +151,10 @@ export class FakeHost implements RaftHost {
     // Not needed: a fake host loses no data.
   }
 
+  isAlive(): boolean {
+    return true;
+  }
+
   reviseOthers(): void {
     // Not needed: the tests open no group with possible further members.
   }

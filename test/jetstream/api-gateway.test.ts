@@ -47,7 +47,7 @@ class Bench {
     const cluster = {
       node: SELF,
       leaderOf: () => this.target,
-      isUp: () => true,
+      isResponsive: () => true,
       onLeaderChange: (listener: (group: GroupId) => void) => (this.#leaderChanged = listener),
       request: (to: NodeId) => {
         this.asked.push(to);

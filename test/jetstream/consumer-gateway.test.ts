@@ -65,7 +65,7 @@ class Bench {
       catalogue: { stream: () => ({ group: GROUP }) },
       leaderOf: () => this.leader,
       pendingTraffic: () => this.pendingBytes,
-      isUp: (node: NodeId) => !this.down.has(node),
+      isResponsive: (node: NodeId) => !this.down.has(node),
       onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
       send: (to: NodeId, kind: TrafficKind) => this.seen.push(`to ${to} as ${kind}`) > 0,
       onTraffic: (kind: TrafficKind, listener: (from: NodeId, frame: Buffer) => void) =>

@@ -9,6 +9,7 @@ import {
   LeaderTask,
   PATIENCE_MS,
   type Lane,
+  type RoutedCluster,
   type TaskResult,
 } from '../../src/server/jetstream/leader-route.ts';
 import { ManualRuntime } from '../protocol/manual-runtime.ts';
@@ -72,10 +73,10 @@ class Bench {
   #leaderChanged: Parameters<ClusterNode['onLeaderChange']>[0] = () => undefined;
 
   constructor() {
-    const cluster: Pick<ClusterNode, 'node' | 'leaderOf' | 'isUp' | 'onLeaderChange'> = {
+    const cluster: RoutedCluster = {
       node: SELF,
       leaderOf: () => this.leader,
-      isUp: (node) => !this.down.has(node),
+      isResponsive: (node) => !this.down.has(node),
       onLeaderChange: (listener) => (this.#leaderChanged = listener),
     };
     this.route = new LeaderRoute(cluster, this.runtime);
@@ -148,7 +149,7 @@ test('refused tasks are repeated before later ones, once nothing else is under w
   b!.settle('refused');
   bench.send('d');
   bench.leads(SELF);
-  bench.runtime.advance(1_000);
+  bench.runtime.advance(900);
   assert.deepEqual(bench.seen(), [], 'c may still be stored');
   c!.settle('refused');
   bench.runtime.advance(100);
@@ -200,6 +201,46 @@ test('if a leader fails before it answers, only tasks that may be repeated are r
   assert.deepEqual(bench.seen(), ['publish lost']);
   bench.leads(SELF);
   assert.deepEqual(bench.seen(), ['read here']);
+});
+
+test('tasks for a silent leader are given up as soon as another node leads', () => {
+  const bench = new Bench();
+  bench.leader = OTHER;
+  const publish = bench.send('publish');
+  bench.send('read', { mayRepeat: true });
+  bench.down.add(OTHER);
+  bench.send('later');
+  bench.runtime.advance(2_000);
+  assert.deepEqual(bench.seen(), ['publish n2', 'read n2'], 'the leader may still answer');
+  bench.leads(SELF);
+  assert.deepEqual(bench.seen(), ['publish lost', 'read here', 'later here']);
+  assert.equal(publish.attempt, 1);
+});
+
+test('a task for a silent leader is given up although no other task waits', () => {
+  const bench = new Bench();
+  bench.leader = OTHER;
+  bench.send('read', { mayRepeat: true });
+  bench.leads(SELF);
+  bench.down.add(OTHER);
+  bench.runtime.advance(100);
+  assert.deepEqual(bench.seen(), ['read n2', 'read here']);
+});
+
+test('a replaced leader that is heard but does not answer holds up later tasks for a second after its last answer', () => {
+  const bench = new Bench();
+  bench.leader = OTHER;
+  const first = bench.send('a');
+  bench.send('b');
+  bench.leads(SELF);
+  bench.runtime.advance(3_000);
+  bench.send('c');
+  bench.runtime.advance(900);
+  first.settle('done');
+  bench.runtime.advance(900);
+  assert.deepEqual(bench.seen(), ['a n2', 'b n2']);
+  bench.runtime.advance(200);
+  assert.deepEqual(bench.seen(), ['b lost', 'c here']);
 });
 
 test('all lanes share one limit of bytes; clients should send less when half of it is used', () => {

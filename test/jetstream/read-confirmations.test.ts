@@ -27,7 +27,7 @@ class Follower {
   readonly #confirmations = new ReadConfirmations({
     cluster: { serve: () => undefined, request: () => new Promise((resolve) => this.questions.push(resolve)) },
     route: new LeaderRoute(
-      { node: 'n1' as NodeId, leaderOf: () => this.leader, isUp: () => true, onLeaderChange: () => undefined },
+      { node: 'n1' as NodeId, leaderOf: () => this.leader, isResponsive: () => true, onLeaderChange: () => undefined },
       this.#runtime,
     ),
     runtime: this.#runtime,

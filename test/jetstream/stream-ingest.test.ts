@@ -23,6 +23,7 @@ const MIB = 1024 * 1024;
 class Bench {
   readonly runtime = new ManualRuntime();
   leader: NodeId | undefined;
+  silent: NodeId | undefined;
   /** Answers to publishers, as `reply subject: answer`. */
   readonly answers: string[] = [];
   readonly refusals = new RefusalCounts();
@@ -44,7 +45,7 @@ class Bench {
     const cluster = {
       node: SELF,
       leaderOf: () => this.leader,
-      isUp: () => true,
+      isResponsive: (node: NodeId) => node !== this.silent,
       onLeaderChange: (listener: (group: GroupId) => void) => (this.#leaderChanged = listener),
     };
     const router = {
@@ -75,16 +76,16 @@ class Bench {
   }
 
   /** Publishes within one turn. */
-  async publish(reply: string, payload = ''): Promise<void> {
-    this.capture(reply, payload);
+  async publish(reply: string, payload = '', block = ''): Promise<void> {
+    this.capture(reply, payload, block);
     await nextTurn();
   }
 
-  capture(reply: string, payload = ''): void {
-    const buffer = Buffer.from(`s${reply}${payload}`);
+  capture(reply: string, payload = '', block = ''): void {
+    const buffer = Buffer.from(`s${reply}${block}${payload}`);
     const replyEnd = 1 + reply.length;
-    const headers = { headersStart: replyEnd, headersEnd: replyEnd };
-    const body = { payloadStart: replyEnd, payloadEnd: buffer.length };
+    const headers = { headersStart: replyEnd, headersEnd: replyEnd + block.length };
+    const body = { payloadStart: headers.headersEnd, payloadEnd: buffer.length };
     const subject = { subjectStart: 0, subjectEnd: 1, replyStart: 1, replyEnd };
     this.ingest.capture({ buffer, ...subject, ...headers, ...body }, this.#publisher);
   }
@@ -114,6 +115,46 @@ test('publishes wait for the next leader, which acknowledges them', async () => 
   await nextTurn();
   assert.equal(isSettled, true);
   assert.deepEqual(bench.answers, ['a: {"stream":"S","seq":1}', 'b: {"stream":"S","seq":2}']);
+});
+
+/** Publishes `a` without an id, then `b` and `c` with one, to a leader that falls silent. Returns its late answers. */
+async function publishToSilentLeader(bench: Bench): Promise<Bench['underWay']> {
+  bench.leader = 'n2' as NodeId;
+  await bench.publish('a');
+  for (const id of ['b', 'c']) await bench.publish(id, '', `NATS/1.0\r\nNats-Msg-Id: ${id}\r\n\r\n`);
+  const late = bench.underWay.splice(0);
+  bench.silent = bench.leader;
+  bench.leads();
+  bench.runtime.advance(100);
+  return late;
+}
+
+test("a silent leader's publishes go to its successor if they have ids, and are answered if that one stores them", async () => {
+  const bench = new Bench();
+  bench.ingest.duplicateWindowMs = 120_000;
+  for (const settle of await publishToSilentLeader(bench))
+    settle({ kind: 'applied', firstSeq: 9 as Seq, exceptions: [] });
+  const duplicate = { ordinal: 0, stored: false, reply: '{"stream":"S","seq":1,"duplicate":true}' };
+  bench.underWay.shift()!({ kind: 'applied', firstSeq: 2 as Seq, exceptions: [duplicate] });
+  bench.apply(2);
+  assert.deepEqual([bench.answers, bench.ingest.isSettled], [['c: {"stream":"S","seq":2}'], true]);
+});
+
+test('a repeated publish is never answered with "no responders", because it may be stored', async () => {
+  const bench = new Bench();
+  bench.ingest.duplicateWindowMs = 120_000;
+  await publishToSilentLeader(bench);
+  bench.leader = undefined;
+  for (const settle of bench.underWay.splice(0)) settle({ kind: 'refused', reason: 'notLeader' });
+  bench.runtime.advance(10_000);
+  assert.deepEqual([bench.answers, bench.ingest.isSettled], [[], true]);
+});
+
+test('publishes are not repeated for a stream that soon forgets their ids', async () => {
+  const bench = new Bench();
+  bench.ingest.duplicateWindowMs = 1_000;
+  await publishToSilentLeader(bench);
+  assert.deepEqual([bench.underWay, bench.answers, bench.ingest.isSettled], [[], [], true]);
 });
 
 test('messages that come one by one, and their answers, do not wait for the end of the turn', async () => {

@@ -47,7 +47,7 @@ export class DeadLetterNetwork {
     const leaders: ConstructorParameters<typeof LeaderRoute>[0] = {
       node: node.id,
       leaderOf: (group) => node.streams.get(group)?.handle.status.leader,
-      isUp: (other) => other === node.id || this.#network.isLinked(node.id, other),
+      isResponsive: (other) => other === node.id || this.#network.isLinked(node.id, other),
       onLeaderChange: () => undefined,
     };
     return new DeadLetterRoute({

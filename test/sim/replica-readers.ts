@@ -132,7 +132,7 @@ export class ReplicaReaders {
     const leaders = {
       node: node.id,
       leaderOf: (group: GroupId) => node.streams.get(group)?.handle.status.leader,
-      isUp: (other: NodeId) => other === node.id || network.isLinked(node.id, other),
+      isResponsive: (other: NodeId) => other === node.id || network.isLinked(node.id, other),
       // The route also looks for leaders by itself.
       onLeaderChange: () => undefined,
     };

@@ -144,7 +144,9 @@ export class Api {
     if (this.#backend.replicas.localStream(account, assignment.name) !== undefined) return this.#backend.node;
     // Nodes that are joining the group may not have the stream's data yet.
     if (assignment.reconfiguration !== undefined) return this.#backend.leaderOf(assignment);
-    const up = assignment.members.filter((member) => member !== this.#backend.node && this.#backend.isUp(member));
+    const up = assignment.members.filter(
+      (member) => member !== this.#backend.node && this.#backend.isResponsive(member),
+    );
     return up[Math.floor(this.#backend.runtime.random() * up.length)];
   }
 

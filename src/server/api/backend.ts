@@ -186,6 +186,8 @@ export interface ApiBackend {
   accountUsage(account: string): Promise<AccountUsage>;
   /** True if the node is known to the cluster and connected right now. */
   isUp(node: NodeId): boolean;
+  /** See `ClusterNode.isResponsive`. */
+  isResponsive(node: NodeId): boolean;
   /** All known nodes, including this one. */
   nodes(): readonly Pick<NodeInfo, 'node' | 'up' | 'tags' | 'lastContactMs' | 'limits' | 'jetstream'>[];
   /** True if every member of the cluster is known to apply the settings in the metadata of streams and consumers. */

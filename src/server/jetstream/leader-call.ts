@@ -53,13 +53,15 @@ class LeaderCall<Answer> extends LeaderTask {
   }
 
   sendTo(leader: NodeId, lane: Lane): void {
+    const { attempt } = this;
     this.#ask(leader).then(
       (answer) => {
+        if (attempt !== this.attempt) return;
         if (answer !== undefined) this.#caller.resolve(answer);
         lane.settle(this, answer === undefined ? 'refused' : 'done');
       },
       (error: unknown) => {
-        lane.settle(this, this.#resultOf(error));
+        if (attempt === this.attempt) lane.settle(this, this.#resultOf(error));
       },
     );
   }

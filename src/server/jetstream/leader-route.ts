@@ -6,17 +6,21 @@
  * otherwise in a frame. Without a leader it waits for the next one. All waiting tasks of a node share one limit of
  * time, of bytes and of number. A task beyond a limit is refused; it has certainly had no effect.
  *
+ * A leader that loses power or its network neither answers nor closes its link. Once another node leads, the tasks that
+ * were sent to a silent leader count as unanswered, and a late answer is ignored.
+ *
  * Tasks that must take effect in the order in which they arrived share a lane:
  *
  * | Task | Lane | If the leader fails before it has answered |
  * |---|---|---|
- * | publishes of one turn | one for the stream | not repeated, because they may be stored; publishers get no answer |
+ * | publishes of one turn | one for the stream | repeated if all have a message id; otherwise no answer, because they may be stored |
  * | ack | one for the stream's consumers | repeated |
- * | pull request | the same | not repeated, because it may be served; the client is told to ask again |
+ * | pull request | the same | repeated with what is left of it (consume/open-pulls.ts) |
  * | API call that only reads, or is idempotent | its own | repeated |
  * | any other API call | its own | not repeated; the client gets no answer, or that JetStream is unavailable |
  */
 import type { NodeId } from '../../base/brand.ts';
+import { renewedIfEmpty } from '../../base/collections.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
@@ -25,6 +29,10 @@ import type { GroupId } from '../../raft/index.ts';
 export const PATIENCE_MS = 4_000;
 /** Delay before a refused task is repeated, unless there is a new leader earlier. */
 const RETRY_MS = 20;
+/** Interval of the search for tasks that wait for the answer of a replaced node. */
+const WATCH_MS = 50;
+/** A replaced leader that this node still hears may not hear this node. It must answer a task within this time. */
+const REPLACED_PATIENCE_MS = 1_000;
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
 const MAX_WAITING_TASKS = 50_000;
 
@@ -39,6 +47,8 @@ export abstract class LeaderTask {
   deadlineMs = 0;
   /** Set by the lane: the task's place in the order. */
   place = 0;
+  /** Set by the lane: how often the task was sent without a result. The task must ignore a late answer to these. */
+  attempt = 0;
 
   /** Memory that the task needs while it waits. */
   abstract readonly bytes: number;
@@ -47,7 +57,7 @@ export abstract class LeaderTask {
 
   /** This node leads the stream. Calls `lane.settle` exactly once, possibly before it returns. */
   abstract runHere(lane: Lane): void;
-  /** Sends the task to a remote leader. Calls `lane.settle` exactly once, possibly before it returns. */
+  /** Sends the task to a remote leader. Calls `lane.settle` once unless `attempt` changes, possibly before it returns. */
   abstract sendTo(leader: NodeId, lane: Lane): void;
   /** The task has had no effect, and is not tried again. */
   abstract refuse(): void;
@@ -55,22 +65,23 @@ export abstract class LeaderTask {
   abstract lose(): void;
 }
 
+export type RoutedCluster = Pick<ClusterNode, 'node' | 'leaderOf' | 'isResponsive' | 'onLeaderChange'>;
+
 export class LeaderRoute {
-  readonly #cluster: Pick<ClusterNode, 'node' | 'leaderOf' | 'isUp' | 'onLeaderChange'>;
+  readonly #cluster: RoutedCluster;
   readonly #runtime: Runtime;
   readonly #awaited: ((group: GroupId) => void) | undefined;
   /** Lanes in which tasks wait, by the group whose leader they need. */
   readonly #lanes = new Map<GroupId, Set<Lane>>();
+  /** Lanes that wait for an answer from another node. */
+  #asking = new Set<Lane>();
+  #isWatching = false;
   #waitingBytes = 0;
   #waitingTasks = 0;
   #retryScheduled = false;
 
   /** `awaited` is called repeatedly while tasks wait for a group without a leader. */
-  constructor(
-    cluster: Pick<ClusterNode, 'node' | 'leaderOf' | 'isUp' | 'onLeaderChange'>,
-    runtime: Runtime,
-    awaited?: (group: GroupId) => void,
-  ) {
+  constructor(cluster: RoutedCluster, runtime: Runtime, awaited?: (group: GroupId) => void) {
     this.#awaited = awaited;
     this.#cluster = cluster;
     this.#runtime = runtime;
@@ -91,7 +102,11 @@ export class LeaderRoute {
   /** Returns the group's leader if this node knows one and can reach it. */
   leaderOf(group: GroupId): NodeId | undefined {
     const leader = this.#cluster.leaderOf(group);
-    return leader !== undefined && this.#cluster.isUp(leader) ? leader : undefined;
+    return leader !== undefined && this.isResponsive(leader) ? leader : undefined;
+  }
+
+  isResponsive(node: NodeId): boolean {
+    return this.#cluster.isResponsive(node);
   }
 
   /**
@@ -133,6 +148,25 @@ export class LeaderRoute {
     this.#waitingTasks--;
   }
 
+  /** For lanes: the lane waits for answers from another node. */
+  askingBegan(lane: Lane): void {
+    this.#asking.add(lane);
+    if (this.#isWatching) return;
+    this.#isWatching = true;
+    this.#runtime.after(WATCH_MS, this.#watch);
+  }
+
+  askingEnded(lane: Lane): void {
+    this.#asking.delete(lane);
+    this.#asking = renewedIfEmpty(this.#asking);
+  }
+
+  readonly #watch = (): void => {
+    for (const lane of [...this.#asking]) lane.leaveIfReplaced();
+    this.#isWatching = this.#asking.size > 0;
+    if (this.#isWatching) this.#runtime.after(WATCH_MS, this.#watch);
+  };
+
   #review(group: GroupId, lanes: Set<Lane>): void {
     const hasLeader = this.leaderOf(group) !== undefined;
     for (const lane of [...lanes]) {
@@ -156,7 +190,7 @@ export class LeaderRoute {
 
 /**
  * A queue of tasks for the leader of one group. The lane starts them in the order in which they arrived. After a
- * refusal, or when there is a new leader, it starts no further task until all tasks under way were answered. Then it
+ * refusal, or when there is a new leader, it starts no further task until all tasks under way were answered or given up. Then it
  * repeats refused tasks before it starts later ones.
  */
 export class Lane {
@@ -166,9 +200,14 @@ export class Lane {
   /** Waiting tasks, ordered by `place`. */
   readonly #waiting: LeaderTask[] = [];
   #lastPlace = 0;
-  #underWay = 0;
+  /** Tasks that were started and not settled, in that order. */
+  readonly #underWay: LeaderTask[] = [];
   /** The leader of the tasks under way. */
   #sentTo: NodeId | undefined;
+  /** Undefined unless another node has to answer. `leader`: that node led the group when it was asked. */
+  #asks: 'leader' | 'replica' | undefined;
+  /** Since when the node of the tasks under way is replaced and has answered none. */
+  #replacedAtMs: number | undefined;
   /** True after a refusal, until there is a new leader or the old one had some time. */
   #isHeld = false;
   /** True if a refused task waits. */
@@ -189,7 +228,7 @@ export class Lane {
 
   /** True if only one task is under way. For a task that starts: the leader has answered all others. */
   get hasOneUnderWay(): boolean {
-    return this.#underWay === 1;
+    return this.#underWay.length === 1;
   }
 
   /** True if no task waits. */
@@ -208,10 +247,37 @@ export class Lane {
 
   /** For tasks: reports the result. */
   settle(task: LeaderTask, result: TaskResult): void {
-    this.#underWay--;
+    const underWay = this.#underWay;
+    if (underWay[0] === task) underWay.shift();
+    else underWay.splice(underWay.indexOf(task), 1);
+    this.#replacedAtMs = undefined;
+    if (underWay.length === 0 && this.#asks !== undefined) {
+      this.#asks = undefined;
+      this.#route.askingEnded(this);
+    }
     if (result === 'refused') this.#takeBack(task);
     else if (result === 'unknown') this.#failed(task);
-    if (this.#underWay === 0 && !this.isEmpty) this.#startWaiting();
+    if (underWay.length === 0 && !this.isEmpty) this.#startWaiting();
+  }
+
+  /** Gives up the tasks under way if another node has taken the place of the one that does not answer them. */
+  leaveIfReplaced(): void {
+    if (this.#asks === undefined || !this.#isReplaced(this.#sentTo!)) return;
+    for (const task of [...this.#underWay]) this.settle(task, 'unknown');
+  }
+
+  #isReplaced(node: NodeId): boolean {
+    const isResponsive = this.#route.isResponsive(node);
+    if (isResponsive && this.#asks === 'replica') return false;
+    if ((this.#findLeader() ?? node) === node) {
+      this.#replacedAtMs = undefined;
+      return false;
+    }
+    if (!isResponsive) return true;
+    // After a handover, the former leader's answer is worth waiting for, unless that holds up other work.
+    if (this.isEmpty && !this.#underWay[0]!.mayRepeat) return false;
+    const nowMs = this.#route.nowMs();
+    return nowMs - (this.#replacedAtMs ??= nowMs) >= REPLACED_PATIENCE_MS;
   }
 
   /** The link over which the task was sent has broken. Only for tasks that were settled when they were sent. */
@@ -222,6 +288,7 @@ export class Lane {
 
   /** Starts the tasks that can start now, and refuses tasks that have waited too long. */
   retry(hasLeader: boolean): void {
+    if (hasLeader) this.leaveIfReplaced();
     // Thousands of lanes may wait for the same leader, so they don't look for it in vain.
     if (hasLeader || this.#isHeld) {
       this.#isHeld = false;
@@ -245,19 +312,26 @@ export class Lane {
   #nextLeader(): NodeId | undefined {
     if (this.#isHeld || this.#isClosed) return undefined;
     const leader = this.#findLeader();
+    if (leader === undefined || !this.#route.isResponsive(leader)) return undefined;
     // Tasks sent to a new leader could overtake the tasks in flight to the previous one.
-    return this.#underWay === 0 || leader === this.#sentTo ? leader : undefined;
+    return this.#underWay.length === 0 || leader === this.#sentTo ? leader : undefined;
   }
 
   #start(task: LeaderTask, leader: NodeId): void {
     this.#sentTo = leader;
-    this.#underWay++;
-    if (leader === this.#route.node) task.runHere(this);
-    else task.sendTo(leader, this);
+    this.#underWay.push(task);
+    if (leader === this.#route.node) {
+      task.runHere(this);
+      return;
+    }
+    task.sendTo(leader, this);
+    if (this.#underWay.length === 0 || this.#asks !== undefined) return;
+    this.#asks = this.#route.leaderOf(this.group) === leader ? 'leader' : 'replica';
+    this.#route.askingBegan(this);
   }
 
   #startWaiting(): void {
-    if (this.#isStarting || (this.#hasRefused && this.#underWay > 0)) return;
+    if (this.#isStarting || (this.#hasRefused && this.#underWay.length > 0)) return;
     this.#hasRefused = false;
     this.#isStarting = true;
     while (!this.isEmpty) {
@@ -269,6 +343,7 @@ export class Lane {
   }
 
   #failed(task: LeaderTask): void {
+    task.attempt++;
     if (task.mayRepeat) this.#takeBack(task);
     else task.lose();
   }

@@ -105,6 +105,7 @@ export class StreamCaptures {
       return;
     }
     capture.ingest.setNoAck(config.noAck);
+    capture.ingest.duplicateWindowMs = config.duplicateWindowMs;
     const subjects = this.#subjectsOf(assignment);
     if (sameSubjects(capture.subjects, subjects)) return;
     const withdrawOld = capture.withdraw;
@@ -129,6 +130,7 @@ export class StreamCaptures {
       quota: this.#quota,
       noAck: config.noAck,
     });
+    ingest.duplicateWindowMs = config.duplicateWindowMs;
     const subjects = this.#subjectsOf(assignment);
     const withdraw = this.#addCapture(account, subjects, ingest);
     this.#captures.set(group, { ingest, subjects, withdraw });

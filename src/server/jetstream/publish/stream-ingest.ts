@@ -15,6 +15,7 @@ import { LeaderTask, type Lane, type LeaderRoute } from '../leader-route.ts';
 import type { SenderQuota } from '../sender-quota.ts';
 import type { OpenSubmission, SubmissionPool } from './open-submission.ts';
 import type { PublishAckWriter } from './publish-ack.ts';
+import { allHaveIds, MIN_WINDOW_TO_REPEAT_MS, onlyStored } from './repeated-publishes.ts';
 
 /** A submission of this size is sent at once, so that the disk works while the rest of the socket is parsed. */
 const MAX_SUBMISSION_BYTES = 256 * 1024;
@@ -32,9 +33,11 @@ export interface SubmissionPort {
   submitTo(leader: NodeId, submission: OpenSubmission, options: { readonly isFirst: boolean; settle: Settle }): void;
 }
 
-/** A submission on its way to the leader. Its messages must not be stored twice, so it may not be repeated. */
+/**
+ * A submission on its way to the leader. Its messages must not be stored twice, so it is only repeated if the stream
+ * can recognise all of them by their ids.
+ */
 class PendingSubmission extends LeaderTask {
-  readonly mayRepeat = false;
   readonly submission: OpenSubmission;
   readonly #ingest: PendingSubmissions;
 
@@ -42,6 +45,10 @@ class PendingSubmission extends LeaderTask {
     super();
     this.submission = submission;
     this.#ingest = ingest;
+  }
+
+  get mayRepeat(): boolean {
+    return this.#ingest.remembersIds() && allHaveIds(this.submission);
   }
 
   get bytes(): number {
@@ -55,16 +62,18 @@ class PendingSubmission extends LeaderTask {
   }
 
   sendTo(leader: NodeId, lane: Lane): void {
+    const { attempt } = this;
     this.#ingest.port.submitTo(leader, this.submission, {
       isFirst: lane.hasOneUnderWay,
       settle: (outcome) => {
-        this.#settle(outcome, lane);
+        if (attempt === this.attempt) this.#settle(outcome, lane);
       },
     });
   }
 
   refuse(): void {
-    this.#ingest.refused(this);
+    if (this.attempt === 0) this.#ingest.refused(this);
+    else this.lose();
   }
 
   lose(): void {
@@ -72,7 +81,7 @@ class PendingSubmission extends LeaderTask {
   }
 
   #settle(outcome: SubmissionOutcome, lane: Lane): void {
-    if (outcome.kind === 'applied') this.#ingest.applied(this, outcome);
+    if (outcome.kind === 'applied') this.#ingest.applied(this, this.attempt === 0 ? outcome : onlyStored(outcome));
     lane.settle(this, outcome.kind === 'applied' ? 'done' : outcome.kind);
   }
 }
@@ -80,6 +89,7 @@ class PendingSubmission extends LeaderTask {
 /** The part of `StreamIngest` that a pending submission uses. */
 interface PendingSubmissions {
   readonly port: SubmissionPort;
+  remembersIds(): boolean;
   applied(pending: PendingSubmission, outcome: Extract<SubmissionOutcome, { readonly kind: 'applied' }>): void;
   refused(pending: PendingSubmission): void;
   lost(pending: PendingSubmission): void;
@@ -92,6 +102,8 @@ interface Barrier {
 
 export class StreamIngest implements CaptureHandler {
   readonly stream: string | undefined;
+  /** For how long the stream recognises the id of a message. */
+  duplicateWindowMs = 0;
   readonly #runtime: Runtime;
   readonly #router: Router;
   readonly #route: LeaderRoute;
@@ -142,6 +154,7 @@ export class StreamIngest implements CaptureHandler {
     this.#keepReplies = !options.noAck;
     this.#results = {
       port: options.port,
+      remembersIds: () => this.duplicateWindowMs >= MIN_WINDOW_TO_REPEAT_MS,
       applied: (pending, outcome) => {
         this.#isOneByOne = this.#isAwaitedAlone(pending.submission);
         if (this.#isOneByOne) this.#router.flushPromptly();

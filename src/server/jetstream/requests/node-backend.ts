@@ -168,6 +168,10 @@ export class NodeBackend implements ApiBackend {
     return this.#cluster.nodes().some((info) => info.node === node && info.up);
   }
 
+  isResponsive(node: NodeId): boolean {
+    return this.#cluster.isResponsive(node);
+  }
+
   nodes(): readonly NodeInfo[] {
     return this.#cluster.nodes();
   }

@@ -19,6 +19,8 @@ import type { StreamReader } from '../../../stream/index.ts';
 import { assignedConfig } from '../../api/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { AnswerTurns } from './answer-turns.ts';
+import { callLeader } from '../leader-call.ts';
+import type { LeaderRoute } from '../leader-route.ts';
 import type { ReadableReplicas } from './readable-replicas.ts';
 import { endOfName, isDirectGet, isSimple, SimpleAnswer } from './simple-gets.ts';
 import type { WaitingGet } from './waiting-get.ts';
@@ -38,7 +40,8 @@ const ANSWER_TIMEOUT_MS = 1_000;
 const NO_ANSWERS = Buffer.alloc(0);
 
 export interface RemoteGetsOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'isUp' | 'request' | 'serve'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'request' | 'serve'>;
+  readonly route: LeaderRoute;
   readonly replicas: Pick<ReadableReplicas, 'caughtUp' | 'currentReplica' | 'seenIndex'>;
   readonly router: Pick<Router, 'publishReplies' | 'flushSoon'>;
   readonly runtime: Runtime;
@@ -82,17 +85,23 @@ export class RemoteGets {
   };
 
   async #send(assignment: StreamAssignment, gets: readonly WaitingGet[]): Promise<void> {
-    const { cluster, replicas, runtime, turns, memoryBudget } = this.#options;
-    const holders = assignment.members.filter((member) => cluster.isUp(member));
-    const replica = holders[Math.floor(runtime.random() * holders.length)];
+    const { cluster, replicas, route, turns, memoryBudget } = this.#options;
     const question = encodeQuestion(assignment.group, replicas.seenIndex(assignment), gets);
-    // The normal path handles whatever failed.
-    const ask = (node: NodeId) => cluster.request(node, SERVICE, question, ANSWER_TIMEOUT_MS).catch(() => undefined);
+    const lane = route.openLane(assignment.group, () => this.#chooseReplica(assignment));
+    const ask = (replica: NodeId) => cluster.request(replica, SERVICE, question, ANSWER_TIMEOUT_MS);
     const receiver = { key: SERVICE, mustWait: () => memoryBudget.outputMustWait(0) };
-    const asking = replica && turns.run(receiver, MAX_ANSWER_BYTES, () => ask(replica));
-    const answers = await asking;
+    // The normal path handles whatever failed.
+    const answers = await turns.run(receiver, MAX_ANSWER_BYTES, () =>
+      callLeader(lane, { bytes: question.length, mayRepeat: false, ask, patienceMs: 0 }),
+    );
     this.#open -= gets.length;
     this.#publish(assignment.account, gets, answers ?? NO_ANSWERS);
+  }
+
+  #chooseReplica({ members }: StreamAssignment): NodeId | undefined {
+    const { route, runtime } = this.#options;
+    const holders = members.filter((member) => route.isResponsive(member));
+    return holders[Math.floor(runtime.random() * holders.length)];
   }
 
   #publish(account: string, gets: readonly WaitingGet[], answers: Buffer): void {

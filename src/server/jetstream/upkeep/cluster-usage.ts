@@ -23,7 +23,9 @@ export class ClusterUsage {
 
   /** The sum over all other nodes that answer. */
   async elsewhere(account: string): Promise<AccountUsage> {
-    const others = this.#cluster.nodes().filter(({ node, up }) => up && node !== this.#cluster.node);
+    const others = this.#cluster
+      .nodes()
+      .filter(({ node }) => node !== this.#cluster.node && this.#cluster.isResponsive(node));
     const answers = others.map(({ node }) => this.#cluster.request(node, SERVICE, Buffer.from(account), TIMEOUT_MS));
     const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
     return sumOfUsage(answered.map(({ value }) => JSON.parse(value.toString()) as AccountUsage));
