@@ -7,7 +7,8 @@ import { UnavailableError } from '../base/errors.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import type { Requests } from './requests.ts';
 
-const SERVICE = 'cluster.echo';
+/** A request with an empty answer, which shows that the node's earlier traffic has arrived. */
+export const ECHO_SERVICE = 'cluster.echo';
 /** Longest wait. It is reached if a route leads to a machine that neither answers nor refuses. */
 const PATIENCE_MS = 2_000;
 /** A node drops a reply while the link is not yet up on its side, so the request is repeated after this time. */
@@ -32,7 +33,7 @@ export class FirstContact {
   constructor(options: FirstContactOptions) {
     this.#options = options;
     this.#reached = new Promise((resolve) => (this.#resolve = resolve));
-    options.requests.serve(SERVICE, () => Promise.resolve(NO_BODY));
+    options.requests.serve(ECHO_SERVICE, () => Promise.resolve(NO_BODY));
   }
 
   /** Resolves when the peers are reached, or after `PATIENCE_MS`. */
@@ -49,7 +50,7 @@ export class FirstContact {
   async up(node: NodeId): Promise<void> {
     while (this.#resolve !== undefined && !this.#settled.has(node)) {
       try {
-        await this.#options.requests.request(node, SERVICE, NO_BODY, ECHO_TIMEOUT_MS);
+        await this.#options.requests.request(node, ECHO_SERVICE, NO_BODY, ECHO_TIMEOUT_MS);
       } catch (error) {
         // A node of the first version replies that it has no such service.
         if (error instanceof UnavailableError && error.reason === 'timeout') continue;

@@ -20,6 +20,7 @@ import type { ClusterNode } from './types.ts';
 
 export * from './types.ts';
 export { holdersOf } from './catalogue/catalogue-state.ts';
+export { ECHO_SERVICE } from './first-contact.ts';
 export { HeldGroups } from './held-groups.ts';
 export { hasTag } from './catalogue/placement.ts';
 export { fileState, volatileState, type DurableState } from './node-state.ts';

@@ -73,16 +73,18 @@ test('the info of a consumer lists as many replicas as it has', async () => {
   assert.deepEqual(single.cluster, { name: durable.cluster.name, leader: durable.cluster.leader });
 });
 
-test("when a consumer's leader changes, waiting pull requests are told, and an advisory is published", async () => {
+test("when a consumer's leader changes, waiting pull requests go on unnoticed, and an advisory is published", async () => {
   await consumer('d');
   const waiting = await waits('d', 'in.d');
   const events = client.subscribe('$JS.EVENT.ADVISORY.CONSUMER.LEADER_ELECTED.S.d');
   await call('CONSUMER.LEADER.STEPDOWN.S.d');
-  await hears(waiting, 'NATS/1.0 409 Leadership Change');
   await waitFor('the event', () => events.received.length > 0);
   const event = JSON.parse(events.received[0]!.payload) as { readonly leader: string; readonly replicas: object[] };
   assert.equal(event.leader, (await nodeOf('d')).name);
   assert.equal(event.replicas.length, 3);
+  await client.request('s.after', 'm');
+  await waitFor('the next message', () => waiting.received.length > 0);
+  assert.equal(waiting.received[0]!.subject, 's.after');
   client.closeSubscriptions();
 });
 
@@ -93,14 +95,11 @@ test("a pinned client stays pinned when the consumer's leader changes", async ()
   await waitFor('its first message', () => pinned.received.length > 0);
   const id = /Nats-Pin-Id: (\w+)/.exec(pinned.received[0]!.headers)![1]!;
   await call('CONSUMER.LEADER.STEPDOWN.S.p');
-  await hears(pinned, 'NATS/1.0 409 Leadership Change');
   const standby = client.subscribe('in.standby');
   client.publish(`${NEXT}.p`, JSON.stringify({ group: 'g', expires: EXPIRES_NS }), { reply: 'in.standby' });
-  const again = client.subscribe('in.again');
-  client.publish(`${NEXT}.p`, JSON.stringify({ group: 'g', id, expires: EXPIRES_NS }), { reply: 'in.again' });
   await client.request('s.pin', 'm');
-  await waitFor('its next message', () => again.received.length > 0);
-  assert.equal(/Nats-Pin-Id: (\w+)/.exec(again.received[0]!.headers)?.[1], id);
+  await waitFor('its next message', () => pinned.received.length > 1);
+  assert.equal(/Nats-Pin-Id: (\w+)/.exec(pinned.received[1]!.headers)?.[1], id);
   assert.equal(standby.received.length, 0);
   client.closeSubscriptions();
 });

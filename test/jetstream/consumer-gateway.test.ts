@@ -6,7 +6,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import { ConsumerGateway } from '../../src/server/jetstream/consume/consumer-gateway.ts';
-import { ConsumerFrameWriter, type ForwardedParts } from '../../src/server/jetstream/consume/consumer-frames.ts';
+import {
+  ConsumerFrameWriter,
+  type ForwardedParts,
+  type MessageNote,
+} from '../../src/server/jetstream/consume/consumer-frames.ts';
 import { LeaderRoute } from '../../src/server/jetstream/leader-route.ts';
 import type { Publisher } from '../../src/server/router/types.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../src/cluster/index.ts';
@@ -43,6 +47,7 @@ function partsOf(subject: string, reply: string, payload: string): ForwardedPart
 class Bench {
   readonly runtime = new ManualRuntime();
   leader: NodeId | undefined;
+  term = 1;
   serving = false;
   readonly down = new Set<NodeId>();
   /** Bytes that wait on the links to other nodes. */
@@ -51,12 +56,13 @@ class Bench {
   readonly seen: string[] = [];
   readonly #gateway: ConsumerGateway;
   readonly #listeners = new Map<TrafficKind, (from: NodeId, frame: Buffer) => void>();
-  #leaderChanged: (group: GroupId) => void = () => undefined;
+  readonly #leaderListeners: ((group: GroupId, leader: NodeId | undefined) => void)[] = [];
   #linkBroke: (node: NodeId) => void = () => undefined;
 
   constructor() {
     const consumers = {
       pull: (_name: string, { body }: { readonly body: Buffer }) => this.seen.push(`pull ${body.toString()}`) > 0,
+      withdrawPulls: (_name: string, reply: string) => this.seen.push(`withdraw ${reply}`),
       ack: () => this.seen.push('ack') > 0,
       flowControl: () => this.seen.push('flow') > 0,
     };
@@ -64,13 +70,14 @@ class Bench {
       node: SELF,
       catalogue: { stream: () => ({ group: GROUP }) },
       leaderOf: () => this.leader,
+      termOf: () => this.term,
       pendingTraffic: () => this.pendingBytes,
       isResponsive: (node: NodeId) => !this.down.has(node),
       onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
       send: (to: NodeId, kind: TrafficKind) => this.seen.push(`to ${to} as ${kind}`) > 0,
       onTraffic: (kind: TrafficKind, listener: (from: NodeId, frame: Buffer) => void) =>
         this.#listeners.set(kind, listener),
-      onLeaderChange: (listener: (group: GroupId) => void) => (this.#leaderChanged = listener),
+      onLeaderChange: (listener: (group: GroupId) => void) => this.#leaderListeners.push(listener),
     };
     const parts = {
       cluster,
@@ -99,9 +106,9 @@ class Bench {
   }
 
   /** Receives a message from another node, where a client has published it. */
-  receive(kind: TrafficKind, subject: string, reply = '', payload = ''): void {
+  receive(kind: TrafficKind, subject: string, reply = '', payload = '', note?: MessageNote): void {
     const writer = new ConsumerFrameWriter();
-    writer.add(Buffer.from('A'), partsOf(subject, reply, payload));
+    writer.add(Buffer.from('A'), partsOf(subject, reply, payload), note);
     this.#listeners.get(kind)!(OTHER, writer.take());
   }
 
@@ -114,7 +121,7 @@ class Bench {
   async leads(leader: NodeId | undefined): Promise<void> {
     this.leader = leader;
     this.serving = leader === SELF;
-    this.#leaderChanged(GROUP);
+    for (const listener of this.#leaderListeners) listener(GROUP, leader);
     await this.turn();
   }
 
@@ -158,6 +165,46 @@ test('a forwarded message is handled on this node or not at all', async () => {
   bench.receive(TRAFFIC.relayedAcks, NEXT, 'in', 'second');
   await bench.leads(SELF);
   assert.deepEqual(bench.seen.slice(1), ['pull second']);
+});
+
+test('a relayed ack goes on to the leader of a later term, and to no other', async () => {
+  const bench = new Bench();
+  bench.leader = OTHER;
+  bench.receive(TRAFFIC.relayedAcks, '$JS.ACK.S.C.1.1.1.0.0', '', '', { term: 1, isKept: false, replaces: false });
+  bench.runtime.advance(1_000);
+  await bench.turn();
+  assert.deepEqual(bench.seen, []);
+  bench.term = 2;
+  await bench.leads(OTHER);
+  assert.deepEqual(bench.seen, [`to n2 as ${TRAFFIC.relayedAcks}`]);
+});
+
+test("a pull request that its client's node keeps is served in its own term, and is otherwise dropped in silence", async () => {
+  const bench = new Bench();
+  const kept = { term: 1, isKept: true, replaces: false };
+  bench.leader = SELF;
+  bench.receive(TRAFFIC.acks, NEXT, 'in', 'during a handover', kept);
+  bench.term = 2;
+  await bench.leads(OTHER);
+  bench.term = 3;
+  await bench.leads(SELF);
+  bench.receive(TRAFFIC.acks, NEXT, 'in', 'late', kept);
+  bench.receive(TRAFFIC.acks, NEXT, 'in', 'carried', { term: 3, isKept: true, replaces: true });
+  await bench.leads(undefined);
+  bench.receive(TRAFFIC.acks, NEXT, 'in', 'without a leader', { ...kept, term: 3 });
+  bench.runtime.advance(LONG_MS);
+  assert.deepEqual(bench.seen, ['withdraw in', 'pull carried']);
+});
+
+test('acks for a silent leader are repeated when another node leads', async () => {
+  const bench = new Bench();
+  bench.leader = OTHER;
+  bench.publish('$JS.ACK.S.C.1.1.1.0.0', '', '+ACK');
+  await bench.turn();
+  bench.down.add(OTHER);
+  await bench.leads(SELF);
+  bench.runtime.advance(100);
+  assert.deepEqual(bench.seen, [`to n2 as ${TRAFFIC.acks}`, 'ack']);
 });
 
 test('messages are refused if they wait longer than an election takes; answers to flow control never wait', () => {

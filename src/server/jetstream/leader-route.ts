@@ -15,7 +15,7 @@
  * |---|---|---|
  * | publishes of one turn | one for the stream | repeated if all have a message id; otherwise no answer, because they may be stored |
  * | ack | one for the stream's consumers | repeated |
- * | pull request | the same | repeated with what is left of it (consume/open-pulls.ts) |
+ * | pull request | the same | repeated with what is left of it (consume/pull-carrier.ts) |
  * | API call that only reads, or is idempotent | its own | repeated |
  * | any other API call | its own | not repeated; the client gets no answer, or that JetStream is unavailable |
  */

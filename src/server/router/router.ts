@@ -11,6 +11,7 @@ import { AccountSubjects, type Announce } from './account-subjects.ts';
 import { ImportedPublisher, type ServerNames } from './imports/request-info.ts';
 import { ServiceImports, type ServiceTerms } from './imports/service-imports.ts';
 import type { ImportedSubject } from './imports/stream-imports.ts';
+import { passesWatcher } from './inbox-watch.ts';
 import type { MatchResult } from './match/match-result.ts';
 import { MessagePath } from './message-path.ts';
 import { RoutePeer, type RoutedTraffic } from './nodes/route-peer.ts';
@@ -25,6 +26,7 @@ import type { TurnEnd } from './turn-end.ts';
 import type {
   AnnouncedInterest,
   CaptureHandler,
+  InboxWatcher,
   InPlaceReceiver,
   Publication,
   Publisher,
@@ -63,6 +65,7 @@ export class SubjectRouter implements Router {
   /** The source of the server's own messages in each account. */
   readonly #accounts = new Map<string, Source>();
   #lateReplies: LateReplies | undefined;
+  #inboxWatcher: InboxWatcher | undefined;
   readonly #peers = new Map<NodeId, RoutePeer>();
   readonly #subscribers = new Map<number, Subscriber>();
   /** Ids of internal subscribers count down from -1. Those of connections count up from 1. */
@@ -185,6 +188,16 @@ export class SubjectRouter implements Router {
     return this.#workers.watch(worker, onChange);
   }
 
+  watchInboxes(watcher: InboxWatcher): void {
+    this.#inboxWatcher = watcher;
+  }
+
+  receivesHere(account: string, subject: string): boolean {
+    const asked = this.#serviceImports.openedReply(account, subject);
+    if (asked !== undefined) return this.receivesHere(asked.account, asked.reply.toString('latin1'));
+    return this.account(account).match(Buffer.from(subject, 'latin1'), 0, subject.length).passesThisNode;
+  }
+
   deliver(route: RouteHandle, stored: StoredParts, reply: Buffer, replyBytes: number, wantsReceipt = false): boolean {
     if (!(route instanceof Route) || route.match.empty) return false;
     const message = this.#takeMessage();
@@ -192,6 +205,7 @@ export class SubjectRouter implements Router {
     message.setReply(reply, 0, replyBytes);
     message.setBody(stored.buffer, stored.headersStart, stored.payloadStart, stored.end);
     message.setRoute(route.subjectBytes, 0, route.subjectBytes.length);
+    if (this.#inboxWatcher?.isWatching === true) this.#inboxWatcher.delivered(route.account.name, message);
     // The account's own source also serves the messages that receivers publish meanwhile, which need no receipt.
     const taken = wantsReceipt
       ? this.#deliverWithReceipt(new Source('server', route.account), route.match, message)
@@ -210,6 +224,7 @@ export class SubjectRouter implements Router {
 
   publish(account: string, given: Parameters<Router['publish']>[1]): boolean {
     const message = messageOf(given);
+    if (!passesWatcher(this.#inboxWatcher, account, message, undefined)) return true;
     this.#options.onOwnMessage?.(message);
     return this.path.publish(this.#ownSource(account), message);
   }
@@ -337,6 +352,7 @@ export class SubjectRouter implements Router {
     while (frames.next(message)) {
       statistics.inMessages++;
       statistics.inBytes += message.bodyBytes;
+      if (!passesWatcher(this.#inboxWatcher, frames.account, message, node)) continue;
       source.spokeCluster = frames.spokeCluster;
       if (frames.traced || frames.onlyTraces) this.traced.arrived(node, source, message, frames.onlyTraces);
       else if (frames.wantsReceipt)

@@ -1,7 +1,7 @@
 /** Owns the interface between the subject router and its users: connections, services and streams. */
 import type { SignedUser } from '../../base/signed-user.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
-import type { Publication } from '../protocol/index.ts';
+import type { Message, Publication } from '../protocol/index.ts';
 
 export type { Publication } from '../protocol/index.ts';
 
@@ -109,6 +109,15 @@ export interface InPlaceReceiver {
   receive(message: MessageInPlace): void;
 }
 
+/** Follows what consumers on any node send to the inboxes of this node's clients. It must not publish. */
+export interface InboxWatcher {
+  /** False: there is nothing to follow at the moment. */
+  readonly isWatching: boolean;
+  delivered(account: string, message: Message): void;
+  /** Returns false to withhold a status from its receivers. `sender` undefined: this node. */
+  admitsStatus(account: string, message: Message, sender: NodeId | undefined): boolean;
+}
+
 /** A stored message: subject, headers and payload, next to each other in `buffer[subjectStart, end)`. */
 export interface StoredParts {
   readonly buffer: Buffer;
@@ -152,6 +161,11 @@ export interface Router {
   deliver(route: RouteHandle, message: StoredParts, reply: Buffer, replyBytes: number, wantsReceipt?: boolean): boolean;
   /** Returns a route that is `interested` while the worker that a receipt has named is connected to any node. */
   watchWorker(worker: string, onChange: () => void): RouteHandle;
+
+  /** Sets the node's only watcher. */
+  watchInboxes(watcher: InboxWatcher): void;
+  /** True if messages to the subject pass this node on their way to a receiver, whichever node sends them. */
+  receivesHere(account: string, subject: string): boolean;
 
   /** Publishes a message from the server itself. Everything is copied. Returns false if there was no receiver. */
   publish(

@@ -4,11 +4,17 @@
  *
  * A message is `u32 length | u16 account | u16 subject | u16 reply | u32 headers | account | subject | reply | headers
  * | payload`. All numbers are big-endian. `length` counts the whole message, the others the bytes of their part.
+ *
+ * A message without a subject is a note about the next one, with the payload `u8 flags | f64 term`. Earlier versions
+ * ignore it, because it names no consumer.
  */
 import { enlarged, lastingCopy } from '../../../base/bytes/byte-writing.ts';
 import type { Publisher } from '../../router/types.ts';
 
 const PREFIX_BYTES = 14;
+const NOTE_BYTES = 9;
+const KEPT = 1;
+const REPLACES = 2;
 /** The writer reuses a buffer up to this size. */
 const MAX_KEPT_BYTES = 64 * 1024;
 
@@ -25,14 +31,25 @@ export interface ForwardedParts {
   readonly payloadEnd: number;
 }
 
+/** What the sending node says about a message. */
+export interface MessageNote {
+  /** The term whose leader the message is meant for. */
+  readonly term: number;
+  /** True for a pull request that the sender keeps, and sends again to the leader of a later term. */
+  readonly isKept: boolean;
+  /** True if the leader must first withdraw the pull requests with the same reply subject. */
+  readonly replaces: boolean;
+}
+
 /** A message for a stream's consumer, on its way to the stream's leader. */
 export interface ConsumerMessage {
   readonly account: string;
   readonly parts: ForwardedParts;
   /** Undefined if the message came from another node. */
   readonly publisher: Publisher | undefined;
-  /** True if a former leader forwarded the message. This node may accept it, but never forwards it again. */
+  /** True if a former leader forwarded the message. Only the leader of a later term may get it from here. */
   readonly relayed: boolean;
+  readonly note?: MessageNote | undefined;
 }
 
 export class ConsumerFrameWriter {
@@ -43,7 +60,8 @@ export class ConsumerFrameWriter {
     return this.#bytes;
   }
 
-  add(account: Buffer, parts: ForwardedParts): void {
+  add(account: Buffer, parts: ForwardedParts, note?: MessageNote): void {
+    if (note !== undefined) this.#addNote(note);
     const { buffer, subjectStart, subjectEnd, replyStart, replyEnd, headersStart, headersEnd } = parts;
     const { payloadStart, payloadEnd } = parts;
     const subject = subjectEnd - subjectStart;
@@ -63,6 +81,15 @@ export class ConsumerFrameWriter {
     at += buffer.copy(target, at, headersStart, headersEnd);
     buffer.copy(target, at, payloadStart, payloadEnd);
     this.#bytes += length;
+  }
+
+  #addNote({ term, isKept, replaces }: MessageNote): void {
+    const length = PREFIX_BYTES + NOTE_BYTES;
+    this.#reserve(length);
+    const at = this.#bytes + PREFIX_BYTES;
+    this.#buffer.fill(0, this.#buffer.writeUInt32BE(length, this.#bytes), at);
+    this.#buffer[at] = (isKept ? KEPT : 0) | (replaces ? REPLACES : 0);
+    this.#bytes = this.#buffer.writeDoubleBE(term, at + 1);
   }
 
   /** Returns the frame, and starts an empty one. */
@@ -86,7 +113,7 @@ export class ConsumerFrameWriter {
  */
 export function* messagesOf(frame: Buffer, relayed: boolean): Generator<ConsumerMessage> {
   const parts = { buffer: frame, ...NO_PARTS };
-  const message = { account: '', parts, publisher: undefined, relayed };
+  const message = { account: '', parts, publisher: undefined, relayed, note: undefined as MessageNote | undefined };
   for (let at = 0; at + PREFIX_BYTES <= frame.length; at = parts.payloadEnd) {
     const accountStart = at + PREFIX_BYTES;
     parts.subjectStart = accountStart + frame.readUInt16BE(at + 4);
@@ -95,9 +122,24 @@ export function* messagesOf(frame: Buffer, relayed: boolean): Generator<Consumer
     parts.headersEnd = parts.payloadStart = parts.headersStart + frame.readUInt32BE(at + 10);
     parts.payloadEnd = at + frame.readUInt32BE(at);
     if (parts.payloadEnd > frame.length || parts.payloadStart > parts.payloadEnd) return;
+    if (parts.subjectEnd === parts.subjectStart) {
+      message.note = noteIn(parts);
+      continue;
+    }
     message.account = frame.toString('utf8', accountStart, parts.subjectStart);
     yield message;
+    message.note = undefined;
   }
+}
+
+function noteIn({ buffer, payloadStart, payloadEnd }: ForwardedParts): MessageNote | undefined {
+  if (payloadEnd - payloadStart < NOTE_BYTES) return undefined;
+  const flags = buffer[payloadStart]!;
+  return {
+    term: buffer.readDoubleBE(payloadStart + 1),
+    isKept: (flags & KEPT) !== 0,
+    replaces: (flags & REPLACES) !== 0,
+  };
 }
 
 const NO_PARTS = {

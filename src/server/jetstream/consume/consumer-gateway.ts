@@ -3,8 +3,9 @@
  * consumers handle them. The subject names stream and consumer.
  *
  * Without a leader, or while it is about to hand over, messages wait (see leader-route.ts). A node that is not the
- * leader any more forwards what it gets from another node only once. Otherwise two nodes that each take the other for
- * the leader could forward a message to each other forever.
+ * leader any more relays what it gets from another node. A relayed message goes on only to the leader of a later term:
+ * otherwise two nodes that each take the other for the leader could forward it to each other forever. Pull requests
+ * that their client's node keeps (pull-carrier.ts) are never relayed.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Runtime } from '../../../base/runtime.ts';
@@ -16,8 +17,15 @@ import type { Flushable, TurnEnd } from '../../router/index.ts';
 import type { Publication, Publisher, Router, ServiceHandler } from '../../router/types.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
 import { AddressReader, type ConsumerAddress } from './consumer-address.ts';
-import { ConsumerFrameWriter, messagesOf, type ConsumerMessage, type ForwardedParts } from './consumer-frames.ts';
+import {
+  ConsumerFrameWriter,
+  messagesOf,
+  type ConsumerMessage,
+  type ForwardedParts,
+  type MessageNote,
+} from './consumer-frames.ts';
 import { LocalConsumers } from './local-consumers.ts';
+import { PullCarrier, type SendResult } from './pull-carrier.ts';
 import { SentFrames } from './sent-frames.ts';
 import { WaitingMessage, type MessageOutcomes } from './waiting-message.ts';
 
@@ -35,11 +43,13 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   readonly #local: LocalConsumers;
   readonly #outgoing = new Map<NodeId, ConsumerFrameWriter>();
   readonly #relayed = new Map<NodeId, ConsumerFrameWriter>();
-  /** Lanes of the streams for whose leader messages wait. Those in `#ownLanes` wait until this node leads. */
+  /** Lanes of the streams for whose leader messages wait. Those in `#relayedLanes` hold relayed messages. */
   readonly #lanes = new Map<GroupId, Lane>();
-  readonly #ownLanes = new Map<GroupId, Lane>();
+  readonly #relayedLanes = new Map<GroupId, Lane>();
   readonly #outcomes: MessageOutcomes;
   readonly #sent: SentFrames;
+  /** Undefined on a single server, which has no other leader. */
+  readonly #pulls: PullCarrier | undefined;
   /** Clients that have been told of the link that breaks right now, by the reply subject of their pull requests. */
   readonly #told = new Set<string>();
   #flushScheduled = false;
@@ -65,20 +75,35 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     this.#local = new LocalConsumers(options.localConsumers);
     this.#outcomes = {
       handle: (message) => {
-        if (!this.#handleWaiting(message)) this.#refuse(message);
+        if (!this.#isLeftToSender(message) && !this.#handleHere(message)) this.#refuse(message);
       },
-      forward: (leader, { account, parts, publisher }) =>
-        this.#forward(publisher === undefined ? this.#relayed : this.#outgoing, leader, account, parts),
+      forward: (leader, message) => this.#forwardWaiting(leader, message),
       refuse: (message) => {
-        this.#refuse(message);
+        if (!this.#isLeftToSender(message)) this.#refuse(message);
       },
       lose: (message) => {
         this.#askAgain(message);
       },
     };
     this.#sent = new SentFrames(options.runtime);
+    this.#pulls = this.#cluster.clustered
+      ? new PullCarrier(options, {
+          takerNow: (group) => this.#takerNow(group),
+          lane: (group) => this.#laneFor(group, { relayed: false }),
+          send: (leader, message) => this.#sendKept(leader, message),
+        })
+      : undefined;
+    this.#followCluster();
+  }
+
+  #followCluster(): void {
     this.#cluster.onInterestLost((node) => {
-      this.#linkBroke(node);
+      this.#pulls?.doubt(node);
+      this.#repeatSent(node);
+    });
+    this.#cluster.onLeaderChange((_group, leader) => {
+      if (leader === undefined) return;
+      for (const node of this.#sent.nodes()) if (!this.#route.isResponsive(node)) this.#repeatSent(node);
     });
     this.#cluster.onTraffic(TRAFFIC.acks, (_from, frame) => {
       this.#receive(frame, false);
@@ -98,12 +123,20 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     const assignment = this.#cluster.catalogue.stream(publisher.account, address.stream);
     if (assignment === undefined) return false;
     const { group } = assignment;
-    const leader = this.#waitingIn(this.#lanes, group) === undefined ? this.#takerOf(group) : undefined;
+    const carried =
+      address.kind === 'next' ? this.#pulls?.carry(publication, publisher.account, address, group) : undefined;
+    if (carried !== undefined) return carried;
+    const leader = this.#takerNow(group);
     if (leader === this.#cluster.node) return this.#local.handle(group, address, publication);
     if (leader === undefined || !this.#forward(this.#outgoing, leader, publisher.account, publication)) {
       this.#wait(group, address, { account: publisher.account, parts: publication, publisher, relayed: false });
     }
     return true;
+  }
+
+  /** Like `takerOf`, for a message that must not overtake the waiting ones. */
+  #takerNow(group: GroupId): NodeId | undefined {
+    return this.#waitingIn(this.#lanes, group) === undefined ? this.#takerOf(group) : undefined;
   }
 
   /** Returns the node that handles messages for the stream's consumers. Undefined: there is none at the moment. */
@@ -129,17 +162,14 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   /** The stream was deleted. Messages that still wait in its lanes are refused in time. */
   forget(group: GroupId): void {
     this.#lanes.delete(group);
-    this.#ownLanes.delete(group);
+    this.#relayedLanes.delete(group);
   }
 
-  #laneFor(group: GroupId, { relayed }: ConsumerMessage): Lane {
-    const lanes = relayed ? this.#ownLanes : this.#lanes;
+  #laneFor(group: GroupId, { relayed }: Pick<ConsumerMessage, 'relayed'>): Lane {
+    const lanes = relayed ? this.#relayedLanes : this.#lanes;
     let lane = this.#waitingIn(lanes, group);
     if (lane === undefined) {
-      lane = this.#route.openLane(group, () => {
-        const taker = this.#takerOf(group);
-        return relayed && taker !== this.#cluster.node ? undefined : taker;
-      });
+      lane = this.#route.openLane(group, () => this.#takerOf(group));
       lanes.set(group, lane);
     }
     return lane;
@@ -155,17 +185,51 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   }
 
   /** Returns false if there is no such consumer any more. */
-  #handleWaiting({ account, parts }: ConsumerMessage): boolean {
+  #handleHere({ account, parts, note }: ConsumerMessage): boolean {
     const address = this.#addresses.read(parts, account);
     const assignment = address && this.#cluster.catalogue.stream(account, address.stream);
-    return assignment !== undefined && this.#local.handle(assignment.group, address!, parts);
+    return assignment !== undefined && this.#local.handle(assignment.group, address!, parts, note?.replaces);
   }
 
-  #forward(writers: Map<NodeId, ConsumerFrameWriter>, leader: NodeId, account: string, parts: ForwardedParts): boolean {
+  #groupOf({ account, parts }: ConsumerMessage): GroupId | undefined {
+    const address = this.#addresses.read(parts, account);
+    return address && this.#cluster.catalogue.stream(account, address.stream)?.group;
+  }
+
+  /** True for a pull request that its client's node sends again, because this node does not lead its term. */
+  #isLeftToSender(message: ConsumerMessage): boolean {
+    const group = message.note?.isKept === true ? this.#groupOf(message) : undefined;
+    if (group === undefined) return false;
+    return this.#cluster.leaderOf(group) !== this.#cluster.node || this.#cluster.termOf(group) !== message.note!.term;
+  }
+
+  #sendKept(leader: NodeId, message: ConsumerMessage): SendResult {
+    if (leader === this.#cluster.node) return this.#handleHere(message) ? 'sent' : 'missing';
+    return this.#forward(this.#outgoing, leader, message.account, message.parts, message.note) ? 'sent' : 'overloaded';
+  }
+
+  /** Returns false if the message has to wait longer. */
+  #forwardWaiting(leader: NodeId, message: ConsumerMessage): boolean {
+    const { account, parts, publisher, relayed, note } = message;
+    if (note?.isKept === true) return true;
+    if (publisher !== undefined) return this.#forward(this.#outgoing, leader, account, parts);
+    const group = this.#groupOf(message);
+    const term = group === undefined ? 0 : this.#cluster.termOf(group);
+    if (relayed && term <= (note?.term ?? Infinity)) return false;
+    return this.#forward(this.#relayed, leader, account, parts, { term, isKept: false, replaces: false });
+  }
+
+  #forward(
+    writers: Map<NodeId, ConsumerFrameWriter>,
+    leader: NodeId,
+    account: string,
+    parts: ForwardedParts,
+    note?: MessageNote,
+  ): boolean {
     let writer = writers.get(leader);
     if (writer === undefined) writers.set(leader, (writer = new ConsumerFrameWriter()));
     if (this.#cluster.pendingTraffic(leader) + writer.bytes > MAX_LINK_BYTES) return false;
-    writer.add(this.#accountBytes(account), parts);
+    writer.add(this.#accountBytes(account), parts, note);
     if (!this.#flushScheduled) {
       this.#flushScheduled = true;
       // Sent at the end of the turn: pull requests often arrive with the subscription to their inbox, and the leader's
@@ -197,13 +261,13 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     }
   }
 
-  /** Reports the last messages sent to the node: they may not have arrived, or were not stored yet. */
-  #linkBroke(node: NodeId): void {
+  /** Repeats the last messages sent to the node, where that is safe: they may not have arrived, or were not stored. */
+  #repeatSent(node: NodeId): void {
     for (const frame of this.#sent.take(node)) {
       for (const message of messagesOf(frame, false)) {
         const address = this.#addresses.read(message.parts, message.account);
         const assignment = address && this.#cluster.catalogue.stream(message.account, address.stream);
-        if (assignment === undefined || address!.kind === 'flowControl') continue;
+        if (assignment === undefined || address!.kind === 'flowControl' || message.note?.isKept === true) continue;
         this.#laneFor(assignment.group, message).linkBroke(this.#waitingMessage(address!, message));
       }
     }
@@ -238,9 +302,10 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
       this.#refuse(message);
       return;
     }
-    const isWaiting = this.#waitingIn(relayed ? this.#ownLanes : this.#lanes, group) !== undefined;
+    const isWaiting = this.#waitingIn(relayed ? this.#relayedLanes : this.#lanes, group) !== undefined;
     if (isWaiting || this.#takerOf(group) !== this.#cluster.node) this.#wait(group, address, message);
-    else if (!this.#local.handle(group, address, parts)) this.#refuse(message);
+    else if (this.#isLeftToSender(message)) return;
+    else if (!this.#local.handle(group, address, parts, message.note?.replaces)) this.#refuse(message);
   }
 
   /** Tells the publisher that no node handles the message, or that none did in time. */

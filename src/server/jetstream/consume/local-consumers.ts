@@ -30,8 +30,8 @@ export class LocalConsumers {
     return this.#consumersOf(group)?.serving === true;
   }
 
-  /** Returns false if there is no such consumer. */
-  handle(group: GroupId, address: ConsumerAddress, parts: ForwardedParts): boolean {
+  /** Returns false if there is no such consumer. `replaces`: see `MessageNote`. */
+  handle(group: GroupId, address: ConsumerAddress, parts: ForwardedParts, replaces = false): boolean {
     const consumers = this.#consumersOf(group);
     if (consumers === undefined) return false;
     const { buffer } = parts;
@@ -40,6 +40,7 @@ export class LocalConsumers {
       case 'ack':
         return this.#handleAck(consumers, address, parts, reply);
       case 'next':
+        if (replaces) consumers.withdrawPulls(address.consumer, reply);
         return consumers.pull(address.consumer, {
           reply,
           headers: Buffer.from(buffer.subarray(parts.headersStart, parts.headersEnd)),

@@ -1,12 +1,12 @@
 /**
- * Owns remembering the frames recently sent to each node. If a link breaks, it is unknown how many of them have
- * arrived.
+ * Owns remembering the frames recently sent to each node. If a link breaks or the node falls silent, it is
+ * unknown how many of them have arrived.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 
-/** Older frames have arrived, because otherwise the link would have been closed by now. */
-const MAX_AGE_MS = 2_000;
+/** Older frames have arrived, because otherwise another node would lead by now. */
+const MAX_AGE_MS = 4_000;
 /** The limit per node. Beyond it, the oldest frames count as arrived. */
 const MAX_BYTES = 1024 * 1024;
 
@@ -36,6 +36,10 @@ export class SentFrames {
     sent.frames.push({ frame, atMs: this.#runtime.monotonicMs() });
     sent.bytes += frame.length;
     this.#forgetOld(sent);
+  }
+
+  nodes(): NodeId[] {
+    return [...this.#sent.keys()];
   }
 
   /** Removes and returns the frames that may not have arrived, oldest first. */

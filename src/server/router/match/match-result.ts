@@ -55,6 +55,12 @@ export class MatchResult {
     return this.targets > this.handlers.length || this.handlers.some(takesStored);
   }
 
+  /** Whether a client of this node, or a spoke that is linked to it, receives the messages that any node sends. */
+  get passesThisNode(): boolean {
+    if (this.plain.some(({ subscriber }) => subscriber.kind !== 'answers')) return true;
+    return this.hops.some(({ peer, plain }) => peer.kind === 'link' && !peer.isHub && plain.length > 0);
+  }
+
   /** Nodes with subscribers without a queue group. */
   get peers(): NodePeer[] {
     return this.hops.flatMap(({ peer, plain }) => (peer.kind === 'node' && plain.length > 0 ? peer : []));

@@ -1,0 +1,285 @@
+/** Tests the pull requests of a client while their stream changes its leader. Gateway and router are real. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeId } from '../../src/base/brand.ts';
+import type { ClusterNode } from '../../src/cluster/index.ts';
+import type { GroupId } from '../../src/raft/index.ts';
+import { messagesOf } from '../../src/server/jetstream/consume/consumer-frames.ts';
+import { ConsumerGateway } from '../../src/server/jetstream/consume/consumer-gateway.ts';
+import { LeaderRoute, PATIENCE_MS } from '../../src/server/jetstream/leader-route.ts';
+import { Message } from '../../src/server/protocol/index.ts';
+import { SubjectRouter, TurnEnd } from '../../src/server/router/index.ts';
+import { FrameBuilder } from '../../src/server/router/nodes/routed-frame.ts';
+import { ManualRuntime } from '../protocol/manual-runtime.ts';
+
+const [SELF, OLD, NEW] = ['n1', 'n2', 'n3'] as [NodeId, NodeId, NodeId];
+const GROUP = 7 as GroupId;
+const SECOND = 1e9;
+const ACK = '$JS.ACK.S.C.1.1.1.0.0';
+/** What a job counts towards `max_bytes`. */
+const JOB_BYTES = 'job'.length + ACK.length + 'x'.length;
+
+function counts(messages: number, bytes = 0): string {
+  return `\r\nNats-Pending-Messages: ${messages}\r\nNats-Pending-Bytes: ${bytes}`;
+}
+
+function messageOf(subject: string, reply: string, headers: string, payload: string): Message {
+  const buffer = Buffer.from(subject + reply + headers + payload);
+  const headersStart = subject.length + reply.length;
+  const message = new Message();
+  message.setSubject(buffer, 0, subject.length);
+  message.setReply(buffer, subject.length, headersStart);
+  message.setBody(buffer, headersStart, headersStart + headers.length, buffer.length);
+  return message;
+}
+
+interface SentPull {
+  readonly to: NodeId;
+  readonly term: number | undefined;
+  readonly replaces: boolean | undefined;
+  readonly headers: string;
+  /** Without the members that have their default. */
+  readonly body: unknown;
+}
+
+/** Node n1, with a client that subscribes to `in`. Other nodes lead the stream. */
+class Bench {
+  readonly runtime = new ManualRuntime();
+  readonly silent = new Set<NodeId>();
+  /** The statuses that the client has received. */
+  readonly statuses: string[] = [];
+  /** Each answers a question for the last messages of a former leader. */
+  readonly echoes: (() => void)[] = [];
+  readonly unsubscribe: () => void;
+  readonly #sent: SentPull[] = [];
+  readonly #router: SubjectRouter;
+  readonly #gateway: ConsumerGateway;
+  readonly #leaderListeners: ((group: GroupId, leader: NodeId | undefined) => void)[] = [];
+  #linkBroke: (node: NodeId) => void = () => undefined;
+  #leader: NodeId | undefined = OLD;
+  #term = 1;
+
+  constructor() {
+    const { runtime } = this;
+    const assignment = { group: GROUP, members: [SELF, OLD, NEW] };
+    const cluster = {
+      node: SELF,
+      clustered: true,
+      catalogue: { stream: () => assignment, streamOfGroup: () => assignment },
+      leaderOf: () => this.#leader,
+      termOf: () => this.#term,
+      isResponsive: (node: NodeId) => !this.silent.has(node),
+      pendingTraffic: () => 0,
+      send: (to: NodeId, _kind: number, frame: Buffer) => this.#noteSent(to, frame),
+      request: () => new Promise<void>((resolve) => this.echoes.push(resolve)),
+      onTraffic: () => undefined,
+      onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
+      onLeaderChange: (listener: () => void) => this.#leaderListeners.push(listener),
+    } as unknown as ClusterNode;
+    const turnEnd = new TurnEnd(runtime);
+    const traffic = { send: () => true, pendingTraffic: () => 0 };
+    const router = new SubjectRouter({ runtime, turnEnd, traffic, announce: () => undefined });
+    const route = new LeaderRoute(cluster, runtime);
+    this.#router = router;
+    this.#gateway = new ConsumerGateway({
+      cluster,
+      route,
+      router,
+      turnEnd,
+      runtime,
+      domain: '',
+      localConsumers: () => undefined,
+    });
+    this.unsubscribe = router.subscribe('A', 'in', ({ headers }) => {
+      if (headers[8] === 0x20) this.statuses.push(headers.toString().slice(9).trimEnd());
+    });
+  }
+
+  #noteSent(to: NodeId, frame: Buffer): boolean {
+    for (const { parts, note } of messagesOf(frame, false)) {
+      const text = frame.toString('utf8', parts.payloadStart, parts.payloadEnd);
+      const body: unknown = JSON.parse(text, (_key, value: unknown) => (value ? value : undefined));
+      const headers = frame.toString('utf8', parts.headersStart, parts.headersEnd);
+      this.#sent.push({ to, term: note?.term, replaces: note?.replaces, headers, body });
+    }
+    return true;
+  }
+
+  async pull(body: object | number, { consumer = 'C', inbox = 'in', headers = '' } = {}): Promise<void> {
+    const request = messageOf(`$JS.API.CONSUMER.MSG.NEXT.S.${consumer}`, inbox, headers, JSON.stringify(body));
+    this.#gateway.handle(request, this.#router.account('A').ownPublisher);
+    await this.pass(0);
+  }
+
+  deliver(jobs: number, { ack = ACK, headers = '' } = {}): void {
+    for (let job = 0; job < jobs; job++) this.#receive(OLD, messageOf('job', ack, headers, 'x'), Buffer.from('in'));
+  }
+
+  async status(from: NodeId, line: string): Promise<void> {
+    this.#receive(from, messageOf('in', '', `NATS/1.0 ${line}\r\n\r\n`, ''), undefined);
+    await this.pass(0);
+  }
+
+  #receive(from: NodeId, message: Message, subject: Buffer | undefined): void {
+    const frame = new FrameBuilder();
+    frame.begin('A');
+    frame.add(message, { subject, plain: true, groups: [], traced: false, wantsReceipt: false });
+    this.#router.remoteMessages(from, frame.take());
+  }
+
+  /** Forgets what was sent until now, and starts a new term. */
+  async elect(leader: NodeId | undefined): Promise<void> {
+    this.#sent.length = 0;
+    this.#leader = leader;
+    this.#term++;
+    for (const listener of this.#leaderListeners) listener(GROUP, leader);
+    await this.pass(0);
+  }
+
+  /** Replaces a silent leader, and returns the bodies of the requests that the new one gets. */
+  async failOver(): Promise<unknown[]> {
+    this.silent.add(OLD);
+    await this.elect(NEW);
+    return this.sent().map(({ body }) => body);
+  }
+
+  breakLink(): void {
+    this.#sent.length = 0;
+    this.#linkBroke(OLD);
+  }
+
+  async pass(ms: number): Promise<void> {
+    this.runtime.advance(ms);
+    for (let turn = 0; turn < 3; turn++) await new Promise(setImmediate);
+  }
+
+  sent(): SentPull[] {
+    return this.#sent.splice(0);
+  }
+}
+
+test('a request goes on at the next leader with its headers, and with what is left of its messages, bytes and time', async () => {
+  const bench = new Bench();
+  const headers = 'NATS/1.0\r\nMillrace-Worker: w\r\n\r\n';
+  await bench.pull({ batch: 10, max_bytes: 1000, expires: 30 * SECOND, idle_heartbeat: 10 * SECOND }, { headers });
+  bench.deliver(3);
+  await bench.pass(4_000);
+  bench.silent.add(OLD);
+  await bench.elect(NEW);
+  const body = { batch: 7, max_bytes: 1000 - 3 * JOB_BYTES, expires: 26 * SECOND, idle_heartbeat: 5 * SECOND };
+  assert.deepEqual(bench.sent(), [{ to: NEW, term: 2, replaces: true, headers, body }]);
+});
+
+test('after a handover, the last messages of the former leader are counted first, and later requests wait for that', async () => {
+  const bench = new Bench();
+  await bench.pull(10);
+  await bench.elect(NEW);
+  await bench.pull(5);
+  bench.deliver(4);
+  assert.deepEqual(bench.sent(), []);
+  bench.echoes.shift()!();
+  await bench.pass(0);
+  assert.deepEqual(
+    bench.sent().map(({ body, replaces }) => [body, replaces]),
+    [
+      [6, true],
+      [5, false],
+    ],
+  );
+});
+
+test('the client hears of no change of leader, nor what a former leader says about requests that have moved on', async () => {
+  const bench = new Bench();
+  await bench.pull({ batch: 10 });
+  await bench.status(OLD, `409 Server Shutdown${counts(10)}`);
+  await bench.status(NEW, '409 Leadership Change');
+  assert.deepEqual(await bench.failOver(), [{ batch: 10 }]);
+  await bench.status(OLD, `408 Request Timeout${counts(10)}`);
+  await bench.status(NEW, '409 Consumer Deleted');
+  assert.deepEqual(bench.statuses, ['409 Consumer Deleted']);
+  await bench.elect(OLD);
+  assert.deepEqual([bench.sent(), bench.echoes], [[], []]);
+});
+
+test('the sum of several requests stays exact, in whichever order the leader has served them', async () => {
+  const bench = new Bench();
+  await bench.pull({ batch: 10, expires: SECOND });
+  await bench.pull({ batch: 10, expires: 9 * SECOND });
+  bench.deliver(12);
+  await bench.status(OLD, `408 Request Timeout${counts(4)}`);
+  assert.deepEqual(await bench.failOver(), [{ batch: 4, expires: 9 * SECOND }]);
+});
+
+test('requests that were filled or refused, or whose client has left, are not carried over', async () => {
+  const endings: ((bench: Bench) => Promise<void> | void)[] = [
+    (bench) => bench.status(OLD, '404 No Messages'),
+    (bench) => bench.status(OLD, `409 Message Size Exceeds MaxBytes${counts(3, 2 * JOB_BYTES)}`),
+    (bench) => {
+      bench.deliver(2);
+    },
+    (bench) => {
+      bench.unsubscribe();
+    },
+  ];
+  for (const end of endings) {
+    const bench = new Bench();
+    await bench.pull({ batch: 3, max_bytes: 2 * JOB_BYTES });
+    await end(bench);
+    assert.deepEqual(await bench.failOver(), []);
+  }
+});
+
+test('a request with no_wait that has had a message does not wait at the next leader', async () => {
+  const bench = new Bench();
+  await bench.pull({ batch: 3, no_wait: true, expires: SECOND });
+  bench.deliver(1);
+  assert.deepEqual(await bench.failOver(), [{ batch: 2, no_wait: true }]);
+});
+
+test('a request names the pin that its client was given meanwhile', async () => {
+  const bench = new Bench();
+  await bench.pull({ batch: 3, group: 'g' });
+  bench.deliver(1, { headers: 'NATS/1.0\r\nNats-Pin-Id: p\r\n\r\n' });
+  assert.deepEqual(await bench.failOver(), [{ batch: 2, group: 'g', id: 'p' }]);
+});
+
+test('the messages of two consumers for one inbox are told apart', async () => {
+  const bench = new Bench();
+  await bench.pull(5);
+  await bench.pull(5, { consumer: 'D' });
+  bench.deliver(2, { ack: ACK.replace('.C.', '.D.') });
+  assert.deepEqual(await bench.failOver(), [5, 3]);
+});
+
+test('a request whose inbox is on another node is passed on without being kept', async () => {
+  const bench = new Bench();
+  await bench.pull(5, { inbox: 'elsewhere' });
+  assert.deepEqual(bench.sent(), [{ to: OLD, term: undefined, replaces: undefined, headers: '', body: 5 }]);
+  assert.deepEqual(await bench.failOver(), []);
+});
+
+test('after a broken link, the same leader gets the requests again in place of those that it may still have', async () => {
+  const bench = new Bench();
+  await bench.pull(5);
+  bench.silent.add(OLD);
+  bench.breakLink();
+  await bench.pass(1_000);
+  bench.silent.clear();
+  await bench.pass(1_000);
+  bench.echoes.shift()!();
+  await bench.pass(0);
+  assert.deepEqual(bench.sent(), [{ to: OLD, term: 1, replaces: true, headers: '', body: 5 }]);
+});
+
+test('without a leader, requests end with their counts, so that client libraries pull again', async () => {
+  const bench = new Bench();
+  await bench.pull({ batch: 5, expires: SECOND });
+  bench.deliver(1);
+  await bench.elect(undefined);
+  await bench.pass(1_200);
+  await bench.pull({ batch: 7, expires: 30 * SECOND });
+  await bench.pass(PATIENCE_MS + 100);
+  const subject = '\r\nNats-Subject: $JS.API.CONSUMER.MSG.NEXT.S.C';
+  assert.deepEqual(bench.statuses, [`408 Request Timeout${counts(4)}`, `503${subject}${counts(7)}`]);
+  assert.deepEqual(await bench.failOver(), []);
+});
