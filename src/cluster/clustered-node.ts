@@ -69,7 +69,10 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   readonly #currency: CatalogueCurrency;
   readonly #traffic: (TrafficListener | undefined)[] = [];
   readonly #nodesListeners: (() => void)[] = [];
+  readonly #stallListeners: ((node: NodeId, isStalled: boolean) => void)[] = [];
   readonly #up = new Set<NodeId>();
+  /** The nodes that are up, and those whose link is stalled. */
+  readonly #linked = new Set<NodeId>();
   #listenPort: number | undefined;
   #stopped = false;
 
@@ -81,7 +84,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#peers = peers;
     this.#links = peers.links;
     this.#logger = logger;
-    const peersUp = (): Iterable<NodeId> => this.#up;
+    const peersUp = (): Iterable<NodeId> => this.#linked;
     this.#requests = new Requests(node, (to, kind, body) => this.#sendTraffic(to, kind, body), runtime);
     this.#leaders = new LeaderTable(node, this.#links, runtime, peersUp);
     this.#interest = new InterestTable(this.#links, runtime, peersUp);
@@ -315,6 +318,10 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#interest.onLost(listener);
   }
 
+  onStall(listener: (node: NodeId, isStalled: boolean) => void): void {
+    this.#stallListeners.push(listener);
+  }
+
   onInterestDue(listener: () => void): void {
     this.#interest.onDue(listener);
   }
@@ -360,7 +367,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#currency.stop();
     this.#knownNodes.stop();
     await this.host.shutdown({ transferLeaderships: true });
-    for (const node of this.#up) this.#links.send(node, 'control', FRAME.leaving, NO_BODY);
+    for (const node of this.#linked) this.#links.send(node, 'control', FRAME.leaving, NO_BODY);
     await this.#links.stop();
   }
 
@@ -389,6 +396,24 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     // Interest must be sent before all other traffic on a new link.
     this.#interest.tellAll(node);
     this.#leaders.tellAll(node);
+    this.#linked.add(node);
+    this.#reached(node);
+  }
+
+  stalled(node: NodeId, isStalled: boolean): void {
+    if (isStalled) this.#unreached(node);
+    else this.#reached(node);
+    for (const listener of this.#stallListeners) listener(node, isStalled);
+  }
+
+  down(node: NodeId): void {
+    this.#linked.delete(node);
+    this.#interest.lost(node);
+    this.#leaders.lost(node);
+    this.#unreached(node);
+  }
+
+  #reached(node: NodeId): void {
     this.#knownNodes.tellAll(node);
     this.#up.add(node);
     this.host.linkChanged(node, true);
@@ -396,10 +421,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#nodesChanged();
   }
 
-  down(node: NodeId): void {
-    this.#interest.lost(node);
+  #unreached(node: NodeId): void {
     this.#requests.lost(node);
-    this.#leaders.lost(node);
     this.#firstContact.settle(node);
     if (!this.#up.delete(node)) return;
     this.host.linkChanged(node, false);

@@ -80,6 +80,11 @@ export interface LinkListener {
   introduced(peer: Description): void;
   /** All streams in both directions work. Some frames may have arrived from the node shortly before. */
   up(node: NodeId): void;
+  /**
+   * The link has gone silent, or (false) works again without having lost a frame. Meanwhile it is not up, and refuses
+   * Raft's frames and requests, but keeps all others.
+   */
+  stalled(node: NodeId, isStalled: boolean): void;
   /** The link broke, possibly before it was completely established. */
   down(node: NodeId): void;
   /** Handles a frame. Returns false if it is malformed: no correct peer sends that, and the link is closed. */

@@ -171,6 +171,7 @@ export class StandaloneNode implements ClusterNode {
   onInterest(): void {}
   onInterestLost(): void {}
 
+  onStall(): void {}
   onInterestDue(): void {}
   onTraffic(): void {}
 

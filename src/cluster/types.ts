@@ -154,6 +154,8 @@ export const TRAFFIC = {
   awaitedStream: 6,
   /** An operator chooses the next leader of a stream. */
   chosenLeader: 7,
+  /** The sender may have ended pull requests of the receiver's clients while it did not hear the receiver. */
+  pullsInDoubt: 8,
 } as const;
 export type TrafficKind = (typeof TRAFFIC)[keyof typeof TRAFFIC];
 
@@ -271,6 +273,11 @@ export interface ClusterNode {
    * called more than once for the same failure.
    */
   onInterestLost(listener: (node: NodeId) => void): void;
+  /**
+   * The listener is called when the link to a node has gone silent, and (false) when it works again. Meanwhile the node
+   * is not up, but its interest stays valid, and traffic for it is kept.
+   */
+  onStall(listener: (node: NodeId, isStalled: boolean) => void): void;
   /**
    * The listener is called before anything is sent. It must report collected interest now, because what is sent may
    * depend on it.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { LinkName } from '../../src/cluster/links.ts';
+import { FRAME, type LinkName } from '../../src/cluster/links.ts';
 import { HAS_IPV6 } from '../harness/has-ipv6.ts';
 import { nodeId, startLinks, until, type LinkedNode } from './link-harness.ts';
 import { StallingRelay } from './stalled-relay.ts';
@@ -137,7 +137,7 @@ test('after an invalid frame the link is closed, and the node may connect again'
     assert.deepEqual(b.heard.slice(0, 3), ['up n1', 'n1 99:nonsense', 'down n1']);
   }));
 
-test('if a network drops all packets without an error, the link is closed after a silence', async () => {
+test('if a network drops all packets without an error, the peer counts as down after a silence, and no frame is lost when it returns', async () => {
   const a = await startLinks('n1');
   const b = await startLinks('n2');
   const relay = await StallingRelay.start(Number(b.address.split(':')[1]));
@@ -145,8 +145,13 @@ test('if a network drops all packets without an error, the link is closed after 
     a.links.connect(n2, relay.address);
     await until('both are up', () => a.links.isUp(n2) && b.links.isUp(n1));
     relay.stall();
+    assert.ok(b.links.send(n1, 'traffic', 40, Buffer.from('held')));
     await until('the silent peer counts as away', () => !a.links.isUp(n2));
     assert.ok((a.links.lastContactMs(n2) ?? 0) > 1000);
+    assert.equal(a.links.send(n2, 'control', FRAME.raft, Buffer.from('outdated')), false);
+    relay.resume();
+    await until('the frame arrives', () => a.heard.length === 4);
+    assert.deepEqual(a.heard, ['up n2', 'stalled n2', 'resumed n2', 'n2 40:held']);
   } finally {
     relay.close();
     await Promise.all([a.links.stop(), b.links.stop()]);

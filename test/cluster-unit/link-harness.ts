@@ -70,6 +70,7 @@ export async function startLinks(
       if (peer.node !== node) links.connect(peer.node, peer.address);
     },
     up: (peer) => heard.push(`up ${peer}`),
+    stalled: (peer, isStalled) => heard.push(`${isStalled ? 'stalled' : 'resumed'} ${peer}`),
     down: (peer) => heard.push(`down ${peer}`),
     // Kind 99 stands for an invalid frame.
     frame: (from, kind, body) => heard.push(`${from} ${kind}:${body.toString()}`) > 0 && kind !== 99,

@@ -5,6 +5,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 export class StallingRelay {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
+  readonly #held: (readonly [to: Socket, bytes: Buffer])[] = [];
   #stalled = false;
 
   private constructor(targetPort: number) {
@@ -30,6 +31,12 @@ export class StallingRelay {
     this.#stalled = true;
   }
 
+  /** Forwards what was held up, as TCP does when the network returns. */
+  resume(): void {
+    this.#stalled = false;
+    for (const [to, bytes] of this.#held.splice(0)) to.write(bytes);
+  }
+
   close(): void {
     this.#server.close();
     for (const socket of this.#sockets) socket.destroy();
@@ -37,8 +44,9 @@ export class StallingRelay {
 
   #forward(from: Socket, to: Socket): void {
     this.#sockets.add(from);
-    from.on('data', (bytes) => {
-      if (!this.#stalled) to.write(bytes);
+    from.on('data', (bytes: Buffer) => {
+      if (this.#stalled) this.#held.push([to, bytes]);
+      else to.write(bytes);
     });
     from.on('close', () => {
       this.#sockets.delete(from);

@@ -73,6 +73,7 @@ class Bench {
       termOf: () => this.term,
       pendingTraffic: () => this.pendingBytes,
       isResponsive: (node: NodeId) => !this.down.has(node),
+      onStall: () => undefined,
       onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
       send: (to: NodeId, kind: TrafficKind) => this.seen.push(`to ${to} as ${kind}`) > 0,
       onTraffic: (kind: TrafficKind, listener: (from: NodeId, frame: Buffer) => void) =>

@@ -73,6 +73,7 @@ class Bench {
       send: (to: NodeId, _kind: number, frame: Buffer) => this.#noteSent(to, frame),
       request: () => new Promise<void>((resolve) => this.echoes.push(resolve)),
       onTraffic: () => undefined,
+      onStall: () => undefined,
       onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
       onLeaderChange: (listener: () => void) => this.#leaderListeners.push(listener),
     } as unknown as ClusterNode;

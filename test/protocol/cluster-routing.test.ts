@@ -16,7 +16,7 @@ interface Fabric {
 }
 
 /** Front ends whose interest and frames reach one another at once, as over a perfect link. */
-function startCluster(size: number): Fabric {
+function startCluster(size: number, limits: { readonly maxPending?: number } = {}): Fabric {
   const nodeIds = Array.from({ length: size }, (_, i) => `n${i}` as NodeId);
   const away = new Set<NodeId>();
   const frames = new Map<string, number>();
@@ -37,6 +37,7 @@ function startCluster(size: number): Fabric {
   for (const self of nodeIds) {
     fabric.servers.push(
       startServer({
+        limits,
         announce: (interest) => {
           for (const node of others(self)) routerOf(node).remoteInterest(self, interest);
         },
@@ -150,6 +151,58 @@ test('a queue group loses no message whose member has just left a stopping node'
   await publisher!.roundTrip('PUB w 0\r\n\r\n'.repeat(100));
   await staying!.roundTrip();
   assert.equal(messages(staying!.received), 100);
+  await stop(fabric);
+});
+
+test('a queue group loses no message that is on its way to a member which unsubscribes', async () => {
+  const fabric = startCluster(3);
+  const [publisher, staying] = await Promise.all([0, 2].map((node) => TestClient.connected(fabric.servers[node]!)));
+  const unsubscribe = fabric.servers[1]!.frontEnd.router.subscribe('$G', 'w', () => assert.fail('it has left'), 'q');
+  await staying!.roundTrip('SUB w q 1\r\n');
+  fabric.onArrival = unsubscribe;
+  await publisher!.roundTrip('PUB w 0\r\n\r\n'.repeat(100));
+  await staying!.roundTrip();
+  assert.equal(messages(staying!.received), 100);
+  assert.equal(fabric.frames.get('n1>n2'), 1);
+  await stop(fabric);
+});
+
+test('a stalled node keeps its subscribers, but consumers and queue groups with other members pass it over', async () => {
+  const fabric = startCluster(2);
+  const [near, far] = await Promise.all(fabric.servers.map((server) => TestClient.connected(server)));
+  await near!.roundTrip('SUB shared q 1\r\n');
+  await far!.roundTrip('SUB shared q 1\r\nSUB alone q 2\r\nSUB plain 3\r\n');
+  const { router } = fabric.servers[0]!.frontEnd;
+  const interest: boolean[] = [];
+  const route = router.openRoute('$G', 'plain', () => interest.push(route.interested, route.exactPlain() > 0));
+  router.remoteStalled('n1' as NodeId, true);
+  await near!.roundTrip('PUB shared 0\r\n\r\n'.repeat(20) + 'PUB alone 0\r\n\r\nPUB plain 0\r\n\r\n');
+  await far!.roundTrip();
+  assert.deepEqual([messages(near!.received), messages(far!.received)], [20, 2]);
+  router.remoteStalled('n1' as NodeId, false);
+  await nextTurn();
+  assert.deepEqual(interest, [false, false, true, true]);
+  await stop(fabric);
+});
+
+test('a subscriber that falls behind stalls its publishers on another node for a moment, and no others', async () => {
+  const fabric = startCluster(2, { maxPending: 1_000_000 });
+  const { frontEnd, runtime } = fabric.servers[0]!;
+  const [publisher, slow, quick] = await Promise.all(
+    [0, 1, 1].map((node) => TestClient.connected(fabric.servers[node]!)),
+  );
+  await slow!.roundTrip('SUB burst.* 1\r\n');
+  await quick!.roundTrip('SUB other 1\r\n');
+  slow!.transport.pause();
+  await publisher!.roundTrip(`PUB burst.a 700000\r\n${'x'.repeat(700_000)}\r\n`);
+  await publisher!.roundTrip('PUB other 0\r\n\r\n');
+  assert.equal(frontEnd.statistics.stalledClients, 0);
+  publisher!.send('PUB burst.b 0\r\n\r\n');
+  await until('the publisher is stalled', () => frontEnd.statistics.stalledClients === 1);
+  runtime.advance(200);
+  await publisher!.roundTrip('PUB burst.b 0\r\n\r\n');
+  assert.equal(frontEnd.statistics.stalledClients, 1);
+  slow!.transport.resume();
   await stop(fabric);
 });
 

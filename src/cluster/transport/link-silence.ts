@@ -1,5 +1,5 @@
 /**
- * Owns how long a link may be silent before it counts as broken. The time is counted in ticks of this node: a tick that
+ * Owns how long a link may be silent before its peer counts as down. The time is counted in ticks of this node: a tick that
  * is late because this node was suspended counts once. A peer that was silent before, and returned, gets more time.
  */
 const SHORTEST_TICKS = 12;
@@ -14,6 +14,11 @@ export class LinkSilence {
   /** Longest recent silence after which the peer sent something again. Decays over time. */
   #usualTicks = 0;
 
+  /** Ticks since the last packet. */
+  get ticks(): number {
+    return this.#ticks;
+  }
+
   /** Counts a tick. Returns true if the link has been silent for too long. */
   tick(): boolean {
     this.#usualTicks *= KEPT_PER_TICK;
@@ -25,7 +30,7 @@ export class LinkSilence {
     this.#ticks = 0;
   }
 
-  /** Starts again for a new connection attempt, because the silence before it means nothing. */
+  /** Starts again for a new connection attempt, or after a stall, because the silence before it means nothing. */
   restart(): void {
     this.#ticks = 0;
   }

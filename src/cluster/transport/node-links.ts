@@ -149,6 +149,10 @@ export class NodeLinks implements Links {
         up: () => {
           listener.up(node);
         },
+        probe: (at) => this.greet(at, node),
+        stalled: (isStalled) => {
+          listener.stalled(node, isStalled);
+        },
         down: () => {
           listener.down(node);
         },

@@ -2,6 +2,9 @@
  * Owns the link to one other node: three streams that this node opened and three that the other one opened, which work
  * or break together. If any of the six breaks, all are closed and opened again, so that both sides agree when a link
  * started. Everything that is sent once per link (interest, leaderships) is then sent again.
+ *
+ * A link that goes silent is *stalled*: its peer counts as down, but the streams stay open for a while (link-stall.ts),
+ * and nothing on them is lost if the peer is heard again.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -9,6 +12,7 @@ import type { Runtime, Timer } from '../../base/runtime.ts';
 import { Outbox } from '../outbox.ts';
 import { Refusal, type Intake, type Outlet } from './endpoint.ts';
 import { LinkSilence } from './link-silence.ts';
+import { LinkStall } from './link-stall.ts';
 import { FRAME, LINKS, type Description, type LinkName } from '../links.ts';
 import { decodePacket, type Hello } from '../wire.ts';
 
@@ -30,7 +34,10 @@ export interface PeerLinkHooks {
     session: number,
     on: { welcomed(by: Description): void; packet(packet: Buffer): void; ended(reason: string): void },
   ): Intake;
+  /** Resolves if a new connection reaches the node. */
+  probe(address: string): Promise<unknown>;
   up(): void;
+  stalled(isStalled: boolean): void;
   down(): void;
   readonly frame: (kind: number, body: Buffer) => boolean;
 }
@@ -59,6 +66,8 @@ export class PeerLink {
   #up = false;
   #session = 0;
   readonly #silence = new LinkSilence();
+  /** Undefined unless the link is stalled. */
+  #stall: LinkStall | undefined;
   #intake: IntakeSession | undefined;
   #outlet: OutletSession | undefined;
   #redial: Timer | undefined;
@@ -80,7 +89,7 @@ export class PeerLink {
   }
 
   get up(): boolean {
-    return this.#up;
+    return this.#up && this.#stall === undefined;
   }
 
   /** Identifies the process at the other end while it keeps streams open to this node. */
@@ -108,6 +117,8 @@ export class PeerLink {
 
   send(link: LinkName, kind: number, body: Buffer, essential: boolean): boolean {
     if (!this.#up) return false;
+    // These would be outdated when they arrive, and their senders try again.
+    if (this.#stall !== undefined && (kind === FRAME.raft || kind === FRAME.request)) return false;
     return this.#outboxOf(link)!.push(kind, body, essential);
   }
 
@@ -158,7 +169,32 @@ export class PeerLink {
   tick(): void {
     // The peer counts a packet on any stream as a sign of life.
     this.#outboxOf('control')?.ping();
-    if (this.#intake !== undefined && this.#silence.tick()) this.#break('silence');
+    if (this.#stall !== undefined) this.#tickStalled(this.#stall);
+    else if (this.#intake !== undefined && this.#silence.tick()) this.#wentSilent();
+  }
+
+  #wentSilent(): void {
+    if (!this.#up) {
+      this.#break('silence');
+      return;
+    }
+    this.#stall = new LinkStall(this.#silence.ticks);
+    this.#silence.restart();
+    this.#logger.warn({ address: this.#address }, 'peer.silent');
+    this.#hooks.stalled(true);
+  }
+
+  #tickStalled(stall: LinkStall): void {
+    const next = stall.tick(this.pendingBytes('traffic'));
+    if (next === 'close') this.#break('silence');
+    if (next !== 'probe') return;
+    this.#hooks.probe(this.#address).then(
+      () => {
+        stall.reached();
+      },
+      // The next probe follows.
+      () => undefined,
+    );
   }
 
   #outboxOf(link: LinkName): Outbox | undefined {
@@ -195,6 +231,10 @@ export class PeerLink {
   #heard(): void {
     this.#silence.heard();
     this.#lastContactMs = this.#runtime.monotonicMs();
+    if (this.#stall === undefined) return;
+    this.#stall = undefined;
+    this.#logger.info({ address: this.#address }, 'peer.resumed');
+    this.#hooks.stalled(false);
   }
 
   #checkUp(): void {
@@ -216,6 +256,7 @@ export class PeerLink {
     this.#intake = undefined;
     this.#outlet = undefined;
     this.#up = false;
+    this.#stall = undefined;
     for (const stream of intake?.streams ?? []) stream.cancel();
     for (const stream of outlet?.streams ?? []) {
       stream?.outbox.close();

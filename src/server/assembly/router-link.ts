@@ -34,6 +34,9 @@ export class RouterLink implements RoutedTraffic {
     cluster.onInterestLost((node) => {
       router.remoteInterestLost(node);
     });
+    cluster.onStall((node, isStalled) => {
+      router.remoteStalled(node, isStalled);
+    });
     cluster.onTraffic(TRAFFIC.routedMessages, (from, frame) => {
       router.remoteMessages(from, frame);
     });

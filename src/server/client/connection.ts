@@ -213,6 +213,15 @@ export class ClientConnection implements SessionConnection, Flushable {
     return this.#writer.pendingBytes;
   }
 
+  /** True earlier than local publishers are stalled, because more messages from other nodes are on their way. */
+  get isFallingBehind(): boolean {
+    const { limits, memory } = this.#context;
+    const pending = this.#writer.pendingBytes;
+    return (
+      pending > limits.maxPending * HOLD_SHARE || (pending > TRIFLING_BYTES && memory.budget.outputMustWait(pending))
+    );
+  }
+
   get closed(): boolean {
     return this.#closeReason !== undefined;
   }

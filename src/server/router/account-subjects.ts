@@ -173,6 +173,13 @@ export class AccountSubjects implements Flushable {
     this.#byPeer.delete(peer);
   }
 
+  /** Call it when `peer.isStalled` has changed. */
+  stallChanged(peer: Peer): void {
+    if (!this.#byPeer.has(peer)) return;
+    this.#generation++;
+    this.routes.allChanged();
+  }
+
   /** Informs `watcher` until the returned function is called. */
   watch(watcher: InterestWatcher): () => void {
     this.#watchers.add(watcher);

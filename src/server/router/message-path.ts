@@ -112,9 +112,11 @@ export class MessagePath {
       at = at + 1 === count ? 0 : at + 1;
     }
     if (this.#toFarMember(group.beyondLinks, message, source, origin)) return true;
-    // The sender has not yet learned that this node's clients have left. Only a stopping node forwards the message:
-    // otherwise it could go round between nodes that know of different members.
-    return origin.nodes === 'spare' && this.#toFarMember(onNodes, message, source, origin);
+    // The sender has not yet learned that this node's members have left. The message can't go round: it follows this
+    // node's announcement that it has none.
+    if (origin.nodes === 'spare') return this.#toFarMember(onNodes, message, source, origin);
+    if (!origin.passesOn || local.length > 0) return false;
+    return chooseNth(onNodes, Math.floor(this.#runtime.random() * membersOnNodes));
   }
 
   /** Chooses among the servers that may get the message, weighted by their numbers of members. */

@@ -30,12 +30,14 @@ export interface Origin {
   readonly handlers: boolean;
   /** Whether accounts that import the subject as a stream get the message. */
   readonly importers: boolean;
-  /** Whether other nodes get the message. `spare`: only for a queue group whose members on this node have left. */
+  /** Whether other nodes get the message. `spare`: only for a queue group whose members on this node are leaving. */
   readonly nodes: 'yes' | 'no' | 'spare';
   /** Whether links to hubs get the message. Links to spokes always do, except those to the cluster that sent it. */
   readonly hubs: boolean;
   /** Queue groups to serve. `named`: those for which the sending server has chosen this one. */
   readonly groups: 'all' | 'named';
+  /** Whether another node gets the message for a queue group whose last member on this node has unsubscribed. */
+  readonly passesOn?: true;
 }
 
 // prettier-ignore
@@ -49,7 +51,7 @@ export const ORIGINS: Readonly<Record<OriginName, Origin>> = {
   answer:            { mapped: 'never',          handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
   // An answer that a stopping node publishes again, after its client has reconnected to another node.
   lateReply:         { mapped: 'never',          handlers: false, importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
-  node:              { mapped: 'never',          handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named' },
+  node:              { mapped: 'never',          handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named', passesOn: true },
   nodeWhileStopping: { mapped: 'never',          handlers: false, importers: true,  nodes: 'spare', hubs: false, groups: 'named' },
   spoke:             { mapped: 'client',         handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'named' },
   // A hub sends a message to each interested node of this cluster. One of these nodes speaks for the whole cluster.

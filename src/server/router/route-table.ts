@@ -44,6 +44,13 @@ export class RouteTable implements Flushable {
     if (before === 0 && this.#changed.size > 0) this.#turnEnd.add(this);
   }
 
+  /** Notifies all routes. */
+  allChanged(): void {
+    const before = this.#changed.size;
+    for (const routes of this.#bySubject.values()) this.#addAll(routes);
+    if (before === 0 && this.#changed.size > 0) this.#turnEnd.add(this);
+  }
+
   flush(): void {
     const changed = [...this.#changed];
     this.#changed.clear();

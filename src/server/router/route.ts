@@ -3,6 +3,7 @@ import type { AccountSubjects } from './account-subjects.ts';
 import { type MatchResult, takesStored } from './match/match-result.ts';
 import type { Members } from './interest.ts';
 import type { Source } from './source.ts';
+import { isStalled } from './subscription.ts';
 import type { RouteHandle } from './types.ts';
 
 const UNKNOWN = -1;
@@ -77,7 +78,7 @@ export class Route implements RouteHandle {
 function receiversIn(group: Members | undefined): number {
   if (group === undefined) return 0;
   let count = group.local.length;
-  for (const { members } of group.far) count += members;
+  for (const { subscriber, members } of group.far) if (!isStalled(subscriber)) count += members;
   for (const handler of group.handlers) if (takesStored(handler)) count++;
   return count;
 }

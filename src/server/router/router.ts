@@ -342,10 +342,22 @@ export class SubjectRouter implements Router {
     peer.lost();
   }
 
+  remoteStalled(node: NodeId, isStalled: boolean): void {
+    const peer = this.#peer(node);
+    peer.isStalled = isStalled;
+    for (const account of this.accounts()) account.stallChanged(peer);
+    this.#workers.presence.stallChanged(peer);
+  }
+
   remoteMessages(node: NodeId, frame: Buffer): void {
     const frames = this.#frames;
     if (!frames.open(frame)) return;
-    const { statistics } = this.#peer(node);
+    const peer = this.#peer(node);
+    if (frames.slowFilter !== undefined) {
+      peer.slowFilters.add(frames.account, frames.slowFilter);
+      return;
+    }
+    const { statistics } = peer;
     const source = new Source(this.#lateReplies ? 'nodeWhileStopping' : 'node', this.account(frames.account));
     source.choice = frames;
     const message = this.#takeMessage();
@@ -358,6 +370,11 @@ export class SubjectRouter implements Router {
       else if (frames.wantsReceipt)
         this.#deliverWithReceipt(source, source.match(this.path.map(source, message, false)), message);
       else this.path.publish(source, message);
+      if (peer.slowReaders.samples(message))
+        peer.nameSlowReaders(
+          frames.account,
+          source.account.match(message.addressBuffer, message.addressStart, message.addressEnd),
+        );
     }
     this.#giveBack(message);
   }

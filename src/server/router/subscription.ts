@@ -39,6 +39,8 @@ export interface Subscriber {
   /** Whether the client connected with `no_responders`. */
   readonly wantsNoResponders: boolean;
   readonly pendingBytes: number;
+  /** True if so much output is pending that other nodes should slow down their publishers. */
+  readonly isFallingBehind?: boolean;
   /** The connection's account and description, for traces. Undefined: the server itself. */
   readonly account?: string | undefined;
   readonly description?: Publisher['description'] | undefined;
@@ -61,6 +63,8 @@ export interface Handler {
 export interface NodePeer {
   readonly kind: 'node';
   readonly node: NodeId;
+  /** True while the node is silent. Messages wait for it, unless they can go elsewhere or stay in a stream. */
+  readonly isStalled: boolean;
   readonly pendingBytes: number;
   send(message: Message, from: Sender, groups: Buffer[], plain: boolean): boolean;
   ask(message: Message, from: Sender, groups: Buffer[], plain: boolean): void;
@@ -80,6 +84,11 @@ export interface LinkPeer {
 }
 
 export type Peer = NodePeer | LinkPeer;
+
+export function isStalled(peer: Peer): boolean {
+  return peer.kind === 'node' && peer.isStalled;
+}
+
 export type Receiver = Subscriber | Handler | Peer;
 
 /** The import through which a receiver gets messages of another account. */

@@ -216,9 +216,11 @@ export interface Router {
   flushPromptly(): void;
 
   /**
-   * Handle interest and messages from other nodes (see `onInterest`, `onInterestLost` and `onTraffic` of ClusterNode).
+   * Handle interest and messages from other nodes (see `onInterest`, `onInterestLost`, `onStall` and `onTraffic` of
+   * ClusterNode).
    */
   remoteInterest(node: NodeId, interest: AnnouncedInterest): void;
   remoteInterestLost(node: NodeId): void;
+  remoteStalled(node: NodeId, isStalled: boolean): void;
   remoteMessages(node: NodeId, frame: Buffer): void;
 }

@@ -101,6 +101,12 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
       this.#pulls?.doubt(node);
       this.#repeatSent(node);
     });
+    this.#cluster.onStall((node, isStalled) => {
+      if (!isStalled) this.#cluster.send(node, TRAFFIC.pullsInDoubt, NO_PAYLOAD);
+    });
+    this.#cluster.onTraffic(TRAFFIC.pullsInDoubt, (from) => {
+      this.#pulls?.doubt(from);
+    });
     this.#cluster.onLeaderChange((_group, leader) => {
       if (leader === undefined) return;
       for (const node of this.#sent.nodes()) if (!this.#route.isResponsive(node)) this.#repeatSent(node);

@@ -1,6 +1,14 @@
 /** Owns the receivers of messages on a subject. Calculated once, and reused until interest changes. */
 import { type Interest, isInCluster, type QueueGroup } from '../interest.ts';
-import type { Handler, Hop, LinkPeer, NodePeer, Peer, Subscription } from '../subscription.ts';
+import {
+  type Handler,
+  type Hop,
+  isStalled,
+  type LinkPeer,
+  type NodePeer,
+  type Peer,
+  type Subscription,
+} from '../subscription.ts';
 
 const STALE = -1;
 const NONE: readonly never[] = [];
@@ -35,6 +43,7 @@ export class MatchResult {
   readonly empty: boolean;
   /** Number of references that it holds: a measure of its size in the cache. */
   readonly targets: number;
+  readonly #stalledHops: number;
   #generation: number;
 
   constructor(interests: readonly Interest[], generation: number) {
@@ -46,13 +55,14 @@ export class MatchResult {
     this.hops = hops.all;
     const copied = this.queues.reduce((sum, group) => sum + group.local.length, 0);
     this.targets = this.handlers.length + this.plain.length + copied + this.hops.length;
+    this.#stalledHops = this.hops.filter(({ peer }) => isStalled(peer)).length;
     this.empty = this.targets === 0;
     this.#generation = generation;
   }
 
-  /** Whether anything receives stored messages. */
+  /** Whether anything receives stored messages now. */
   get interested(): boolean {
-    return this.targets > this.handlers.length || this.handlers.some(takesStored);
+    return this.targets > this.handlers.length + this.#stalledHops || this.handlers.some(takesStored);
   }
 
   /** Whether a client of this node, or a spoke that is linked to it, receives the messages that any node sends. */
@@ -71,12 +81,12 @@ export class MatchResult {
     return this.hops.flatMap(({ peer, plain }) => (peer.kind === 'link' && plain.length > 0 ? peer : []));
   }
 
-  /** The largest number of bytes that wait for any receiver. */
+  /** The largest number of bytes that wait for any receiver, except on stalled nodes. */
   get pendingBytes(): number {
     let most = 0;
     for (const { subscriber, closed } of this.plain) if (!closed) most = Math.max(most, subscriber.pendingBytes);
     for (const { subscriber } of this.handlers) most = Math.max(most, subscriber.pendingBytes);
-    for (const { peer } of this.hops) most = Math.max(most, peer.pendingBytes);
+    for (const { peer } of this.hops) if (!isStalled(peer)) most = Math.max(most, peer.pendingBytes);
     for (const { local } of this.queues) for (const each of local) most = Math.max(most, each.subscriber.pendingBytes);
     return most;
   }
@@ -115,6 +125,11 @@ class Hops {
   }
 }
 
+function isReachable({ subscriber }: Subscription<Peer>): boolean {
+  return !isStalled(subscriber);
+}
+
+/** Members on stalled nodes only count if a group has no others. */
 function mergedGroups(interests: readonly Interest[], hops: Hops): MatchedGroup[] {
   const byName = new Map<string, QueueGroup[]>();
   for (const { queues } of interests) {
@@ -122,8 +137,9 @@ function mergedGroups(interests: readonly Interest[], hops: Hops): MatchedGroup[
   }
   return Array.from(byName.values(), (groups) => {
     const { name, nameBytes, local } = groups[0]!;
+    const hasOthers = groups.some((group) => group.local.length > 0 || group.far.some(isReachable));
     const far = groups.flatMap((group) =>
-      group.far.map((subscription) => {
+      (hasOthers ? group.far.filter(isReachable) : group.far).map((subscription) => {
         const hop = hops.to(subscription);
         return { subscription, hop, key: hop.peer.kind === 'node' ? group.key : nameBytes };
       }),

@@ -1,13 +1,15 @@
 /**
  * Owns sending messages to another node: frames that are collected per turn, and pausing publishers while the link is
- * congested.
+ * congested or a subscriber there falls behind.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { Message } from '../../protocol/index.ts';
 import type { NodePeer, Sender } from '../subscription.ts';
 import type { Publisher } from '../types.ts';
-import { FrameBuilder, spokeKey } from './routed-frame.ts';
+import type { MatchResult } from '../match/match-result.ts';
+import { FrameBuilder, slowReaderFrame, spokeKey } from './routed-frame.ts';
+import { SlowFilters, SlowReaderSearch } from './slow-readers.ts';
 import type { Flushable, TurnEnd } from '../turn-end.ts';
 
 /** A frame of this size is sent immediately, even within a turn. */
@@ -38,6 +40,9 @@ export class RoutePeer implements NodePeer, Flushable {
   readonly kind = 'node';
   readonly node: NodeId;
   readonly statistics: PeerStatistics = { outMessages: 0, outBytes: 0, inMessages: 0, inBytes: 0, dropped: 0 };
+  readonly slowReaders: SlowReaderSearch;
+  readonly slowFilters: SlowFilters;
+  isStalled = false;
   readonly #traffic: RoutedTraffic;
   readonly #runtime: Runtime;
   readonly #turnEnd: TurnEnd;
@@ -53,6 +58,8 @@ export class RoutePeer implements NodePeer, Flushable {
     options: { readonly traffic: RoutedTraffic; readonly runtime: Runtime; readonly turnEnd: TurnEnd },
   ) {
     this.node = node;
+    this.slowReaders = new SlowReaderSearch(options.runtime);
+    this.slowFilters = new SlowFilters(options.runtime);
     this.#traffic = options.traffic;
     this.#runtime = options.runtime;
     this.#turnEnd = options.turnEnd;
@@ -78,8 +85,17 @@ export class RoutePeer implements NodePeer, Flushable {
     this.#gathered++;
     this.statistics.outMessages++;
     this.statistics.outBytes += message.bodyBytes;
-    if (publisher !== undefined && this.pendingBytes > CONGESTED_BYTES) this.#hold(publisher);
+    if (publisher === undefined) return true;
+    if (this.pendingBytes > CONGESTED_BYTES) this.#hold(publisher);
+    else if (this.slowFilters.covers(account.name, message)) publisher.stall?.();
     return true;
+  }
+
+  /** Tells the node which of the subscribers in `match` fall behind its messages. */
+  nameSlowReaders(account: string, match: MatchResult): void {
+    for (const filter of this.slowReaders.filtersIn(account, match)) {
+      this.#traffic.send(this.node, slowReaderFrame(account, filter));
+    }
   }
 
   /** Asks the node which of the chosen receivers would get the message, without delivering it. */
@@ -117,6 +133,7 @@ export class RoutePeer implements NodePeer, Flushable {
 
   /** Call this when the node has disconnected. Its pending messages are lost, and paused publishers continue. */
   lost(): void {
+    this.isStalled = false;
     if (this.#account !== undefined) this.#builder.take();
     this.#account = undefined;
     this.#releaseHeld();

@@ -11,12 +11,14 @@
  * served as well. Only older versions look at the filter.
  * A group that begins with a blank is not a queue group: it names the cluster of the server beyond a leaf link that the
  * message came from. Receivers deliver to their own subscribers only, and to servers beyond their leaf links: a message
- * is never forwarded twice.
+ * only goes on to another node if the queue group that it names has no member left.
  *
  * TRACED says that the message's sender has requested a trace of the message's path; nodes that don't know the flag
  * deliver the message like any other. Trace-only messages, which must not be delivered, travel in frames with a
  * separate version, which such nodes ignore. RECEIPT asks the node to tell the message's consumer which connection got it
  * (workers.ts).
+ *
+ * A frame of a third version holds a subject filter instead of records (slow-readers.ts).
  */
 import { copyBytes, enlarged, writeVarint } from '../../../base/bytes/byte-writing.ts';
 import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
@@ -24,6 +26,7 @@ import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
 const VERSION = 1;
 /** Version of frames whose messages must not be delivered. */
 const TRACES_VERSION = 2;
+const SLOW_READER_VERSION = 3;
 const PLAIN = 1;
 const WIRE_SUBJECT = 2;
 const REPLY = 4;
@@ -42,6 +45,15 @@ const BLANK = 0x20;
 /** Returns the entry in a record's groups that names the cluster of a spoke. */
 export function spokeKey(cluster: string): Buffer {
   return Buffer.from(` ${cluster}`);
+}
+
+/** Returns the notice that a subscriber of `filter`, a byte string, falls behind. */
+export function slowReaderFrame(account: string, filter: string): Buffer {
+  const name = Buffer.from(account);
+  const frame = Buffer.allocUnsafe(1 + MAX_VARINT_BYTES + name.length + filter.length);
+  frame[0] = SLOW_READER_VERSION;
+  const at = copyBytes(frame, writeVarint(frame, 1, name.length), name, 0, name.length);
+  return frame.subarray(0, at + frame.write(filter, at, 'latin1'));
 }
 
 /** Collects messages for one node and one account. */
@@ -132,6 +144,8 @@ export class RoutedFrameReader {
   wantsReceipt = false;
   /** Whether the messages of this frame must not be delivered. */
   onlyTraces = false;
+  /** Defined if the frame is a notice of a slow reader, and has no messages. */
+  slowFilter: string | undefined;
   groupCount = 0;
   groupStarts: number[] = [];
   groupEnds: number[] = [];
@@ -146,12 +160,14 @@ export class RoutedFrameReader {
     this.#broken = false;
     const end = this.#end(this.#length());
     this.onlyTraces = frame[0] === TRACES_VERSION;
-    if (end < 0 || (frame[0] !== VERSION && !this.onlyTraces)) {
+    const isNotice = frame[0] === SLOW_READER_VERSION;
+    if (end < 0 || (frame[0] !== VERSION && !this.onlyTraces && !isNotice)) {
       this.#broken = true;
       return false;
     }
     this.account = frame.toString('utf8', this.#at, end);
-    this.#at = end;
+    this.slowFilter = isNotice ? frame.toString('latin1', end) : undefined;
+    this.#at = isNotice ? frame.length : end;
     return true;
   }
 
