@@ -85,6 +85,7 @@ class Bench {
       route: new LeaderRoute(cluster as unknown as ClusterNode, this.runtime),
       runtime: this.runtime,
       domain: '',
+      memoryBudget: { limitBytes: Infinity },
       turnEnd: {
         add: (flushable: { flush(): void }) =>
           setImmediate(() => {

@@ -89,6 +89,7 @@ class Bench {
       turnEnd,
       runtime,
       domain: '',
+      memoryBudget: { limitBytes: Infinity },
       localConsumers: () => undefined,
     });
     this.unsubscribe = router.subscribe('A', 'in', ({ headers }) => {

@@ -4,9 +4,9 @@
  * a quarter of a second.
  */
 const LONGEST_TICKS = 240;
-/** A link with a large backlog holds up publishers. It gets as long as a client that does not read. */
+/** A link with a large backlog may hold up publishers. It gets as long as a client that does not read. */
 const CONGESTED_TICKS = 40;
-const CONGESTED_BYTES = 8 * 1024 * 1024;
+const CONGESTED_BYTES = 3 * 1024 * 1024;
 /** TCP doubles its pause after each retransmission. The one after 12.6 s is the last that is worth waiting for. */
 const LAST_RETRANSMISSION_TICKS = 56;
 /** A peer that accepts a new connection needs at most this long to use the old one, if that still works. */

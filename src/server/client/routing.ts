@@ -41,7 +41,16 @@ export function createRouting(options: RoutingOptions): Routing {
     return { server, cluster };
   };
   const describeServer = (): object => describe(serverInfo(), runtime);
-  const router = new SubjectRouter({ runtime, turnEnd, traffic, announce, names, describeServer, onOwnMessage });
+  const router = new SubjectRouter({
+    memoryLimitBytes: memoryBudget.limitBytes,
+    runtime,
+    turnEnd,
+    traffic,
+    announce,
+    names,
+    describeServer,
+    onOwnMessage,
+  });
   return { turnEnd, router, memoryBudget };
 }
 

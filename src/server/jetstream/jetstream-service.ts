@@ -30,8 +30,11 @@ export class JetStreamService {
     const { cluster, runtime, logger } = options;
     const { node, clusterName } = cluster;
     const awaited = new AwaitedStreams(cluster, runtime);
-    const route = new LeaderRoute(cluster, runtime, (group) => {
-      awaited.announce(group);
+    const route = new LeaderRoute(cluster, runtime, {
+      memoryLimitBytes: options.memoryBudget.limitBytes,
+      awaited: (group) => {
+        awaited.announce(group);
+      },
     });
     const advisories = new Advisories({ ...options, node, clusterName: cluster.clustered ? clusterName : '' });
     this.streams = new LocalStreams(cluster.catalogue, runtime);

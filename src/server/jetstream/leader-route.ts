@@ -34,6 +34,7 @@ const WATCH_MS = 50;
 /** A replaced leader that this node still hears may not hear this node. It must answer a task within this time. */
 const REPLACED_PATIENCE_MS = 1_000;
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
+const MAX_WAITING_SHARE_OF_MEMORY = 1 / 8;
 const MAX_WAITING_TASKS = 50_000;
 
 /**
@@ -76,13 +77,22 @@ export class LeaderRoute {
   /** Lanes that wait for an answer from another node. */
   #asking = new Set<Lane>();
   #isWatching = false;
+  readonly #maxWaitingBytes: number;
   #waitingBytes = 0;
   #waitingTasks = 0;
   #retryScheduled = false;
 
   /** `awaited` is called repeatedly while tasks wait for a group without a leader. */
-  constructor(cluster: RoutedCluster, runtime: Runtime, awaited?: (group: GroupId) => void) {
+  constructor(
+    cluster: RoutedCluster,
+    runtime: Runtime,
+    {
+      awaited,
+      memoryLimitBytes = Infinity,
+    }: { readonly awaited?: (group: GroupId) => void; readonly memoryLimitBytes?: number } = {},
+  ) {
     this.#awaited = awaited;
+    this.#maxWaitingBytes = Math.min(MAX_WAITING_BYTES, memoryLimitBytes * MAX_WAITING_SHARE_OF_MEMORY);
     this.#cluster = cluster;
     this.#runtime = runtime;
     cluster.onLeaderChange((group) => {
@@ -96,7 +106,7 @@ export class LeaderRoute {
 
   /** True if the backlog of tasks is so large that clients should send less. */
   get isCrowded(): boolean {
-    return this.#waitingBytes * 2 > MAX_WAITING_BYTES || this.#waitingTasks * 2 > MAX_WAITING_TASKS;
+    return this.#waitingBytes * 2 > this.#maxWaitingBytes || this.#waitingTasks * 2 > MAX_WAITING_TASKS;
   }
 
   /** Returns the group's leader if this node knows one and can reach it. */
@@ -129,7 +139,7 @@ export class LeaderRoute {
 
   /** For lanes: returns false if there is no room for another waiting task. */
   hasRoomFor(task: LeaderTask): boolean {
-    return this.#waitingBytes + task.bytes <= MAX_WAITING_BYTES && this.#waitingTasks < MAX_WAITING_TASKS;
+    return this.#waitingBytes + task.bytes <= this.#maxWaitingBytes && this.#waitingTasks < MAX_WAITING_TASKS;
   }
 
   /** For lanes: a task begins to wait. */

@@ -50,6 +50,8 @@ export interface RouterOptions {
   readonly turnEnd: TurnEnd;
   readonly traffic: RoutedTraffic;
   readonly announce: Announce;
+  /** The queues towards other nodes are sized by it. Default: no limit. */
+  readonly memoryLimitBytes?: number;
   /** Returns this server's name and cluster, for services of other accounts that may know them. */
   readonly names?: () => ServerNames;
   /** Describes this server for traces. The result is ready for JSON. */
@@ -130,7 +132,7 @@ export class SubjectRouter implements Router {
    * other nodes.
    */
   keepLateReplies(): LateReplies {
-    return (this.#lateReplies ??= new LateReplies(this.#options.runtime, (account, message) => {
+    return (this.#lateReplies ??= new LateReplies(this.#options, (account, message) => {
       this.flushSoon();
       return this.path.publish(new Source('lateReply', account), message);
     }));

@@ -8,6 +8,7 @@
  * that their client's node keeps (pull-carrier.ts) are never relayed.
  */
 import type { NodeId } from '../../../base/brand.ts';
+import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../../cluster/index.ts';
 import { ackKind, LEADERSHIP_CHANGE, type ConsumerSet } from '../../../consumer/index.ts';
@@ -31,6 +32,7 @@ import { WaitingMessage, type MessageOutcomes } from './waiting-message.ts';
 
 /** If more is pending on a link, further messages wait. */
 const MAX_LINK_BYTES = 32 * 1024 * 1024;
+const MAX_LINK_SHARE_OF_MEMORY = 1 / 8;
 
 const NO_PAYLOAD: Buffer = Buffer.alloc(0);
 
@@ -41,6 +43,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   readonly #router: Router;
   readonly #turnEnd: TurnEnd;
   readonly #local: LocalConsumers;
+  readonly #maxLinkBytes: number;
   readonly #outgoing = new Map<NodeId, ConsumerFrameWriter>();
   readonly #relayed = new Map<NodeId, ConsumerFrameWriter>();
   /** Lanes of the streams for whose leader messages wait. Those in `#relayedLanes` hold relayed messages. */
@@ -65,6 +68,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     readonly router: Router;
     readonly turnEnd: TurnEnd;
     readonly runtime: Runtime;
+    readonly memoryBudget: Pick<MemoryBudget, 'limitBytes'>;
     readonly localConsumers: (group: GroupId) => ConsumerSet | undefined;
   }) {
     this.#cluster = options.cluster;
@@ -72,6 +76,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     this.#addresses = new AddressReader(options.domain);
     this.#router = options.router;
     this.#turnEnd = options.turnEnd;
+    this.#maxLinkBytes = Math.min(MAX_LINK_BYTES, options.memoryBudget.limitBytes * MAX_LINK_SHARE_OF_MEMORY);
     this.#local = new LocalConsumers(options.localConsumers);
     this.#outcomes = {
       handle: (message) => {
@@ -234,7 +239,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   ): boolean {
     let writer = writers.get(leader);
     if (writer === undefined) writers.set(leader, (writer = new ConsumerFrameWriter()));
-    if (this.#cluster.pendingTraffic(leader) + writer.bytes > MAX_LINK_BYTES) return false;
+    if (this.#cluster.pendingTraffic(leader) + writer.bytes > this.#maxLinkBytes) return false;
     writer.add(this.#accountBytes(account), parts, note);
     if (!this.#flushScheduled) {
       this.#flushScheduled = true;

@@ -15,9 +15,9 @@ import type { Flushable, TurnEnd } from '../turn-end.ts';
 /** A frame of this size is sent immediately, even within a turn. */
 const MAX_FRAME_BYTES = 256 * 1024;
 /** If more is pending, publishers whose messages go to this node are paused until only half is left. */
-const CONGESTED_BYTES = 16 * 1024 * 1024;
-/** If more is pending, messages whose publisher can't be paused are dropped, for example those of the server itself. */
-const MAX_PENDING_BYTES = 128 * 1024 * 1024;
+const CONGESTED_BYTES = { least: 4 * 1024 * 1024, most: 16 * 1024 * 1024, shareOfMemory: 1 / 32 };
+/** At this multiple, messages whose publisher can't be paused are dropped, for example those of the server itself. */
+const MAX_PENDING_FACTOR = 4;
 const DRAIN_CHECK_MS = 5;
 
 /** The cluster's links for messages. */
@@ -36,6 +36,13 @@ export interface PeerStatistics {
   dropped: number;
 }
 
+interface RoutePeerOptions {
+  readonly traffic: RoutedTraffic;
+  readonly runtime: Runtime;
+  readonly turnEnd: TurnEnd;
+  readonly memoryLimitBytes?: number;
+}
+
 export class RoutePeer implements NodePeer, Flushable {
   readonly kind = 'node';
   readonly node: NodeId;
@@ -46,6 +53,7 @@ export class RoutePeer implements NodePeer, Flushable {
   readonly #traffic: RoutedTraffic;
   readonly #runtime: Runtime;
   readonly #turnEnd: TurnEnd;
+  readonly #congestedBytes: number;
   readonly #builder = new FrameBuilder();
   #account: Sender['account'] | undefined;
   #gathered = 0;
@@ -53,10 +61,9 @@ export class RoutePeer implements NodePeer, Flushable {
   #spoke = { cluster: '', key: spokeKey('') };
   readonly #held = new Set<Publisher>();
 
-  constructor(
-    node: NodeId,
-    options: { readonly traffic: RoutedTraffic; readonly runtime: Runtime; readonly turnEnd: TurnEnd },
-  ) {
+  constructor(node: NodeId, options: RoutePeerOptions) {
+    const { least, most, shareOfMemory } = CONGESTED_BYTES;
+    this.#congestedBytes = Math.min(most, Math.max(least, (options.memoryLimitBytes ?? Infinity) * shareOfMemory));
     this.node = node;
     this.slowReaders = new SlowReaderSearch(options.runtime);
     this.slowFilters = new SlowFilters(options.runtime);
@@ -75,7 +82,7 @@ export class RoutePeer implements NodePeer, Flushable {
    */
   send(message: Message, source: Sender, groups: Buffer[], plain: boolean): boolean {
     const { account, publisher } = source;
-    if (this.pendingBytes > MAX_PENDING_BYTES) {
+    if (this.pendingBytes > this.#congestedBytes * MAX_PENDING_FACTOR) {
       this.statistics.dropped++;
       return false;
     }
@@ -86,7 +93,7 @@ export class RoutePeer implements NodePeer, Flushable {
     this.statistics.outMessages++;
     this.statistics.outBytes += message.bodyBytes;
     if (publisher === undefined) return true;
-    if (this.pendingBytes > CONGESTED_BYTES) this.#hold(publisher);
+    if (this.pendingBytes > this.#congestedBytes) this.#hold(publisher);
     else if (this.slowFilters.covers(account.name, message)) publisher.stall?.();
     return true;
   }
@@ -166,7 +173,7 @@ export class RoutePeer implements NodePeer, Flushable {
   #awaitDrain(): void {
     this.#runtime.after(DRAIN_CHECK_MS, () => {
       if (this.#held.size === 0) return;
-      if (this.pendingBytes > CONGESTED_BYTES / 2) this.#awaitDrain();
+      if (this.pendingBytes > this.#congestedBytes / 2) this.#awaitDrain();
       else this.#releaseHeld();
     });
   }

@@ -11,6 +11,7 @@ import { StandIn, type AbsentClient } from './stand-in.ts';
 const PATIENCE_MS = 3_000;
 const LOOK_MS = 10;
 const MAX_BYTES = 64 * 1024 * 1024;
+const MAX_SHARE_OF_MEMORY = 1 / 16;
 /** The memory that a reply needs in addition to its bytes. */
 const OVERHEAD_BYTES = 500;
 
@@ -25,6 +26,7 @@ export class LateReplies {
   readonly #runtime: Runtime;
   /** Returns false if there is no receiver. */
   readonly #publish: (account: AccountSubjects, message: Message) => boolean;
+  readonly #maxBytes: number;
   /** Oldest first. */
   #kept: LateReply[] = [];
   #keptBytes = 0;
@@ -35,8 +37,12 @@ export class LateReplies {
   #retryDue = false;
   #expiry: Timer | undefined;
 
-  constructor(runtime: Runtime, publish: (account: AccountSubjects, message: Message) => boolean) {
+  constructor(
+    { runtime, memoryLimitBytes = Infinity }: { readonly runtime: Runtime; readonly memoryLimitBytes?: number },
+    publish: (account: AccountSubjects, message: Message) => boolean,
+  ) {
     this.#runtime = runtime;
+    this.#maxBytes = Math.min(MAX_BYTES, memoryLimitBytes * MAX_SHARE_OF_MEMORY);
     this.#publish = publish;
   }
 
@@ -53,7 +59,7 @@ export class LateReplies {
   /** Keeps a copy of an answer that has no receiver. Drops it if too many are kept. */
   keep(account: AccountSubjects, message: Message): void {
     const bytes = OVERHEAD_BYTES + message.subjectEnd - message.subjectStart + message.bodyBytes;
-    if (this.#keptBytes + bytes > MAX_BYTES) return;
+    if (this.#keptBytes + bytes > this.#maxBytes) return;
     this.#keptBytes += bytes;
     const untilMs = this.#untilMs ?? this.#runtime.monotonicMs() + PATIENCE_MS;
     this.#kept.push({ account, message: message.copy(), bytes, untilMs });
