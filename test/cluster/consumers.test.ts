@@ -43,12 +43,6 @@ async function waits(name: string, inbox: string, request: object = {}): Promise
   return subscription;
 }
 
-const statusOf = ({ headers }: { readonly headers: string }): string => headers.split('\r\n')[0]!;
-
-function hears(subscription: Subscription, status: string): Promise<true | undefined> {
-  return waitFor(`"${status}"`, () => subscription.received.some((one) => statusOf(one) === status) || undefined);
-}
-
 async function nodeOf(name: string): Promise<ServerProcess> {
   const { cluster } = await call<Info>(`CONSUMER.INFO.S.${name}`);
   return servers.byName(cluster.leader);
@@ -134,7 +128,7 @@ test('if ten clients on three servers create the same push consumer at once, exa
   }
 });
 
-test('when a server stops, its waiting pull requests get "409 Server Shutdown", and the next server delivers', async () => {
+test('when a leader stops, the pull requests from other servers go on at the next one', async () => {
   await consumer('stop', { filter_subject: 's.stop' });
   // The server to which the test's client is connected must keep running.
   while ((await nodeOf('stop')) === servers.first) {
@@ -144,8 +138,7 @@ test('when a server stops, its waiting pull requests get "409 Server Shutdown", 
   const waiting = await waits('stop', 'in.stop');
   const leader = await nodeOf('stop');
   await leader.kill('SIGTERM');
-  await hears(waiting, 'NATS/1.0 409 Server Shutdown');
   await client.request('s.stop', 'm');
-  const [message] = await client.request(`${NEXT}.stop`, JSON.stringify({ batch: 1, expires: EXPIRES_NS }));
-  assert.equal(message?.payload, 'm');
+  const message = await waitFor('a message', () => waiting.received[0]);
+  assert.equal(message.payload, 'm');
 });
