@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { crc32c } from '../../src/base/bytes/checksum.ts';
-import type { GroupId, LogIndex } from '../../src/raft/index.ts';
+import { type DiskBatch, type GroupId, IndexRanges, type LogIndex } from '../../src/raft/index.ts';
 import { entryKey, hardStateKey, holdsRecords } from '../../src/raft/storage/keys.ts';
 import { LoggedDisk } from '../../src/raft/storage/log/logged-disk.ts';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor, within } from '../harness/wait-for.ts';
 import { Random } from '../sim/random.ts';
 import { FaultyDatabase, FaultyFiles } from './faulty-files.ts';
 
@@ -229,6 +229,54 @@ test('a damaged batch does not set back what the index already has', async () =>
     const disk = await damaged(number);
     assert.equal((await disk.get(hardStateKey(GROUP)))?.toString(), 'state 5', `batch ${number}`);
     await disk.close();
+  }
+});
+
+/** Stores two entries in separate batches, lets `fault` happen, and erases the first one. The second must stay. */
+async function assertErasedAfter(fault: (place: Place, disk: LoggedDisk) => Promise<void> | void): Promise<void> {
+  const place = new Place();
+  const [secret, kept] = [entryKey(GROUP, 1 as LogIndex), entryKey(GROUP, 2 as LogIndex)];
+  const write = async (disk: LoggedDisk, change: (batch: DiskBatch) => void): Promise<void> => {
+    const batch = disk.batch();
+    change(batch);
+    await disk.write(batch, true);
+    await contentOf(disk);
+  };
+  const first = await place.open();
+  await write(first, (batch) => {
+    batch.put(kept, large('kept'));
+  });
+  await write(first, (batch) => {
+    batch.put(secret, large('secret'));
+  });
+  await fault(place, first);
+  const disk = await place.open();
+  await write(disk, (batch) => {
+    batch.delete(secret);
+  });
+  // The erasure's timer doesn't keep the process alive.
+  await within('the erasure', disk.scrub(GROUP, IndexRanges.from([[1, 1]])));
+  assert.ok([...place.files.platters.values()].every(({ seen }) => !seen.includes('secret')));
+  assert.deepEqual(await disk.get(kept), large('kept'));
+  await disk.close();
+}
+
+test('an entry is erased although a power cut has left the count of live bytes too high', () =>
+  assertErasedAfter((place) => {
+    // The index loses its first update, and keeps the second one, whose count includes the first.
+    let updates = 0;
+    place.files.kill();
+    place.database.crash(() => (++updates === 1 ? 1 : 0));
+  }));
+
+test('an entry is erased although the header of its batch, or of another batch in its segment, is damaged', async () => {
+  for (const value of ['secret', 'kept']) {
+    await assertErasedAfter(async (place, disk) => {
+      await disk.close();
+      const { seen } = place.files.platters.get(1)!;
+      const at = seen.indexOf(value);
+      seen[at - (at % 4096)]! ^= 1;
+    });
   }
 });
 

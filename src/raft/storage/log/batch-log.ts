@@ -24,6 +24,7 @@ import type { SegmentFile, SegmentFiles } from './segment-files.ts';
 
 const SCAN_WINDOW_BYTES = 1024 * 1024;
 const GLANCE_WINDOW_BYTES = 32 * 1024;
+const ZEROS = Buffer.alloc(GLANCE_WINDOW_BYTES);
 /** The large values of the latest segments are remembered, up to these numbers. */
 const SEGMENTS_REMEMBERED = 32;
 const VALUES_REMEMBERED = 16_384;
@@ -273,6 +274,21 @@ export class BatchLog {
       yield { number, durableNumber: takeDurableNumber(changes, number), segment, offset: at, end, changes };
       at = end;
     }
+  }
+
+  /** True if the segment has bytes that are neither zeros nor part of a batch with a valid header. */
+  async hasUnreadablePart(segment: number): Promise<boolean> {
+    const end = this.bytesOf(segment);
+    let at = 0;
+    for await (const batch of this.batches(segment, 0, true)) {
+      if (batch.offset > at) return true;
+      at = batch.end;
+    }
+    for (; at < end; at += ZEROS.length) {
+      const rest = await this.read({ segment, offset: at, bytes: Math.min(ZEROS.length, end - at) });
+      if (rest !== undefined && !rest.equals(ZEROS.subarray(0, rest.length))) return true;
+    }
+    return false;
   }
 
   /** Removes the part of a closed segment from `offset` on, and makes the rest durable. */

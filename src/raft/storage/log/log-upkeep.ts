@@ -218,7 +218,7 @@ export class LogUpkeep {
     await this.#disk.writeThrough([]);
     for (const segment of log.segments()) {
       if (this.#isOver) return;
-      const mayHaveCopies = (await this.#contents.spansOf(segment)).some(isErased);
+      const mayHaveCopies = await this.#contents.mayHave(segment, isErased);
       if (!mayHaveCopies || !(await this.#hasStaleCopy(segment, isErased))) continue;
       await this.#closed([segment]);
       await this.cleaner.clean(segment);
@@ -229,7 +229,7 @@ export class LogUpkeep {
     for (const group of erased.keys()) for (const range of rangesWithUserData(group)) await index.compact(range);
   }
 
-  /** True if the segment has a value with erased entries to which no key refers. */
+  /** True if the segment has a value with erased entries to which no key refers, or may have one. */
   async #hasStaleCopy(segment: number, isErased: (span: EntrySpan) => boolean): Promise<boolean> {
     for await (const batch of this.#disk.log.batches(segment, 0, true)) {
       for (const change of batch.changes) {
@@ -240,6 +240,7 @@ export class LogUpkeep {
         if (place === undefined || !isSamePlace(place, placeOf(change, batch))) return true;
       }
     }
-    return false;
+    // A write that a power cut has torn, or a batch with a damaged header, can't tell what it holds.
+    return this.#disk.log.hasUnreadablePart(segment);
   }
 }

@@ -21,10 +21,7 @@ const BYTES_PER_BATCH = 1024 * 1024;
 /** Converts a value to another form; undefined if it already has that form. */
 export type Recode = (key: Buffer, value: Buffer) => Buffer | undefined;
 
-interface Candidate {
-  readonly key: Buffer;
-  readonly place: Place;
-}
+type Candidate = readonly [key: Buffer, place: Place];
 
 export class SegmentCleaner {
   readonly #log: BatchLog;
@@ -104,22 +101,31 @@ export class SegmentCleaner {
 
   /** Returns true if no key refers to the segment any more. */
   async #moveLiving(segment: number, recode?: Recode): Promise<boolean> {
+    if (!(await this.#moveAll(this.#listedInLog(segment), recode))) return false;
+    // Either a batch with a damaged header could not list its values, or a power cut has left the count too high.
+    return this.#index.liveBytesOf(segment) === 0 || this.#moveAll(this.#index.keysIn(segment), recode);
+  }
+
+  async *#listedInLog(segment: number): AsyncIterable<Candidate> {
+    for await (const { key, place } of this.#log.valuesOf(segment)) yield [Buffer.from(key, 'latin1'), place];
+  }
+
+  async #moveAll(all: AsyncIterable<Candidate>, recode?: Recode): Promise<boolean> {
     let candidates: Candidate[] = [];
-    for await (const { key, place } of this.#log.valuesOf(segment)) {
-      if (candidates.push({ key: Buffer.from(key, 'latin1'), place }) < MOVES_PER_BATCH) continue;
+    for await (const candidate of all) {
+      if (candidates.push(candidate) < MOVES_PER_BATCH) continue;
       if (!(await this.#move(candidates, recode))) return false;
       candidates = [];
     }
-    // Also checks for live data that was not found: a batch with a damaged header can't list its values.
-    return (await this.#move(candidates, recode)) && this.#index.liveBytesOf(segment) === 0;
+    return this.#move(candidates, recode);
   }
 
   /** Writes the values that their keys still refer to again. Returns false if one of them is unreadable. */
   async #move(candidates: readonly Candidate[], recode?: Recode): Promise<boolean> {
-    const places = await this.#index.places(candidates.map(({ key }) => key));
+    const places = await this.#index.places(candidates.map(([key]) => key));
     let changes: Change[] = [];
     let bytes = 0;
-    for (const [at, { key, place }] of candidates.entries()) {
+    for (const [at, [key, place]] of candidates.entries()) {
       const found = places[at];
       if (found === undefined || !isSamePlace(found, place)) continue;
       const value = await this.#log.read(place);

@@ -1,7 +1,8 @@
 /**
  * Owns which entries each segment of the log may have copies of, so that an erasure need not read every segment. For each
  * group it keeps one range of indexes. The ranges of a closed segment are stored in the index, as `u32 group | u64 first
- * | u64 last`. A segment that this process has not written from its start, and that has none, is read once.
+ * | u64 last`. A segment that this process has not written from its start, and that has none, is read once. If
+ * a part of it is unreadable, that part may hold any entry, which is stored as a range of group 0.
  */
 import { readSafeInteger, writeSafeInteger } from '../../../base/bytes/safe-integer.ts';
 import type { GroupId } from '../../types.ts';
@@ -10,6 +11,8 @@ import { entriesOfKey, type EntrySpan } from '../keys.ts';
 import type { ValueIndex } from './value-index.ts';
 
 const SPAN_BYTES = 20;
+/** No group has this number. */
+const ANY_GROUP = 0 as GroupId;
 
 type Spans = Map<GroupId, { first: number; last: number }>;
 
@@ -39,16 +42,18 @@ export class SegmentContents {
     }
   }
 
-  /** All ranges of a segment. */
-  async spansOf(segment: number): Promise<EntrySpan[]> {
+  /** False if the segment certainly has no copy of an entry in a range that `matches`. */
+  async mayHave(segment: number, matches: (span: EntrySpan) => boolean): Promise<boolean> {
     const unstored = this.#unstored.get(segment);
     const encoded = unstored === undefined ? await this.#index.contents(segment) : encodeSpans(unstored);
-    return decodeSpans(encoded ?? (await this.#read(segment)));
+    const spans = decodeSpans(encoded ?? (await this.#read(segment)));
+    return spans.some((span) => span.group === ANY_GROUP || matches(span));
   }
 
   async #read(segment: number): Promise<Buffer> {
     const spans: Spans = new Map();
     for await (const batch of this.#log.batches(segment, 0, true)) note(spans, batch);
+    if (await this.#log.hasUnreadablePart(segment)) spans.set(ANY_GROUP, { first: 0, last: 0 });
     const encoded = encodeSpans(spans);
     await this.#index.putContents(segment, encoded);
     return encoded;

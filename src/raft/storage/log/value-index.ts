@@ -12,7 +12,7 @@
  *
  * Each update is one batch of the database, with the counts that follow from it: applying a logged batch again changes
  * nothing. Only a power cut that loses an update but keeps later ones can leave a count wrong, so nothing is ever
- * removed because of a count alone.
+ * removed or kept because of a count alone.
  */
 import { readSafeInteger, writeSafeInteger } from '../../../base/bytes/safe-integer.ts';
 import type { LoggedBatch, LogPosition } from './batch-log.ts';
@@ -21,6 +21,7 @@ import { firstEntries, type DiskBatch, type Glance, type KeyRange, type KeyValue
 import { openValue, sealValue } from '../sealed-value.ts';
 
 const SPACE = 0xff;
+const OTHERS_KEYS: KeyRange = { from: Buffer.from([0]), to: Buffer.from([SPACE]) };
 const COUNTS: KeyRange = { from: Buffer.from([SPACE, 1]), to: Buffer.from([SPACE, 2]) };
 const LATEST_KEY = Buffer.from([SPACE, 2]);
 const START_KEY = Buffer.from([SPACE, 3]);
@@ -146,6 +147,11 @@ export class ValueIndex {
     if (keys.length === 0) return [];
     const values = await this.#database.getMany(keys);
     return values.map((value, at) => value && this.#placeIn(keys[at]!, value));
+  }
+
+  /** The keys whose values are in `segment`. It reads the whole index. */
+  async *keysIn(segment: number): AsyncIterable<readonly [Buffer, Place]> {
+    for await (const [key, , place] of this.entries(OTHERS_KEYS)) if (place?.segment === segment) yield [key, place];
   }
 
   #placeIn(key: Buffer, value: Buffer): Place | undefined {
