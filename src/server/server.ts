@@ -352,6 +352,7 @@ export class Server {
       header: this.#header,
       frontEnd: this.#frontEnd,
       accounts: this.#logins.accounts,
+      runtime: this.#runtime,
       logger: this.#logger,
       reload: () => this.reload(),
       accountConnections: (account) => this.#events.accountConnections(account),

@@ -2,6 +2,7 @@
  * Owns converting monitoring documents to JSON text without holding the event loop. A list that may be long is a
  * `LazyList`, whose items are described and converted a few at a time.
  */
+import type { Runtime } from '../../base/runtime.ts';
 import { Slice } from './slice.ts';
 import type { MonitoringSources } from './sources.ts';
 
@@ -42,10 +43,11 @@ export async function documentText(
   value: unknown,
   indent: number,
   sources: Pick<MonitoringSources, 'readiness'>,
+  runtime?: Runtime,
 ): Promise<string | undefined> {
   const { memoryPressure = 'normal' } = sources.readiness();
   const maxChars = memoryPressure === 'normal' ? Infinity : MAX_CHARS_UNDER_PRESSURE;
-  const slice = new Slice();
+  const slice = new Slice(runtime);
   const written: string[] = [];
   let recent: string[] = [];
   let chars = 0;

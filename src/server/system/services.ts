@@ -4,6 +4,7 @@
  * monitoring documents.
  */
 import type { Logger } from '../../base/logger.ts';
+import type { Runtime } from '../../base/runtime.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import {
@@ -49,6 +50,7 @@ export interface SystemServicesOptions {
   readonly header: ServerHeader;
   readonly frontEnd: FrontEnd;
   readonly accounts: AccountRegistry;
+  readonly runtime: Runtime;
   readonly logger: Logger;
   /** Reloads the configuration. Returns an error text if it was refused. */
   readonly reload: () => string | undefined;
@@ -159,7 +161,8 @@ export class SystemServices {
       answer = this.#failure(error, message.subject);
     }
     if (answer === undefined || message.reply === '') return;
-    const text = (await documentText(answer, 0, this.#options.sources)) ?? JSON.stringify(this.#failed(503, TOO_LONG));
+    const { sources, runtime } = this.#options;
+    const text = (await documentText(answer, 0, sources, runtime)) ?? JSON.stringify(this.#failed(503, TOO_LONG));
     this.#router.publish(account, { subject: message.reply, payload: Buffer.from(text) });
     this.#router.flushSoon();
   }
