@@ -1,4 +1,5 @@
 import { RULES_FOR_ALL, RULES_FOR_JAVASCRIPT, RULES_FOR_TYPESCRIPT } from './scripts/lint-rules.js';
+import { BEYOND_BORDER, BORDER_IMPORTS, BORDER_RULES } from './scripts/machine-border.js';
 
 /**
  * Which folders of src/ a folder may import. `server` may import all of them, and nobody imports `server`. `tool`, the
@@ -83,11 +84,33 @@ function importDirectionInRaft(folder) {
   }));
 }
 
-function restrictImports(folder, patterns) {
-  return { files: [`src/${folder}/**/*.ts`], rules: { 'no-restricted-imports': ['error', { patterns }] } };
+const FROM_SERVER = importDirection('server', Object.keys(MAY_IMPORT));
+
+/** Forbidden imports by folder. The list of a later folder replaces that of an earlier one that contains it. */
+const IMPORT_RULES = [
+  ...Object.entries(MAY_IMPORT).map(([folder, allowed]) => [folder, importDirection(folder, allowed)]),
+  ...RAFT_FOLDERS.map((folder) => [
+    `raft/${folder}`,
+    [...importDirection('raft', MAY_IMPORT.raft), ...importDirectionInRaft(folder)],
+  ]),
+  ['tool', importDirection('tool', ['base', 'archive', 'redrive'])],
+  ['server', FROM_SERVER],
+  ...Object.entries(SERVER_MAY_IMPORT).map(([folder, allowed]) => [
+    `server/${folder}`,
+    [...FROM_SERVER, ...importDirectionInServer(folder, allowed)],
+  ]),
+];
+
+function withinBorder([folder, patterns]) {
+  const imports = ['error', { patterns: [...patterns, ...BORDER_IMPORTS] }];
+  return { files: [`src/${folder}/**/*.ts`], rules: { ...BORDER_RULES, 'no-restricted-imports': imports } };
 }
 
-const FROM_SERVER = importDirection('server', Object.keys(MAY_IMPORT));
+function beyondBorder(path) {
+  const [, patterns] = IMPORT_RULES.findLast(([folder]) => path.startsWith(`${folder}/`));
+  const lifted = Object.fromEntries(Object.keys(BORDER_RULES).map((rule) => [rule, 'off']));
+  return { files: [`src/${path}`], rules: { ...lifted, 'no-restricted-imports': ['error', { patterns }] } };
+}
 
 /** Keeps the deciding code in `files` pure. It repeats `patterns`, because a later list of imports replaces an earlier one. */
 function pureCore(files, patterns) {
@@ -115,18 +138,8 @@ export default {
     { files: ['**/*.ts'], rules: RULES_FOR_TYPESCRIPT },
     { files: ['**/*.{js,cjs}'], rules: RULES_FOR_JAVASCRIPT },
     { files: ['bin/*.js', '**/*.cjs'], env: { node: true }, rules: { 'typescript/no-require-imports': 'off' } },
-    ...Object.entries(MAY_IMPORT).map(([folder, allowed]) => restrictImports(folder, importDirection(folder, allowed))),
-    ...RAFT_FOLDERS.map((folder) =>
-      restrictImports(`raft/${folder}`, [
-        ...importDirection('raft', MAY_IMPORT.raft),
-        ...importDirectionInRaft(folder),
-      ]),
-    ),
-    restrictImports('tool', importDirection('tool', ['base', 'archive', 'redrive'])),
-    restrictImports('server', FROM_SERVER),
-    ...Object.entries(SERVER_MAY_IMPORT).map(([folder, allowed]) =>
-      restrictImports(`server/${folder}`, [...FROM_SERVER, ...importDirectionInServer(folder, allowed)]),
-    ),
+    ...IMPORT_RULES.map(withinBorder),
+    ...BEYOND_BORDER.map(beyondBorder),
     pureCore('src/raft/core/**/*.ts', [...importDirection('raft', MAY_IMPORT.raft), ...importDirectionInRaft('core')]),
     pureCore('src/consumer/{core,acks,delivery,pull}/**/*.ts', importDirection('consumer', MAY_IMPORT.consumer)),
   ],

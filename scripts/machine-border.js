@@ -1,0 +1,67 @@
+/**
+ * Owns the lint rules for the border between the server and its machine (src/server/assembly/machine.ts). Code within
+ * the border gets clock, chance, sockets, links, files and the index as arguments, so that the simulator can run it.
+ */
+
+/** Paths in src/ that may use the operating system, because no simulated server depends on what they get from it. */
+export const BEYOND_BORDER = [
+  // The real machine.
+  'base/platform/**',
+  'base/runtime.ts',
+  'raft/storage/{system-devices,denied-access,log/level-disk}.ts',
+  'cluster/transport/{grpc-endpoint,peer-credentials}.ts',
+  'server/assembly/machine.ts',
+  'server/client/{client-listener,client-urls,shared-reads}.ts',
+  'server/jetstream/upkeep/{process-memory,garbage-watch}.ts',
+  // The process around a server, and reports about it.
+  'server/{main,run,signals,young-generation}.ts',
+  'server/cli/**',
+  'server/config/**',
+  'server/logging/{log,log-file}.ts',
+  'server/monitoring/**',
+  'server/system/statsz.ts',
+  // Transports and logins that the simulator does not have.
+  'server/tls/**',
+  'server/client/websocket/websocket-listener.ts',
+  'server/leafnode/{dial,credentials}.ts',
+  'server/login/bcrypt-threads.ts',
+  'server/operator/{claims-directory,claims-download}.ts',
+  // Clients.
+  'redrive/**',
+  'tool/**',
+];
+
+const message = 'Take this from the Machine or its Runtime, so that the simulator can replace it.';
+
+export const BORDER_IMPORTS = [
+  {
+    regex:
+      '^(node:(fs|os|dns|tls|https?|http2|dgram|timers|perf_hooks|v8|vm|process|child_process|worker_threads)(/.*)?|level|classic-level|@grpc/.*)$',
+    allowTypeImports: true,
+    message,
+  },
+  {
+    group: ['node:net'],
+    importNames: ['connect', 'createConnection', 'createServer', 'Server', 'Socket'],
+    allowTypeImports: true,
+    message,
+  },
+];
+
+const PROCESS_MEMBERS = ['hrtime', 'uptime', 'nextTick', 'memoryUsage', 'cpuUsage', 'env', 'pid', 'exit', 'on', 'once'];
+
+export const BORDER_RULES = {
+  'no-restricted-globals': [
+    'error',
+    ...['setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'performance', 'fetch'].map((name) => ({
+      name,
+      message,
+    })),
+  ],
+  'no-restricted-properties': [
+    'error',
+    { object: 'Date', property: 'now', message },
+    { object: 'Math', property: 'random', message },
+    ...PROCESS_MEMBERS.map((property) => ({ object: 'process', property, message })),
+  ],
+};
