@@ -6,6 +6,7 @@ import {
   ApiClient,
   connectionSettings,
   OrderedConsumers,
+  withSystemLogin,
   type CommonOptions,
   type ConnectionSettings,
   type Environment,
@@ -64,6 +65,11 @@ export class Context {
   get settings(): ConnectionSettings {
     this.#settings ??= connectionSettings(this.options, this.io.env);
     return this.#settings;
+  }
+
+  /** Call it before requests that need the system account. It has no effect once the connection is open. */
+  preferSystemLogin(): void {
+    if (this.#connection === undefined) this.#settings = withSystemLogin(this.settings, this.io.env);
   }
 
   /** Returns the command's connection, which the first call opens. @throws {ToolError} */

@@ -1,6 +1,6 @@
 /**
  * Owns operators' requests that the reference server does not have: stopping a server gently, moving leaders away from
- * it, comparing and checking replicas, and continuing without lost nodes. They are sent to
+ * it, comparing and checking replicas, following their moves, and continuing without lost nodes. They are sent to
  * `$SYS.REQ.SERVER.<id>.MILLRACE.<request>` in the system account.
  */
 import type { ClusterNode } from '../../cluster/index.ts';
@@ -9,6 +9,7 @@ import { META_GROUP, type GroupHandle, type LogIndex } from '../../raft/index.ts
 import type { ClusterRescue } from '../jetstream/upkeep/cluster-rescue.ts';
 import type { LeaderBalancer } from '../jetstream/upkeep/leader-balancer.ts';
 import { BadRequest, list, text } from './request.ts';
+import { unsettledStreams } from './unsettled-streams.ts';
 
 /** The most groups in one answer. */
 const MOST_GROUPS = 500;
@@ -49,6 +50,10 @@ export function serveOperations(options: OperationsOptions): void {
   answer(`${prefix}.STEPDOWN`, () => stepDown(needed()));
   answer(`${prefix}.DIGESTS`, (body) => digests(needed().cluster, options.systemAccount, body));
   answer(`${prefix}.CHECK`, (body) => checkRecords(needed().cluster, body));
+  answer(`${prefix}.UNSETTLED`, (body) => {
+    const question = { node: text(body, 'node'), account: text(body, 'account'), stream: text(body, 'stream') };
+    return unsettledStreams(needed().cluster, question);
+  });
   answer(`${prefix}.RESCUE`, async (body) => {
     const { rescue } = needed();
     try {

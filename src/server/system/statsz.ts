@@ -43,5 +43,6 @@ export function statsz(sources: MonitoringSources, cpu: CpuMeter): object {
     active_servers: routes.length + 1,
     ...('config' in jetstream ? { jetstream } : {}),
     gomaxprocs: cores,
+    millrace_version: sources.loads.version,
   };
 }

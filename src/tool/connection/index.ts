@@ -1,5 +1,5 @@
 export { ApiClient, parseAnswer } from './api.ts';
 export { COMMON_OPTIONS, type CommonOptions } from './common-options.ts';
 export { OrderedConsumers } from './ordered-consumers.ts';
-export { connectionSettings, type ConnectionSettings } from './settings.ts';
+export { connectionSettings, withSystemLogin, type ConnectionSettings } from './settings.ts';
 export { SavedContexts, type Environment, type SavedContext } from './saved-context.ts';

@@ -1,6 +1,7 @@
 /**
  * Owns the connection settings, from options, URLs, a saved context and the environment, in this order of precedence.
  */
+import { readFileSync } from 'node:fs';
 import { UsageError } from '../failure.ts';
 import { parseDuration } from '../units.ts';
 import type { CommonOptions } from './common-options.ts';
@@ -58,6 +59,24 @@ export function connectionSettings(options: CommonOptions, env: Environment): Co
     apiPrefix: prefix?.replace(/\.$/, '') ?? (domain === undefined ? '$JS.API' : `$JS.${domain}.API`),
     inboxPrefix: options.inboxPrefix ?? saved.inbox_prefix ?? env['NATS_INBOX_PREFIX'],
     name: options.connectionName ?? CONNECTION_NAME,
+  };
+}
+
+/**
+ * Adds the system user that the environment names, as in the containers of deploy/. Other credentials win, and the
+ * password is sent only to the servers that the environment names as well.
+ */
+export function withSystemLogin(settings: ConnectionSettings, env: Environment): ConnectionSettings {
+  const user = env['MILLRACE_SYSTEM_USER'];
+  const hasLogin = [settings.user, settings.token, settings.credsFile, settings.nkeyFile].some(Boolean);
+  if (user === undefined || hasLogin) return settings;
+  const own = (urlFrom(env) ?? DEFAULT_URL).split(',').map((url) => splitUrl(url.trim()).server);
+  if (!settings.servers.every((server) => own.includes(server))) return settings;
+  const [given = '', file] = [env['MILLRACE_SYSTEM_PASSWORD'], env['MILLRACE_SYSTEM_PASSWORD_FILE']];
+  return {
+    ...settings,
+    user,
+    password: given === '' && file !== undefined ? readFileSync(file, 'utf8').trim() : given,
   };
 }
 

@@ -1,4 +1,5 @@
 /** Owns `account backup` and `account restore`: all streams of an account, with one directory for each. */
+import type { Dirent } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { command } from '../command.ts';
@@ -87,6 +88,18 @@ async function messagesIn(directory: string): Promise<number> {
   return checkBackup(directory, await readBackup(directory));
 }
 
+/**
+ * No stream has a dot in its name, unlike an unfinished backup or a file system's `.snapshot`. A stream may be called
+ * `lost+found`, but at the root of a volume that directory is the file system's, and empty or unreadable.
+ */
+async function isBackup(directory: string, entry: Dirent): Promise<boolean> {
+  if (!entry.isDirectory() || entry.name.includes('.')) return false;
+  if (entry.name !== 'lost+found') return true;
+  const files = await readdir(join(directory, entry.name)).catch(() => []);
+  // Files that fsck has recovered are named after their inodes: #1234.
+  return files.some((name) => !name.startsWith('#'));
+}
+
 export const RESTORE = command({
   summary: 'Restore all streams of an account',
   details: 'Streams that already exist are reported as failures, and not changed.',
@@ -97,8 +110,8 @@ export const RESTORE = command({
   examples: ['account restore ./backup', 'account restore ./backup --dry-run'],
   run: async ({ directory, dryRun }, context) => {
     const entries = await readdir(directory, { withFileTypes: true });
-    const isPart = (name: string): boolean => name.endsWith('.new') || name.endsWith('.old');
-    const names = entries.flatMap((entry) => (entry.isDirectory() && !isPart(entry.name) ? entry.name : []));
+    const names: string[] = [];
+    for (const entry of entries) if (await isBackup(directory, entry)) names.push(entry.name);
     await forEach(names.sort(), context, async (name) => {
       const path = join(directory, name);
       if (dryRun) return messagesIn(path);

@@ -1,4 +1,4 @@
-/** Owns requesting a monitoring document from all servers, and reporting the servers that did not answer. */
+/** Owns requests of the system account to all servers or to one, and reporting the servers that did not answer. */
 import type { Context } from '../context.ts';
 import { isNoResponders, ToolError } from '../failure.ts';
 
@@ -96,13 +96,25 @@ export async function documentOf<T>(
   const connection = await context.connect();
   const subject = `$SYS.REQ.SERVER.${server.id}.${document}`;
   const answer = await connection.request(subject, JSON.stringify(options), { timeout }).catch((error: unknown) => {
-    if (isNoResponders(error))
-      throw new ToolError(`${server.name} does not support this request, or you have no permission for it`);
-    throw error;
+    if (!isNoResponders(error)) throw error;
+    const text = `${server.name} does not support this request, or you have no permission for it`;
+    throw new ToolError(text, { cause: error });
   });
   const { data, error } = answer.json<RawAnswer<T>>();
   if (error !== undefined) throw new ToolError(`${server.name}: ${error.description}`);
   return data as T;
+}
+
+/** Calls the leader of the cluster. Servers ignore a user without permission, so a missing answer gets a hint. */
+export async function askLeader(context: Context, call: string, body: object | undefined): Promise<object> {
+  context.preferSystemLogin();
+  const api = await context.api();
+  try {
+    return await api.request<object>(call, body);
+  } catch (error) {
+    if (!(error instanceof Error) || error.name !== 'TimeoutError') throw error;
+    throw new ToolError('no answer: this needs a cluster, and a user of the system account', { cause: error });
+  }
 }
 
 /** @throws {ToolError} if no server has this name */
@@ -120,6 +132,7 @@ async function ask<T>(
     readonly expected: (answer: T) => number;
   },
 ): Promise<T[]> {
+  context.preferSystemLogin();
   const connection = await context.connect();
   const { timeoutMs } = context.settings;
   const { createInbox } = await import('@nats-io/transport-node');

@@ -16,6 +16,7 @@ export async function askServers<T>(
   context: Context,
   { subject, body, waitMs }: { readonly subject: string; readonly body: string; readonly waitMs: number },
 ): Promise<readonly T[]> {
+  context.preferSystemLogin();
   const connection = await context.connect();
   const answers: T[] = [];
   try {
@@ -39,6 +40,8 @@ interface Statistics {
     readonly connections: number;
     readonly subscriptions: number;
     readonly slow_consumers: number;
+    /** Missing from nats-server, and from Millrace 0.1.0. */
+    readonly millrace_version?: string;
   };
 }
 
@@ -47,6 +50,7 @@ const COLUMNS: readonly Column<Statistics>[] = [
   { title: 'Cluster', cell: ({ server }) => server.cluster ?? '' },
   { title: 'Host', cell: ({ server }) => server.host },
   { title: 'Version', cell: ({ server }) => server.ver },
+  { title: 'Millrace', cell: ({ statsz }) => statsz.millrace_version ?? '' },
   { title: 'Connections', align: 'right', cell: ({ statsz }) => formatCount(statsz.connections) },
   { title: 'Subscriptions', align: 'right', cell: ({ statsz }) => formatCount(statsz.subscriptions) },
   { title: 'Slow', align: 'right', cell: ({ statsz }) => formatCount(statsz.slow_consumers) },

@@ -110,6 +110,7 @@ export const TOP = command({
 });
 
 async function chosenServer(name: string | undefined, context: Context): Promise<AnsweringServer> {
+  context.preferSystemLogin();
   const own = (await context.connect()).info!.server_id;
   return serverNamed(await serverStatistics(context), name ?? own).server;
 }

@@ -85,6 +85,7 @@ function planText({ survivors, lost, clusterHasMajority, streams }: Report, { ou
 
 /** Asks the connected server: other servers may be among the lost ones. */
 async function connectedServer(context: Context): Promise<AnsweringServer> {
+  context.preferSystemLogin();
   const { server_id: id, server_name: name, host, version: ver } = (await context.connect()).info!;
   return { id, name, host, ver };
 }

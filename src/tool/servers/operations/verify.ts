@@ -7,6 +7,7 @@ import type { Column } from '../../output/index.ts';
 import { flag, text } from '../../parameters/index.ts';
 import { formatBytes, formatCount, formatCountOf } from '../../units.ts';
 import { documentOf, serverStatistics, type AnsweringServer } from '../all-servers.ts';
+import { askUnsettled, type UnsettledStream } from './unsettled.ts';
 
 /**
  * Log index, digest of the state at that index, and digest of the entries before it. Null: the replica's log starts
@@ -37,8 +38,8 @@ export interface Verdict {
   readonly account: string;
   readonly stream: string;
   readonly replicas: readonly string[];
-  /** `open`: the replicas had no log index in common. */
-  readonly verdict: 'equal' | 'different' | 'open' | 'incomplete';
+  /** `open`: the replicas had no log index in common. `moving`: data has yet to reach other servers. */
+  readonly verdict: 'equal' | 'different' | 'open' | 'incomplete' | 'moving';
   readonly detail: string;
 }
 
@@ -49,7 +50,7 @@ const PAUSE_MS = 250;
 export const VERIFY = command({
   summary: 'Compare the replicas of all streams by checksums',
   details:
-    'Fails if replicas differ, or if one is missing. With --read each server also reads and checks all its stored data, and repairs damage from other replicas. Needs a user of the system account.',
+    'Fails if replicas differ, if one is missing, or while data is still to move to other servers. With --read each server also reads and checks all its stored data, and repairs damage from other replicas. Needs a user of the system account.',
   parameters: {
     account: text('Only streams of this account', { placeholder: 'NAME' }),
     stream: text('Only this stream', { placeholder: 'STREAM' }),
@@ -62,10 +63,15 @@ export const VERIFY = command({
   run: async ({ account, stream, read }, context) => {
     const servers = (await serverStatistics(context)).map(({ server }) => server).filter(storesStreams);
     const filter = { ...(account !== undefined && { account }), ...(stream !== undefined && { stream }) };
-    let verdicts = judge(await heldBy(servers, filter, context));
+    const look = async (): Promise<readonly Verdict[]> => {
+      // In this order, a move that ends in between can't confirm the replicas that it has left.
+      const unsettled = await askUnsettled(context, servers, filter);
+      return withUnsettled(judge(await heldBy(servers, filter, context)), unsettled?.streams ?? []);
+    };
+    let verdicts = await look();
     for (let attempt = 1; attempt < ATTEMPTS && verdicts.some(isOpen); attempt++) {
       await delay(PAUSE_MS);
-      verdicts = settle(verdicts, judge(await heldBy(servers, filter, context)));
+      verdicts = settle(verdicts, await look());
     }
     const damage = read ? await readDisks(servers, filter, context) : [];
     await context.output.document({ streams: verdicts, ...(read && { damage }) }, () =>
@@ -99,12 +105,12 @@ function storesStreams({ jetstream }: AnsweringServer): boolean {
   return jetstream !== false;
 }
 
-const isOpen = ({ verdict }: Verdict): boolean => verdict === 'open' || verdict === 'incomplete';
+const isOpen = ({ verdict }: Verdict): boolean => verdict !== 'equal' && verdict !== 'different';
 
 /** Streams that were equal once are not compared again. */
 function settle(before: readonly Verdict[], now: readonly Verdict[]): readonly Verdict[] {
-  const confirmed = new Map(before.filter((one) => !isOpen(one)).map((one) => [`${one.stream} ${one.account}`, one]));
-  return now.map((one) => confirmed.get(`${one.stream} ${one.account}`) ?? one);
+  const confirmed = new Map(before.filter((one) => !isOpen(one)).map((one) => [keyOf(one), one]));
+  return now.map((one) => confirmed.get(keyOf(one)) ?? one);
 }
 
 async function heldBy(servers: readonly AnsweringServer[], filter: object, context: Context): Promise<readonly Held[]> {
@@ -137,7 +143,33 @@ export function judge(held: readonly Held[]): readonly Verdict[] {
     if (behind.length > 0) return { ...about, verdict: 'incomplete', detail: `${behind.join(', ')} is catching up` };
     return { ...about, ...compare(counted) };
   });
-  return verdicts.sort((a, b) => (`${a.account} ${a.stream}` < `${b.account} ${b.stream}` ? -1 : 1));
+  return verdicts.sort(byName);
+}
+
+function keyOf({ account, stream }: Pick<Verdict, 'account' | 'stream'>): string {
+  return `${account} ${stream}`;
+}
+
+function byName(a: Verdict, b: Verdict): number {
+  return keyOf(a) < keyOf(b) ? -1 : 1;
+}
+
+/** Equal replicas confirm nothing if they are on the wrong servers, and a stream may have no replica that answers. */
+function withUnsettled(compared: readonly Verdict[], unsettled: readonly UnsettledStream[]): readonly Verdict[] {
+  const verdicts = new Map(compared.map((one) => [keyOf(one), one]));
+  for (const one of unsettled) {
+    if (verdicts.get(keyOf(one))?.verdict === 'different') continue;
+    const { account, stream, members, leaving, moving, obstacle } = one;
+    const about = { account, stream, replicas: members };
+    const move = leaving.length > 0 ? `still on ${leaving.join(', ')}` : 'new replicas are being filled';
+    verdicts.set(
+      keyOf(one),
+      moving || leaving.length > 0
+        ? { ...about, verdict: 'moving', detail: obstacle === undefined ? move : `${move}: ${obstacle.reason}` }
+        : { ...about, verdict: 'incomplete', detail: `${members.join(', ')} did not answer` },
+    );
+  }
+  return [...verdicts.values()].sort(byName);
 }
 
 function lastIndex({ digests }: Held): number {
