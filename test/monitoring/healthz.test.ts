@@ -103,3 +103,15 @@ test('a probe for a missing stream or consumer fails, and so does one for a cons
   assert.deepEqual(await probe({}, '?stream=X'), bad('"account" must not be empty when checking stream health'));
   assert.deepEqual(await probe({}, '?consumer=X'), bad('"stream" must not be empty when checking consumer health'));
 });
+
+test('a node is ready although a stream is down everywhere, but not while its own replica is behind', async () => {
+  const down = { account: '$G', stream: 'DOWN', problem: 'no leader', isDownEverywhere: true, consumers: [] };
+  const behind = { account: '$G', stream: 'BEHIND', problem: 'still recovering', consumers: [] };
+  assert.deepEqual(await probe({ assets: () => [down] }, '?ready=1'), [200, { status: 'ok' }]);
+  assert.equal((await probe({ assets: () => [down] }))[0], 503);
+  assert.equal((await probe({ assets: () => [down], meta: 'behind' }, '?ready=1'))[0], 503);
+  assert.deepEqual(
+    await probe({ assets: () => [down, behind] }, '?ready=1'),
+    unavailable("JetStream stream '$G > BEHIND' is not current: still recovering"),
+  );
+});

@@ -67,7 +67,9 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
     nodes: () => {
       const cluster = running()?.cluster;
       if (cluster?.clustered !== true) return [];
-      return cluster.nodes().map(({ node, version, up, jetstream }) => ({
+      // A removed node is expected to be gone, and must not keep an alert firing.
+      const expected = cluster.nodes().filter(({ node, up }) => up || !cluster.catalogue.wasRemoved(node));
+      return expected.map(({ node, version, up, jetstream }) => ({
         name: node,
         version,
         isUp: up,

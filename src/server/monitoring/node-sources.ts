@@ -15,6 +15,8 @@ import { contactProblem, HEALTHY_LAG, replicaProblem } from './group-contact.ts'
 import { consumerDocument, streamDocument } from './info-documents.ts';
 import { createLoadSources } from './node-loads.ts';
 import type { MonitoredParts, RunningJetStream } from './node-parts.ts';
+import type { RouteWatch } from './route-watch.ts';
+import { StreamOutages } from './stream-outages.ts';
 import type {
   AssetReadiness,
   JetStreamFacts,
@@ -35,6 +37,7 @@ const NO_CALLS = { total: 0, errors: 0, inflight: 0 };
 
 export function createMonitoringSources(parts: MonitoredParts): MonitoringSources {
   const { frontEnd, runtime } = parts;
+  const outages = new StreamOutages(runtime);
   return {
     logger: parts.logger,
     identity: parts.identity,
@@ -60,7 +63,7 @@ export function createMonitoringSources(parts: MonitoredParts): MonitoringSource
     accountOptions: parts.accounts,
     jetStream: () => jetStreamFacts(parts),
     raftGroups: () => raftGroups(parts),
-    readiness: () => readiness(parts),
+    readiness: () => readiness(parts, outages),
     loads: createLoadSources(parts),
   };
 }
@@ -375,7 +378,7 @@ function raftGroups(parts: MonitoredParts): RaftGroupFacts[] {
   });
 }
 
-function readiness(parts: MonitoredParts): Readiness {
+function readiness(parts: MonitoredParts, outages: StreamOutages): Readiness {
   const running = parts.jetStream();
   const configured = parts.options().jetStream !== undefined;
   return {
@@ -383,7 +386,7 @@ function readiness(parts: MonitoredParts): Readiness {
     jetStream: !configured ? 'off' : running === undefined ? 'down' : 'running',
     meta: metaReadiness(running),
     memoryPressure: running?.service.holder.memory.pressure,
-    assets: () => (running === undefined ? [] : assetReadiness(running)),
+    assets: () => (running === undefined ? [] : assetReadiness(running, parts.routeWatch(), outages)),
   };
 }
 
@@ -408,16 +411,23 @@ function metaReadiness(running: RunningJetStream | undefined): Readiness['meta']
   return status.commitIndex - status.lastApplied > HEALTHY_LAG ? 'behind' : 'current';
 }
 
-function assetReadiness({ cluster, service }: RunningJetStream): AssetReadiness[] {
+function assetReadiness(
+  { cluster, service }: RunningJetStream,
+  routeWatch: RouteWatch | undefined,
+  outages: StreamOutages,
+): AssetReadiness[] {
   const assets: AssetReadiness[] = [];
+  const isDownEverywhere = outages.review(cluster, (node) => routeWatch?.mayBeUpForOthers(node) === true);
   for (const account of cluster.catalogue.accounts()) {
     for (const assignment of cluster.catalogue.streams(account)) {
       if (!assignment.members.includes(cluster.node)) continue;
       const local = service.streams.get(assignment.group);
+      const status = local?.instance.status;
       assets.push({
         account,
         stream: assignment.name,
-        problem: local === undefined ? 'still recovering' : replicaProblem(cluster, local.instance.status),
+        problem: status === undefined ? 'still recovering' : replicaProblem(cluster, status),
+        isDownEverywhere: status !== undefined && isDownEverywhere(assignment, status),
         consumers: local?.consumers.names().map((name) => ({ name, problem: undefined })) ?? [],
       });
     }

@@ -1,6 +1,7 @@
 /**
  * Owns what `/routez` says about the link to each node: its number, its start, the other server's id, and the time of a
- * round trip. A request for the id measures that time, when a link comes up and at intervals.
+ * round trip. A request for the id measures that time, when a link comes up and at intervals. A second request asks
+ * which nodes the other one reaches, to tell a node that is down from a broken link.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
@@ -8,6 +9,7 @@ import { type Runtime, type Timer, wallUsAt } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 
 const SERVICE = 'monitoring.serverId';
+const REACHED_SERVICE = 'monitoring.reached';
 /** The second measurement comes soon, because the first one shares the link with all that a new link carries. */
 const FIRST_DELAY_MS = 1_000;
 const DELAY_MS = 30_000;
@@ -27,6 +29,8 @@ interface Route {
   readonly sinceMs: number;
   serverId?: string;
   rttUs?: number;
+  /** Nodes that the other one reached when it was last asked. */
+  reached?: readonly string[];
   timer?: Timer;
 }
 
@@ -45,6 +49,7 @@ export class RouteWatch {
     this.#cluster = cluster;
     this.#runtime = runtime;
     cluster.serve(SERVICE, () => Promise.resolve(Buffer.from(serverId)));
+    cluster.serve(REACHED_SERVICE, () => Promise.resolve(Buffer.from([...this.#routes.keys()].join('\n'))));
     cluster.onNodesChange(() => {
       this.#review();
     });
@@ -56,6 +61,11 @@ export class RouteWatch {
     if (route === undefined) return undefined;
     const { id, sinceMs, serverId, rttUs } = route;
     return { id, sinceUs: wallUsAt(this.#runtime, sinceMs), serverId, rttUs };
+  }
+
+  /** True if a connected node reached `node` when it was last asked, or has not been asked yet. */
+  mayBeUpForOthers(node: NodeId): boolean {
+    return [...this.#routes.values()].some(({ reached }) => reached?.includes(node) ?? true);
   }
 
   stop(): void {
@@ -80,14 +90,22 @@ export class RouteWatch {
 
   async #measure(node: NodeId, route: Route, nextDelayMs: number): Promise<void> {
     const sentMs = this.#runtime.monotonicMs();
-    try {
-      route.serverId = (await this.#cluster.request(node, SERVICE, NO_BODY, TIMEOUT_MS)).toString();
-    } catch (error) {
-      // A node of the first version answers that it has no such service, which takes a round trip as well.
-      if (!(error instanceof UnavailableError)) throw error;
-    }
-    if (this.#routes.get(node) !== route) return;
+    const serverId = await this.#ask(node, SERVICE);
+    if (serverId !== undefined) route.serverId = serverId;
+    // A node of an earlier version answers that it has no such service, which takes a round trip as well.
     route.rttUs = Math.round((this.#runtime.monotonicMs() - sentMs) * 1000);
+    route.reached = (await this.#ask(node, REACHED_SERVICE))?.split('\n') ?? [];
+    if (this.#routes.get(node) !== route) return;
     route.timer = this.#runtime.after(nextDelayMs, () => void this.#measure(node, route, DELAY_MS));
+  }
+
+  /** Undefined: there was no answer. */
+  async #ask(node: NodeId, service: string): Promise<string | undefined> {
+    try {
+      return (await this.#cluster.request(node, service, NO_BODY, TIMEOUT_MS)).toString();
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) throw error;
+      return undefined;
+    }
   }
 }

@@ -255,5 +255,7 @@ export interface AssetReadiness {
   readonly stream: string;
   /** Why the replica is not up to date. Undefined: it is. */
   readonly problem: string | undefined;
+  /** True if the problem is not this server's: the stream has no leader anywhere, and waiting here would not help. */
+  readonly isDownEverywhere?: boolean;
   readonly consumers: readonly { readonly name: string; readonly problem: string | undefined }[];
 }

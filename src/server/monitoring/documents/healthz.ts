@@ -85,7 +85,11 @@ function findErrors(sources: MonitoringSources, query: Query): readonly HealthEr
   if (enabledOnly) return [];
   const meta = checkMeta(readiness);
   if (meta !== undefined) return [meta];
-  return metaOnly ? [] : checkAssets(sources, readiness, scope);
+  if (metaOnly) return [];
+  if (!query.boolean('ready')) return checkAssets(sources, readiness, scope);
+  // A stream that is down everywhere raises an alert. Keeping clients away from this server would stop the others too.
+  const assets = readiness.assets().map((asset) => (asset.isDownEverywhere ? { ...asset, problem: undefined } : asset));
+  return checkAssets(sources, { ...readiness, assets: () => assets }, scope);
 }
 
 /** Returns why the node as a whole is not healthy, regardless of its streams. Undefined: it is healthy. */

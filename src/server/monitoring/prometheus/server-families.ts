@@ -5,12 +5,14 @@ import { byWord, single, type Family } from './family.ts';
 
 const buildInfo: Family = {
   name: 'millrace_build_info',
-  help: 'Always 1; the labels are the version, the compatible version of nats-server, and that of Node.js.',
+  help: 'Always 1; the labels are the version, the commit, the compatible version of nats-server, and that of Node.js.',
   type: 'gauge',
-  labels: ['version', 'compatible_with', 'node_version'],
+  labels: ['version', 'commit', 'compatible_with', 'node_version'],
   write: ({ sources }, samples) => {
+    const [version = '', commit = ''] = sources.loads.version.split('+');
     const labels = samples.labels([
-      ['version', sources.loads.version],
+      ['version', version],
+      ['commit', commit],
       ['compatible_with', sources.identity.version],
       ['node_version', process.versions.node],
     ]);

@@ -153,6 +153,7 @@ function serverFacts(server: ServerRow, rates: Rates): HTMLElement {
     ['Disk', diskTotalBytes !== undefined && share(diskTotalBytes - diskFreeBytes, diskTotalBytes)],
     ['Memory', bytes(server.residentBytes)],
     ['Uptime', duration(server.uptimeSeconds)],
+    ['Version', server.version],
   ]);
   return element('dl', { class: 'pairs' }, ...facts);
 }
