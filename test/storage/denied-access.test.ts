@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { describeDeniedAccess } from '../../src/raft/storage/denied-access.ts';
 
-test('a volume of another user is named, with its owner and what helps', async (t) => {
+test('a volume of another user is named, and the advice changes the owner of the store alone', async (t) => {
   const volume = mkdtempSync(join(tmpdir(), 'millrace-denied-'));
   t.after(() => {
     rmSync(volume, { recursive: true });
@@ -15,7 +15,7 @@ test('a volume of another user is named, with its owner and what helps', async (
   const denied = Object.assign(new Error('no'), { code: 'EACCES', path: directory });
   const user = { id: owner + 1000, group: 1000 };
   const text = await describeDeniedAccess(directory, denied, user);
-  const expected = `user ${user.id} may not write to ${volume}, which belongs to user ${owner}; run "chown -R ${user.id} ${volume}"`;
+  const expected = `user ${user.id} may not write to ${volume}, which belongs to user ${owner}; run "mkdir -p ${directory} && chown -R ${user.id} ${directory}"`;
   assert.ok(text?.startsWith(expected), text);
   assert.equal(await describeDeniedAccess(directory, denied, { id: owner, group: 1000 }), undefined);
   const full = Object.assign(new Error('no'), { code: 'ENOSPC' });

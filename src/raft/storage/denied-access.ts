@@ -22,9 +22,12 @@ export async function describeDeniedAccess(
   if (!DENIED.has(code) || user === undefined) return undefined;
   const found = await nearestExisting(resolve(path));
   if (found === undefined || found.owner === user.id) return undefined;
+  // The directory that was found may be /var/lib. Only the store's own may change its owner.
+  const store = resolve(directory);
   return (
     `user ${user.id} may not write to ${found.path}, which belongs to user ${found.owner}; ` +
-    `run "chown -R ${user.id} ${found.path}", or on Kubernetes set fsGroup: ${user.group} in the pod's securityContext`
+    `run "mkdir -p ${store} && chown -R ${user.id} ${store}" as root, ` +
+    `or on Kubernetes set fsGroup: ${user.group} in the pod's securityContext`
   );
 }
 
