@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from 'nats';
+import { needsProc } from '../harness/needs-proc.ts';
 import { startServers, type ServerProcess } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
@@ -25,7 +26,7 @@ async function page({ monitorPort }: ServerProcess, path: string): Promise<strin
 
 test(
   'a leader refuses growth while a follower is short of memory, serves the rest, and then recovers',
-  { skip: process.platform !== 'linux' },
+  { skip: needsProc },
   async (t) => {
     const directory = mkdtempSync(join(tmpdir(), 'millrace-ballast-'));
     t.after(() => {

@@ -1,6 +1,6 @@
 /**
  * Owns certificates for tests. The openssl command creates them quickly, with elliptic curves; they are valid for two
- * days.
+ * days. It uses only options that LibreSSL, as on macOS, and OpenSSL 1.1 have as well.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -8,8 +8,17 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const EC_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
+const EC_KEY = [
+  '-newkey',
+  'ec',
+  '-pkeyopt',
+  'ec_paramgen_curve:prime256v1',
+  '-pkeyopt',
+  'ec_param_enc:named_curve',
+  '-nodes',
+];
 const RSA_KEY = ['-newkey', 'rsa:2048', '-nodes'];
+const AUTHORITY_EXTENSIONS = 'basicConstraints=critical,CA:TRUE\nsubjectKeyIdentifier=hash\n';
 
 /** For `test(…, { skip: needsOpenssl })`. */
 export const needsOpenssl = spawnSync('openssl', ['version']).status === 0 ? false : 'needs openssl';
@@ -31,21 +40,28 @@ export class Authority {
 
   /** `parent`: the authority that signs this one, which is then an intermediate one. */
   constructor(name = 'test authority', parent?: Authority) {
-    const by = parent === undefined ? [] : ['-CA', parent.caFile, '-CAkey', parent.#caKey];
+    const [request, extensions] = [join(this.directory, 'ca.csr'), join(this.directory, 'ca.ext')];
+    openssl('req', ...EC_KEY, '-keyout', this.#caKey, '-out', request, '-subj', `/CN=${name}`);
+    writeFileSync(extensions, AUTHORITY_EXTENSIONS);
+    const by = parent === undefined ? ['-signkey', this.#caKey] : parent.#signing();
     openssl(
-      'req',
-      '-x509',
-      ...EC_KEY,
-      '-keyout',
-      this.#caKey,
+      'x509',
+      '-req',
+      '-in',
+      request,
       '-out',
       this.caFile,
+      '-sha256',
       '-days',
       '2',
-      '-subj',
-      `/CN=${name}`,
+      '-extfile',
+      extensions,
       ...by,
     );
+  }
+
+  #signing(): string[] {
+    return ['-CA', this.caFile, '-CAkey', this.#caKey, '-CAcreateserial', '-CAserial', join(this.directory, 'serial')];
   }
 
   get ca(): string {
@@ -68,7 +84,7 @@ export class Authority {
     const newKey = rsa ? RSA_KEY : EC_KEY;
     openssl('req', ...newKey, '-multivalue-rdn', '-utf8', '-keyout', keyFile, '-out', request, '-subj', subject);
     writeFileSync(extensions, names === '' ? '' : `subjectAltName=${names}`);
-    const by = ['-CA', this.caFile, '-CAkey', this.#caKey, '-CAcreateserial', '-days', '2', '-extfile', extensions];
+    const by = [...this.#signing(), '-sha256', '-days', '2', '-extfile', extensions];
     openssl('x509', '-req', '-in', request, '-out', certFile, ...by);
     return { certFile, keyFile, certificate: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
   }

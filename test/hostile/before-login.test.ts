@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { after, before, test } from 'node:test';
 import { connect } from '@nats-io/transport-node';
+import { needsProc } from '../harness/needs-proc.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
@@ -63,12 +64,16 @@ async function growsLittle(count: number, act: (stranger: Stranger) => void): Pr
   return strangers;
 }
 
-test('thousands of clients that never log in are closed in time, and other clients can still connect', async () => {
-  const strangers = await growsLittle(CLIENTS, () => undefined);
-  for (const { received } of strangers) assert.match(received, /-ERR 'Authentication Timeout'\r\n$/);
-});
+test(
+  'thousands of clients that never log in are closed in time, and other clients can still connect',
+  { skip: needsProc },
+  async () => {
+    const strangers = await growsLittle(CLIENTS, () => undefined);
+    for (const { received } of strangers) assert.match(received, /-ERR 'Authentication Timeout'\r\n$/);
+  },
+);
 
-test('a CONNECT that arrives too slowly is cut off, even if bytes arrive regularly', async () => {
+test('a CONNECT that arrives too slowly is cut off, even if bytes arrive regularly', { skip: needsProc }, async () => {
   const timers: NodeJS.Timeout[] = [];
   try {
     const strangers = await growsLittle(200, ({ socket }) => {
@@ -81,7 +86,7 @@ test('a CONNECT that arrives too slowly is cut off, even if bytes arrive regular
   }
 });
 
-test('a control line without end is refused at its limit, and the rest is ignored', async () => {
+test('a control line without end is refused at its limit, and the rest is ignored', { skip: needsProc }, async () => {
   const endless = Buffer.alloc(MIB, 'x');
   const strangers = await growsLittle(200, ({ socket }) => {
     socket.write('CONNECT {"name":"');
@@ -93,13 +98,17 @@ test('a control line without end is refused at its limit, and the rest is ignore
   assert.ok(strangers.some(({ received }) => received.includes('-ERR')));
 });
 
-test('clients that read nothing before they log in get no answers that could pile up', async () => {
-  const pings = Buffer.from('PING\r\n'.repeat(10_000));
-  const strangers = await growsLittle(200, ({ socket }) => {
-    socket.once('data', () => {
-      socket.pause();
-      socket.write(pings);
+test(
+  'clients that read nothing before they log in get no answers that could pile up',
+  { skip: needsProc },
+  async () => {
+    const pings = Buffer.from('PING\r\n'.repeat(10_000));
+    const strangers = await growsLittle(200, ({ socket }) => {
+      socket.once('data', () => {
+        socket.pause();
+        socket.write(pings);
+      });
     });
-  });
-  for (const { received } of strangers) assert.doesNotMatch(received, /PONG/);
-});
+    for (const { received } of strangers) assert.doesNotMatch(received, /PONG/);
+  },
+);

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { connect } from 'nats';
+import { needsProc } from '../harness/needs-proc.ts';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
 import { startServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -18,7 +19,7 @@ const HELLO = Buffer.from([0x16, 3, 1, 2, 0, 1, 0, 1, 252, 3, 3]);
 
 test(
   'thousands of half-open handshakes need little memory, and other clients can still connect',
-  { skip: needsOpenssl },
+  { skip: needsOpenssl || needsProc },
   async () => {
     const authority = new Authority();
     const { certFile, keyFile } = authority.issue();

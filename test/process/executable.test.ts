@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { needsProc } from '../harness/needs-proc.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 /** Replaces the server: prints its program name, and its number of threads once the pool is in use. */
@@ -110,12 +111,12 @@ test('the executable uses the name of the link through which it was started', ()
   assert.equal(run(undefined).name, 'nats-server');
 });
 
-test('the executable has eight threads in its pool by default', { skip: !existsSync('/proc/self/task') }, () => {
+test('the executable has eight threads in its pool by default', { skip: needsProc }, () => {
   // The number of other threads is the same, so the difference comes from the pool.
   assert.equal(run(undefined).threads - run('4').threads, 4);
 });
 
-test('a start needs no folder for temporary files', { skip: !existsSync('/proc/self') }, () => {
+test('a start needs no folder for temporary files', { skip: needsProc }, () => {
   const executable = join(import.meta.dirname, '..', '..', 'bin', 'millrace');
   for (const folder of ['/proc', '/dev/null', '/does-not-exist']) {
     const env = { ...process.env, TMPDIR: folder };

@@ -7,6 +7,7 @@ import { hashSync } from 'bcryptjs';
 import { silentLogger } from '../../src/base/logger.ts';
 import { BcryptThreads } from '../../src/server/login/bcrypt-threads.ts';
 import { RawClient } from '../conformance/raw-client.ts';
+import { needsProc } from '../harness/needs-proc.ts';
 import { withServers } from '../harness/server-process.ts';
 
 const USERS = Array.from({ length: 8 }, (_, at) => `user${at}`);
@@ -34,7 +35,7 @@ test(
 
 test(
   'the threads of a server with a low priority get a lower one, since only root may raise it',
-  { skip: process.platform !== 'linux' },
+  { skip: needsProc },
   async () => {
     const before = new Set(readdirSync('/proc/self/task'));
     const own = Math.max(getPriority(), 5);

@@ -92,7 +92,7 @@ async function lifeOnAFullDisk(disk: SmallDisk): Promise<void> {
     await waitFor('publishes being refused', async () => !(await publish(client, promised)));
     for (let count = 0; count < 20; count++) assert.ok(await deleteOne(patient, promised), 'deleting still works');
     await checkPromises(patient, promised);
-    assert.ok(existsSync(`/proc/${pid}`), 'a write without room waits for some, and does not end the process');
+    assert.ok(process.kill(pid, 0), 'a write without room waits for some, and does not end the process');
     assert.ok(!existsSync(reserve), 'the reserve was given up for it');
 
     await node.kill('SIGKILL');

@@ -4,6 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { after, before, test } from 'node:test';
 import { constants, deflateRawSync } from 'node:zlib';
 import { freePorts } from '../harness/free-ports.ts';
+import { needsProc } from '../harness/needs-proc.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { frame, RawWebSocket } from './raw-websocket.ts';
@@ -38,7 +39,7 @@ async function growsLittle(task: () => Promise<void>): Promise<void> {
   client.end();
 }
 
-test('handshakes that take too long are ended', () =>
+test('handshakes that take too long are ended', { skip: needsProc }, () =>
   growsLittle(async () => {
     const ended = new Set<Socket>();
     const sockets = Array.from({ length: 200 }, (_, i) => {
@@ -50,7 +51,8 @@ test('handshakes that take too long are ended', () =>
       return socket;
     });
     await waitFor('the end of all', () => ended.size === sockets.length);
-  }));
+  }),
+);
 
 test('a request with endless headers is refused', async () => {
   const client = await RawWebSocket.open(port, { Cookie: 'x'.repeat(20_000) });
@@ -58,34 +60,40 @@ test('a request with endless headers is refused', async () => {
   client.end();
 });
 
-test('a small message that decompresses to a large one is cut off, before and after the login', () =>
-  growsLittle(async () => {
-    const clients = await Promise.all(Array.from({ length: 20 }, () => RawWebSocket.open(port, DEFLATE)));
-    for (const [i, client] of clients.entries()) {
-      if (i % 2 === 0) {
-        client.send(frame('CONNECT {"verbose":true}\r\n'));
-        await waitFor('the login', () => client.frames.some(({ payload }) => payload.toString() === '+OK\r\n'));
+test(
+  'a small message that decompresses to a large one is cut off, before and after the login',
+  { skip: needsProc },
+  () =>
+    growsLittle(async () => {
+      const clients = await Promise.all(Array.from({ length: 20 }, () => RawWebSocket.open(port, DEFLATE)));
+      for (const [i, client] of clients.entries()) {
+        if (i % 2 === 0) {
+          client.send(frame('CONNECT {"verbose":true}\r\n'));
+          await waitFor('the login', () => client.frames.some(({ payload }) => payload.toString() === '+OK\r\n'));
+        }
+        client.send(frame(BOMB, { reserved: 0x40 }));
       }
-      client.send(frame(BOMB, { reserved: 0x40 }));
-    }
-    await waitFor('the end of all', () => clients.every(({ closed }) => closed));
-    for (const { closing } of clients) assert.match(closing ?? '', /^1009 (message unfolds|compressed message)/);
-  }));
+      await waitFor('the end of all', () => clients.every(({ closed }) => closed));
+      for (const { closing } of clients) assert.match(closing ?? '', /^1009 (message unfolds|compressed message)/);
+    }),
+);
 
-test("a client that has not logged in can't keep half a compressed message in memory", () =>
+test("a client that has not logged in can't keep half a compressed message in memory", { skip: needsProc }, () =>
   growsLittle(async () => {
     const client = await RawWebSocket.open(port, DEFLATE);
     client.send(frame('x', { reserved: 0x40, final: false }));
     client.send(frame('x'.repeat(MIB), { opcode: 0, final: false }));
     await waitFor('the end', () => client.closed);
     assert.equal(client.closing, '1009 compressed message too large');
-  }));
+  }),
+);
 
-test('the answers to pings do not pile up if a client reads none', () =>
+test('the answers to pings do not pile up if a client reads none', { skip: needsProc }, () =>
   growsLittle(async () => {
     const client = await RawWebSocket.open(port);
     client.pause();
     const pings = Buffer.concat(Array.from({ length: 10_000 }, () => frame('x'.repeat(125), { opcode: 9 })));
     for (let i = 0; i < 100; i++) await client.sent(pings);
     client.end();
-  }));
+  }),
+);
