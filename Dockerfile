@@ -5,9 +5,9 @@ FROM node:${NODE}-trixie-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json ./
 RUN npm ci
-COPY tsconfig.json ./
-COPY src ./src
-COPY scripts ./scripts
+COPY . .
+# Only needed if the sources are neither a plain clone nor an archive, and so don't know their commit.
+ARG MILLRACE_COMMIT
 # Of native code, what other systems need is left out.
 RUN npm run build && npm prune --omit=dev \
   && find node_modules/classic-level/prebuilds -mindepth 1 -maxdepth 1 ! -name 'linux-*' -exec rm -r {} +

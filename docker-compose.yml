@@ -2,7 +2,7 @@
 name: millrace
 
 x-node: &node
-  image: millrace:0.1.0
+  image: millrace:0.2.0
   command: ['-c', '/etc/millrace/millrace.conf']
   restart: unless-stopped
   # Time to hand over what the node leads, and to answer its clients.
@@ -11,27 +11,39 @@ x-node: &node
   tmpfs: ['/tmp']
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
+  # Healthy means caught up, so `docker compose up --wait n1` returns when the next node may be restarted.
+  healthcheck:
+    test: [CMD, node, -e, "fetch('http://127.0.0.1:8222/healthz?ready=1').then(({ ok }) => process.exit(ok ? 0 : 1))"]
+    interval: 30s
+    timeout: 10s
+    start_period: 1h
+
+# The login for commands about servers. Without ADMIN_PASSWORD, each container generates a password.
+x-system-user: &system-user
+  MILLRACE_SYSTEM_USER: admin
+  MILLRACE_SYSTEM_PASSWORD: ${ADMIN_PASSWORD:-}
+  MILLRACE_SYSTEM_PASSWORD_FILE: /tmp/system-password
 
 services:
   # Only this service builds the image: builds that run at the same time can't write the same tag.
   n1:
     <<: *node
-    build: .
-    environment: { SERVER_NAME: n1 }
+    build: { context: ., args: [MILLRACE_COMMIT] }
+    environment: { <<: *system-user, SERVER_NAME: n1 }
     ports: ['127.0.0.1:4222:4222', '127.0.0.1:8222:8222']
     volumes: ['n1:/data', './deploy/compose:/etc/millrace:ro']
   n2:
     <<: *node
     pull_policy: never
     depends_on: [n1]
-    environment: { SERVER_NAME: n2 }
+    environment: { <<: *system-user, SERVER_NAME: n2 }
     ports: ['127.0.0.1:4223:4222', '127.0.0.1:8223:8222']
     volumes: ['n2:/data', './deploy/compose:/etc/millrace:ro']
   n3:
     <<: *node
     pull_policy: never
     depends_on: [n1]
-    environment: { SERVER_NAME: n3 }
+    environment: { <<: *system-user, SERVER_NAME: n3 }
     ports: ['127.0.0.1:4224:4222', '127.0.0.1:8224:8222']
     volumes: ['n3:/data', './deploy/compose:/etc/millrace:ro']
 

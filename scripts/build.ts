@@ -6,12 +6,14 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { builtinModules, createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { build, type Plugin } from 'esbuild';
-import { versionLine } from '../src/server/cli/version.ts';
+import { ownVersion, versionLine } from '../src/server/cli/version.ts';
 import { bundledLicenses } from './bundled-licenses.ts';
+import { commitOf } from './commit.ts';
 import { BANNER, checkOrder, toCommonJs } from './common-js.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const output = join(root, 'dist');
+const commit = commitOf(root);
 const CONSOLE_PAGE = 'src/server/monitoring/console/page';
 
 /** Packages with native code. They are installed beside the bundle. */
@@ -103,7 +105,7 @@ const { metafile } = await build({
   external: UNUSED,
   plugins: [requireBuiltIn, requireNative, withoutThreads, namedLatePackages],
   banner: { js: BANNER },
-  define: { 'import.meta.url': '__filename', 'import.meta.dirname': '__dirname' },
+  define: { 'import.meta.url': '__filename', 'import.meta.dirname': '__dirname', BUILT_COMMIT: JSON.stringify(commit) },
   sourcemap: true,
   sourcesContent: false,
   legalComments: 'none',
@@ -141,7 +143,8 @@ write('package.json', '{ "type": "commonjs" }\n');
 write('LICENSES.txt', bundledLicenses(root, Object.keys({ ...metafile.inputs, ...page.metafile.inputs })));
 // The executable prints these without starting Node.js.
 mkdirSync(join(output, 'version'), { recursive: true });
-for (const program of ['millrace', 'nats-server']) write(`version/${program}`, `${versionLine(program)}\n`);
+for (const program of ['millrace', 'nats-server'])
+  write(`version/${program}`, `${versionLine(program, ownVersion(commit))}\n`);
 
 // Remove the old build only after the new one is complete, so that the executable always works.
 for (const entry of readdirSync(output, { recursive: true, withFileTypes: true })) {

@@ -16,6 +16,9 @@ import { AcknowledgedPublisher, type PublishReport } from './acknowledged-publis
 import { LocalCluster, MILLRACE, type LocalNode } from './local-cluster.ts';
 import { freePorts } from './ports.ts';
 import { Progress } from './progress.ts';
+import { refuseUnsupportedSystem } from './supported-system.ts';
+
+refuseUnsupportedSystem();
 
 const NODES = 3;
 const MESSAGES = 200_000;

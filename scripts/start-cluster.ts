@@ -11,11 +11,14 @@ import { buildIfChanged } from './build-if-changed.ts';
 import { tryOut } from './first-message.ts';
 import { LOCAL_CONFIG, LocalCluster, MILLRACE, type NodePorts } from './local-cluster.ts';
 import { takenPorts } from './ports.ts';
+import { refuseUnsupportedSystem } from './supported-system.ts';
 
 const NODES = 3;
 /** Default port of clients. */
 const DEFAULT_PORT = 4222;
 const READY_TIMEOUT_MS = 180_000;
+
+refuseUnsupportedSystem();
 
 const { values } = parseArgs({
   options: {

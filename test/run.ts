@@ -10,6 +10,7 @@ import { join, relative } from 'node:path';
 import { Transform } from 'node:stream';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
+import { refuseUnsupportedSystem } from '../scripts/supported-system.ts';
 import { withSourcePlaces } from '../src/base/platform/source-stack.ts';
 import { planRun } from './harness/run-plan.ts';
 import { RunningTests } from './harness/running-tests.ts';
@@ -21,6 +22,8 @@ const FILES_AT_ONCE = 2 * availableParallelism();
 const SLOWEST_SHOWN = 10;
 const root = import.meta.dirname;
 const filter = process.argv[2] ?? '';
+
+refuseUnsupportedSystem();
 
 const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(
   (name) => name.endsWith('.test.ts') && name.includes(filter),

@@ -3,6 +3,10 @@ apiVersion: v1
 data:
   clients.conf: |
     # Who may connect: everybody. Overlays replace this file.
+    # The user admin is for commands about servers. The image's entry point provides its password.
+    accounts {
+      "$SYS" { users: [{ user: admin, password: $ADMIN_PASSWORD }] }
+    }
   millrace.conf: |
     server_name: $POD_NAME
     port: 4222
@@ -32,7 +36,7 @@ data:
     # What nodes ask of each other: nothing but the cluster's name. Overlays replace this file.
 kind: ConfigMap
 metadata:
-  name: millrace-c22cc5fb62
+  name: millrace-fgb6hk22b4
 ---
 apiVersion: v1
 kind: Service
@@ -102,7 +106,17 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
-        image: millrace:0.1.0
+        - name: MILLRACE_SYSTEM_USER
+          value: admin
+        - name: MILLRACE_SYSTEM_PASSWORD
+          valueFrom:
+            secretKeyRef:
+              key: admin
+              name: millrace-users
+              optional: true
+        - name: MILLRACE_SYSTEM_PASSWORD_FILE
+          value: /run/millrace/system-password
+        image: millrace:0.2.0
         lifecycle:
           preStop:
             exec:
@@ -147,7 +161,7 @@ spec:
         startupProbe:
           failureThreshold: 1000000
           httpGet:
-            path: /healthz
+            path: /healthz?ready=1
             port: monitor
           periodSeconds: 5
           timeoutSeconds: 5
@@ -185,7 +199,7 @@ spec:
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: millrace-c22cc5fb62
+          name: millrace-fgb6hk22b4
         name: config
       - emptyDir:
           medium: Memory
@@ -215,6 +229,39 @@ spec:
   selector:
     matchLabels:
       app: millrace
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: millrace-shrink-guard
+spec:
+  matchConstraints:
+    objectSelector:
+      matchLabels:
+        app: millrace
+    resourceRules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - statefulsets
+  validations:
+  - expression: object.spec.replicas >= oldObject.spec.replicas
+    messageExpression: '''the cluster has '' + string(oldObject.spec.replicas) + ''
+      nodes, and these manifests would stop all but '' + string(object.spec.replicas)
+      + '': raise their replicas, or remove nodes as docs/kubernetes.md says'''
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: millrace-shrink-guard
+spec:
+  policyName: millrace-shrink-guard
+  validationActions:
+  - Deny
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -9,7 +9,7 @@ import { emptyOverrides, loadOptions } from '../../src/server/config/index.ts';
 
 interface Service {
   readonly image: string;
-  readonly build?: string;
+  readonly build?: { readonly context: string };
   readonly pull_policy?: string;
   readonly environment?: Readonly<Record<string, string>>;
   readonly ports: readonly string[];
@@ -39,7 +39,11 @@ test('the nodes take their configuration, and their routes lead to each other', 
   assert.equal(nodes.length, 3);
   for (const [name, { environment }] of nodes) {
     const file = join(ROOT, 'deploy', 'compose', 'millrace.conf');
-    const { options } = loadOptions({ file, flags: emptyOverrides(), env: environment! });
+    const { options } = loadOptions({
+      file,
+      flags: emptyOverrides(),
+      env: { ...environment, ADMIN_PASSWORD: 'generated' },
+    });
     assert.equal(options.serverName, name);
     assert.deepEqual(
       options.cluster?.routes.map(({ host }) => host),
@@ -51,7 +55,7 @@ test('the nodes take their configuration, and their routes lead to each other', 
 test('one service builds the image, and the others never look for it in a registry', () => {
   const nodes = services.filter(([, { image }]) => image.startsWith('millrace:'));
   assert.deepEqual(
-    nodes.map(([, service]) => service.build ?? service.pull_policy),
+    nodes.map(([, service]) => service.build?.context ?? service.pull_policy),
     ['.', 'never', 'never'],
   );
 });

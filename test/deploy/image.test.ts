@@ -4,6 +4,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { emptyOverrides, loadOptions } from '../../src/server/config/index.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
@@ -50,6 +51,25 @@ test('the image takes flags, commands, and the names of servers before flags', (
       .map((line) => line.trimEnd()),
     expected.map((line) => line.trimEnd()),
   );
+});
+
+test('the configuration gets the given password of the system user, or a generated one that commands can read', () => {
+  const { directory, env } = standIns();
+  writeFileSync(join(directory, 'bin', 'millrace'), '#!/bin/sh\nprintf %s "$ADMIN_PASSWORD"\n');
+  const file = join(directory, 'password');
+  const configured = (given: string): string | undefined => {
+    const variables = { ...env, MILLRACE_SYSTEM_PASSWORD_FILE: file, MILLRACE_SYSTEM_PASSWORD: given };
+    const { stdout } = spawnSync(join(IMAGE, 'entrypoint'), { env: variables, encoding: 'utf8' });
+    const { options } = loadOptions({
+      file: join(IMAGE, '..', 'compose', 'millrace.conf'),
+      flags: emptyOverrides(),
+      env: { SERVER_NAME: 'n1', ADMIN_PASSWORD: stdout },
+    });
+    return options.security.accounts.flatMap(({ users }) => users)[0]?.password;
+  };
+  for (const given of ['12345', `a"b\\c 'd' $e`]) assert.equal(configured(given), given);
+  assert.match(configured('')!, /^[0-9a-f]{48}$/);
+  assert.equal(configured(''), readFileSync(file, 'utf8'));
 });
 
 test('a server is told to reload when a file that it uses changes', async (t) => {

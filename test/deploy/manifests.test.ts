@@ -86,6 +86,18 @@ for (const rendered of allRendered()) {
       }
     });
 
+    test('all containers of Millrace have the same image, with a version', () => {
+      const containers = rendered.pods().flatMap(({ template }) => template.spec.containers);
+      const images = new Set(containers.map(({ image }) => image).filter((image) => image.includes('millrace')));
+      assert.match([...images].join(' '), /^\S+:\d+\.\d+\.\d+$/);
+    });
+
+    test('there is a system user, unless the values bring their own users', { skip: needsOpenssl }, () => {
+      const { accounts, systemAccount } = optionsOf(rendered).security;
+      const users = accounts.find(({ name }) => name === systemAccount)!.users.map(({ user }) => user);
+      assert.deepEqual(users, rendered.name === 'helm-reference' ? [] : ['admin']);
+    });
+
     test('pods run without privileges', () => {
       for (const { owner, template } of rendered.pods()) {
         const pod = template.spec.securityContext as Readonly<Record<string, unknown>>;
@@ -126,6 +138,7 @@ for (const rendered of allRendered()) {
 
     test('no probe ends a node that recovers or lost its quorum', () => {
       const { startupProbe, readinessProbe, livenessProbe } = rendered.servers.template.spec.containers[0]!;
+      assert.match(startupProbe!.httpGet.path, /^\/healthz\?(ready|js-enabled-only)=/);
       assert.ok(startupProbe!.periodSeconds * startupProbe!.failureThreshold > 30 * 86_400);
       for (const probe of [readinessProbe!, livenessProbe!]) {
         assert.match(probe.httpGet.path, /^\/healthz\?js-server-only=/);
@@ -192,5 +205,7 @@ function environment({ env = [] }: Container): Readonly<Record<string, string>> 
     const given = valueFrom?.fieldRef !== undefined ? 'millrace-0' : name.endsWith('_SECRET') ? '12345' : 'secret';
     values[name] = value?.replace(/\$\((\w+)\)/g, (_, other: string) => values[other]!) ?? given;
   }
+  // The image's entry point does this.
+  if ('MILLRACE_SYSTEM_PASSWORD_FILE' in values) values['ADMIN_PASSWORD'] ??= '"12345"';
   return values;
 }

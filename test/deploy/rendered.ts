@@ -20,6 +20,7 @@ interface KeyReference {
 
 export interface Container {
   readonly name: string;
+  readonly image: string;
   readonly command?: readonly string[];
   readonly env?: readonly {
     readonly name: string;
@@ -84,6 +85,7 @@ export class Rendered {
   pods(): readonly { readonly owner: Resource; readonly template: PodTemplate }[] {
     return this.resources.flatMap((owner) => {
       const job = owner.spec?.['jobTemplate'] as { readonly spec: { readonly template: PodTemplate } } | undefined;
+      if (owner.kind === 'Pod') return [{ owner, template: owner as unknown as PodTemplate }];
       const template = job?.spec.template ?? (owner.spec?.['template'] as PodTemplate | undefined);
       return template === undefined ? [] : [{ owner, template }];
     });

@@ -95,7 +95,7 @@ export class Pod {
 
   /** Resolves when the startup probe succeeds. */
   async ready(): Promise<void> {
-    await waitFor(`${this.name} being ready; its log:\n${this.#logFile}`, () => this.isHealthy());
+    await waitFor(`${this.name} being ready; its log:\n${this.#logFile}`, () => this.isHealthy('?ready=1'));
   }
 
   async isHealthy(query = ''): Promise<boolean> {

@@ -123,7 +123,8 @@ config:
 tlsCA: { enabled: false, configMapName: '', secretName: '', dir: /etc/nats-ca-cert, key: ca.crt }
 
 # Two users with passwords of their own, kept in a Secret: `app`, whose account has the streams, and `admin` of the system
-# account, whom commands about servers take. For other accounts and users, write them in config.merge instead.
+# account, whom commands about servers take. For other accounts and users, write them in config.merge instead. With
+# neither, clients need no login, and `admin` has the password in existingSecret, or one that each pod generates.
 access:
   enabled: false
   existingSecret: '' # with the keys app, admin and cluster; empty: one is made
@@ -206,5 +207,12 @@ natsBox:
   deployment: { name: '', merge: {}, patch: [] }
   podTemplate: { merge: {}, patch: [] }
   contextsSecret: { name: '', merge: {}, patch: [] }
+
+# `helm test` logs in as the user app with `access`. Otherwise: NATS_USER, NATS_PASSWORD and the like.
+test:
+  env: {}
+
+# Allows config.cluster.replicas to fall by one: name the last pod, once `millrace server peer-remove` has emptied it.
+removedPod: ''
 
 extraResources: []

@@ -2,6 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  - shrink-guard.yaml
   - services.yaml
   - stateful-set.yaml
   - disruption-budget.yaml
@@ -12,4 +13,4 @@ configMapGenerator:
     files: [millrace.conf, clients.conf, peers.conf]
 images:
   - name: millrace
-    newTag: 0.1.0
+    newTag: 0.2.0

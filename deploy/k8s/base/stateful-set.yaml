@@ -45,14 +45,19 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            # The login for commands about servers. Without this Secret, each pod generates a password.
+            - { name: MILLRACE_SYSTEM_USER, value: admin }
+            - name: MILLRACE_SYSTEM_PASSWORD
+              valueFrom: { secretKeyRef: { name: millrace-users, key: admin, optional: true } }
+            - { name: MILLRACE_SYSTEM_PASSWORD_FILE, value: /run/millrace/system-password }
           ports:
             - { name: client, containerPort: 4222 }
             - { name: cluster, containerPort: 6222 }
             - { name: monitor, containerPort: 8222 }
-          # The next node is only restarted when this one has caught up with all of its streams. It may take as long as it
-          # takes, and without a quorum for ever: killing the node would not help.
+          # The next node is only restarted when this one has caught up with all streams that have a leader. That may take as
+          # long as it takes: killing the node would not help.
           startupProbe:
-            httpGet: { path: /healthz, port: monitor }
+            httpGet: { path: '/healthz?ready=1', port: monitor }
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 1000000

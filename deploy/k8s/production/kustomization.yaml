@@ -14,3 +14,7 @@ configMapGenerator:
     files: [clients.conf, peers.conf]
 patches:
   - path: stateful-set.yaml
+# The base's tag does not reach the containers that are added here.
+images:
+  - name: millrace
+    newTag: 0.2.0

@@ -10,9 +10,12 @@ export { COMPATIBLE_VERSION };
 /** Tools that start the reference server by its name check the version that it prints. */
 const REFERENCE_PROGRAM = 'nats-server';
 
-/** The package's own version. */
-export function ownVersion(): string {
-  return packageFile.version;
+/** The commit that was built, which scripts/build.ts inserts. Empty if it is unknown. */
+declare const BUILT_COMMIT: string | undefined;
+
+/** The package's own version, with the commit as build metadata: `0.2.0+1a2b3c4d`. */
+export function ownVersion(commit = typeof BUILT_COMMIT === 'string' ? BUILT_COMMIT : ''): string {
+  return commit === '' ? packageFile.version : `${packageFile.version}+${commit}`;
 }
 
 /**
@@ -24,7 +27,7 @@ export function programName(path: string | undefined): string {
   return name.startsWith('main.') ? 'millrace' : name;
 }
 
-export function versionLine(program: string): string {
+export function versionLine(program: string, version = ownVersion()): string {
   if (program === REFERENCE_PROGRAM) return `${REFERENCE_PROGRAM}: v${COMPATIBLE_VERSION}`;
-  return `millrace: v${ownVersion()} (compatible with ${REFERENCE_PROGRAM} v${COMPATIBLE_VERSION})`;
+  return `millrace: v${version} (compatible with ${REFERENCE_PROGRAM} v${COMPATIBLE_VERSION})`;
 }

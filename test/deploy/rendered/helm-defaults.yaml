@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace
   namespace: queues
 spec:
@@ -49,8 +49,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace
   namespace: queues
 spec:
@@ -66,6 +66,16 @@ apiVersion: v1
 data:
   nats.conf: |-
     {
+      "accounts": {
+        "$SYS": {
+          "users": [
+            {
+              "password": $ADMIN_PASSWORD,
+              "user": "admin"
+            }
+          ]
+        }
+      },
       "cluster": {
         "name": "millrace",
         "no_advertise": true,
@@ -93,8 +103,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace-config
   namespace: queues
 
@@ -108,8 +118,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace-headless
   namespace: queues
 spec:
@@ -139,8 +149,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace
   namespace: queues
 spec:
@@ -163,8 +173,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace
   namespace: queues
 spec:
@@ -179,7 +189,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: a048974e3fbf5d0cb5b80959c5c13b46b7290dbfbe5f981685566a6d20f9bfa6
+        checksum/config: 14808fd8629b63a43f69fd6fafabb4d080f4352bdb65be160577a7830dbd1aeb
         prometheus.io/port: "8222"
         prometheus.io/scrape: "true"
       labels:
@@ -187,8 +197,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.1.0
-        helm.sh/chart: millrace-0.1.0
+        app.kubernetes.io/version: 0.2.0
+        helm.sh/chart: millrace-0.2.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -202,7 +212,11 @@ spec:
               fieldPath: metadata.name
         - name: SERVER_NAME
           value: $(POD_NAME)
-        image: millrace:0.1.0
+        - name: MILLRACE_SYSTEM_USER
+          value: admin
+        - name: MILLRACE_SYSTEM_PASSWORD_FILE
+          value: /var/run/nats/system-password
+        image: millrace:0.2.0
         lifecycle:
           preStop:
             exec:
@@ -247,7 +261,7 @@ spec:
         startupProbe:
           failureThreshold: 1000000
           httpGet:
-            path: /healthz
+            path: /healthz?ready=true
             port: monitor
           periodSeconds: 5
           timeoutSeconds: 5
@@ -264,7 +278,7 @@ spec:
         - /app/image/reload-on-change
         - /var/run/nats/nats.pid
         - /etc/nats-config
-        image: millrace:0.1.0
+        image: millrace:0.2.0
         name: reloader
         resources:
           limits:
@@ -331,3 +345,64 @@ spec:
       resources:
         requests:
           storage: 10Gi
+---
+# Source: millrace/templates/test.yaml
+apiVersion: v1
+kind: Pod
+metadata:
+  name: millrace-test
+  namespace: queues
+  labels:
+    app.kubernetes.io/name: millrace
+    app.kubernetes.io/instance: millrace
+    app.kubernetes.io/component: test
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: millrace-0.2.0
+  annotations:
+    helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation
+spec:
+  restartPolicy: Never
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 1000
+    runAsGroup: 1000
+    fsGroup: 1000
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile: { type: RuntimeDefault }
+  containers:
+    - name: test
+      
+      image: millrace:0.2.0
+      command:
+        - sh
+        - -exc
+        - |
+          millrace server ping --count 1
+          stream=HELM_TEST_$(date +%s)
+          millrace stream add "$stream" --subjects "helm-test.$stream" --replicas 3 --storage file --max-bytes 1MiB
+          trap 'millrace stream rm "$stream" --force' EXIT
+          millrace pub "helm-test.$stream" stored --jetstream
+          millrace stream get "$stream" 1
+      env:
+        - name: NATS_URL
+          value: nats://millrace:4222
+        - name: NATS_TIMEOUT
+          value: 30s
+        
+      resources:
+        requests: { cpu: 100m, memory: 128Mi }
+        limits: { memory: 256Mi }
+      securityContext:
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: { drop: [ALL] }
+      volumeMounts:
+        - { name: tmp, mountPath: /tmp }
+  volumes:
+    - name: tmp
+      emptyDir: {}
+

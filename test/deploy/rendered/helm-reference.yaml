@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace
   namespace: queues
 spec:
@@ -50,8 +50,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace
   namespace: queues
 spec:
@@ -71,8 +71,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace-box-contexts
   namespace: queues
 stringData:
@@ -145,8 +145,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace-config
   namespace: queues
 
@@ -169,8 +169,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace-headless
   namespace: queues
 spec:
@@ -203,8 +203,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace
   namespace: queues
 spec:
@@ -231,8 +231,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace-box
   namespace: queues
 spec:
@@ -249,8 +249,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.1.0
-        helm.sh/chart: millrace-0.1.0
+        app.kubernetes.io/version: 0.2.0
+        helm.sh/chart: millrace-0.2.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -307,8 +307,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace
   namespace: queues
 spec:
@@ -330,8 +330,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.1.0
-        helm.sh/chart: millrace-0.1.0
+        app.kubernetes.io/version: 0.2.0
+        helm.sh/chart: millrace-0.2.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -404,7 +404,7 @@ spec:
         startupProbe:
           failureThreshold: 1000000
           httpGet:
-            path: /healthz
+            path: /healthz?ready=true
             port: monitor
           periodSeconds: 5
           timeoutSeconds: 5
@@ -521,8 +521,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: millrace-ws
   namespace: queues
 spec:
@@ -538,3 +538,69 @@ spec:
               name: websocket
         path: /
         pathType: Exact
+---
+# Source: millrace/templates/test.yaml
+apiVersion: v1
+kind: Pod
+metadata:
+  name: millrace-test
+  namespace: queues
+  labels:
+    app.kubernetes.io/name: millrace
+    app.kubernetes.io/instance: millrace
+    app.kubernetes.io/component: test
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: millrace-0.2.0
+  annotations:
+    helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation
+spec:
+  restartPolicy: Never
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 1000
+    runAsGroup: 1000
+    fsGroup: 1000
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile: { type: RuntimeDefault }
+  containers:
+    - name: test
+      
+      image: registry.example.org/millrace:1.2.3
+      command:
+        - sh
+        - -exc
+        - |
+          millrace server ping --count 1
+          stream=HELM_TEST_$(date +%s)
+          millrace stream add "$stream" --subjects "helm-test.$stream" --replicas 3 --storage file --max-bytes 1MiB
+          trap 'millrace stream rm "$stream" --force' EXIT
+          millrace pub "helm-test.$stream" stored --jetstream
+          millrace stream get "$stream" 1
+      env:
+        - name: NATS_URL
+          value: tls://millrace:4222
+        - name: NATS_TIMEOUT
+          value: 30s
+        - name: NATS_CA
+          value: /etc/nats-certs/ca.crt
+        
+      resources:
+        requests: { cpu: 100m, memory: 128Mi }
+        limits: { memory: 256Mi }
+      securityContext:
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: { drop: [ALL] }
+      volumeMounts:
+        - { name: tmp, mountPath: /tmp }
+        - { name: ca, mountPath: /etc/nats-certs }
+  volumes:
+    - name: tmp
+      emptyDir: {}
+    - name: ca
+      configMap: { name: authorities }
+

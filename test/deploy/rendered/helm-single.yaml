@@ -9,8 +9,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: queue
   namespace: queues
 
@@ -20,6 +20,16 @@ apiVersion: v1
 data:
   nats.conf: |-
     {
+      "accounts": {
+        "$SYS": {
+          "users": [
+            {
+              "password": $ADMIN_PASSWORD,
+              "user": "admin"
+            }
+          ]
+        }
+      },
       "http_port": 9222,
       "jetstream": {
         "max_memory_store": 0,
@@ -42,8 +52,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: queue-config
   namespace: queues
 
@@ -57,8 +67,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: queue-headless
   namespace: queues
 spec:
@@ -85,8 +95,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: queue
   namespace: queues
 spec:
@@ -109,8 +119,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: millrace-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: millrace-0.2.0
   name: queue
   namespace: queues
 spec:
@@ -125,7 +135,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: 886d9bca4b0713b20a42260cb349feec3279afa8e67a1f7daaa075d3b043b89e
+        checksum/config: d648b00589f01de288d5a8f91a972c3810ef7afdab082c41a509702190b4760a
         prometheus.io/port: "9222"
         prometheus.io/scrape: "true"
       labels:
@@ -133,8 +143,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.1.0
-        helm.sh/chart: millrace-0.1.0
+        app.kubernetes.io/version: 0.2.0
+        helm.sh/chart: millrace-0.2.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -148,7 +158,11 @@ spec:
               fieldPath: metadata.name
         - name: SERVER_NAME
           value: $(POD_NAME)
-        image: millrace:0.1.0
+        - name: MILLRACE_SYSTEM_USER
+          value: admin
+        - name: MILLRACE_SYSTEM_PASSWORD_FILE
+          value: /var/run/nats/system-password
+        image: millrace:0.2.0
         lifecycle:
           preStop:
             exec:
@@ -256,3 +270,64 @@ spec:
       resources:
         requests:
           storage: 1Gi
+---
+# Source: millrace/templates/test.yaml
+apiVersion: v1
+kind: Pod
+metadata:
+  name: queue-test
+  namespace: queues
+  labels:
+    app.kubernetes.io/name: millrace
+    app.kubernetes.io/instance: millrace
+    app.kubernetes.io/component: test
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: millrace-0.2.0
+  annotations:
+    helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation
+spec:
+  restartPolicy: Never
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 1000
+    runAsGroup: 1000
+    fsGroup: 1000
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile: { type: RuntimeDefault }
+  containers:
+    - name: test
+      
+      image: millrace:0.2.0
+      command:
+        - sh
+        - -exc
+        - |
+          millrace server ping --count 1
+          stream=HELM_TEST_$(date +%s)
+          millrace stream add "$stream" --subjects "helm-test.$stream" --replicas 1 --storage file --max-bytes 1MiB
+          trap 'millrace stream rm "$stream" --force' EXIT
+          millrace pub "helm-test.$stream" stored --jetstream
+          millrace stream get "$stream" 1
+      env:
+        - name: NATS_URL
+          value: nats://queue:4222
+        - name: NATS_TIMEOUT
+          value: 30s
+        
+      resources:
+        requests: { cpu: 100m, memory: 128Mi }
+        limits: { memory: 256Mi }
+      securityContext:
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: { drop: [ALL] }
+      volumeMounts:
+        - { name: tmp, mountPath: /tmp }
+  volumes:
+    - name: tmp
+      emptyDir: {}
+

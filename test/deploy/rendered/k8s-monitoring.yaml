@@ -176,7 +176,17 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
-        image: millrace:0.1.0
+        - name: MILLRACE_SYSTEM_USER
+          value: admin
+        - name: MILLRACE_SYSTEM_PASSWORD
+          valueFrom:
+            secretKeyRef:
+              key: admin
+              name: millrace-users
+              optional: true
+        - name: MILLRACE_SYSTEM_PASSWORD_FILE
+          value: /run/millrace/system-password
+        image: millrace:0.2.0
         lifecycle:
           preStop:
             exec:
@@ -221,7 +231,7 @@ spec:
         startupProbe:
           failureThreshold: 1000000
           httpGet:
-            path: /healthz
+            path: /healthz?ready=1
             port: monitor
           periodSeconds: 5
           timeoutSeconds: 5
@@ -240,7 +250,7 @@ spec:
         - /app/image/reload-on-change
         - /run/millrace/millrace.pid
         - /etc/millrace-tls
-        image: millrace
+        image: millrace:0.2.0
         name: reloader
         resources:
           limits:
@@ -346,7 +356,7 @@ spec:
                 secretKeyRef:
                   key: app
                   name: millrace-users
-            image: millrace
+            image: millrace:0.2.0
             name: backup
             resources:
               limits:
@@ -402,6 +412,41 @@ spec:
   selector:
     matchLabels:
       app: millrace
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: millrace-shrink-guard
+  namespace: millrace
+spec:
+  matchConstraints:
+    objectSelector:
+      matchLabels:
+        app: millrace
+    resourceRules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - statefulsets
+  validations:
+  - expression: object.spec.replicas >= oldObject.spec.replicas
+    messageExpression: '''the cluster has '' + string(oldObject.spec.replicas) + ''
+      nodes, and these manifests would stop all but '' + string(object.spec.replicas)
+      + '': raise their replicas, or remove nodes as docs/kubernetes.md says'''
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: millrace-shrink-guard
+  namespace: millrace
+spec:
+  policyName: millrace-shrink-guard
+  validationActions:
+  - Deny
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate

@@ -9,7 +9,14 @@ import type { Shape } from '../schemas.ts';
 import ts from 'typescript';
 
 const MODULES = [
-  ['kubernetes-models/v1', ['ConfigMap', 'Namespace', 'PersistentVolumeClaim', 'Secret', 'Service', 'ServiceAccount']],
+  [
+    'kubernetes-models/v1',
+    ['ConfigMap', 'Namespace', 'PersistentVolumeClaim', 'Pod', 'Secret', 'Service', 'ServiceAccount'],
+  ],
+  [
+    'kubernetes-models/admissionregistration.k8s.io/v1',
+    ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'],
+  ],
   ['kubernetes-models/apps/v1', ['Deployment', 'StatefulSet']],
   ['kubernetes-models/batch/v1', ['CronJob']],
   ['kubernetes-models/networking.k8s.io/v1', ['Ingress', 'NetworkPolicy']],

@@ -4,11 +4,24 @@
 {{- if (get $.Values.config $name).enabled }}{{ fail (printf "config.%s: this server has none; docs/kubernetes.md says what to do instead" $name) }}{{ end }}
 {{- end }}
 {{- if contains "$tplYaml" (toJson .Values) }}{{ fail "values with $tplYaml are not supported: write out what they stand for" }}{{ end }}
+{{- include "millrace.checkShrinking" . }}
 {{- with .Values.config }}
 {{- if and .cluster.enabled .jetstream.enabled (lt (int .cluster.replicas) 2) }}{{ fail "config.cluster.replicas: a cluster needs two nodes at least, and three to survive the loss of one; for a single node set config.cluster.enabled to false" }}{{ end }}
 {{- range $name := list "nats" "cluster" "websocket" "leafnodes" }}
 {{- $tls := (get $.Values.config $name).tls }}
 {{- if and $tls.enabled (not $tls.secretName) }}{{ fail (printf "config.%s.tls.secretName: name the Secret with the certificate" $name) }}{{ end }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Fewer replicas would stop the surplus nodes at once, with the streams that they hold. */}}
+{{- define "millrace.checkShrinking" -}}
+{{- $name := include "millrace.statefulSetName" . }}
+{{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" (default .Release.Namespace .Values.namespaceOverride) $name) | int }}
+{{- $wanted := ternary .Values.config.cluster.replicas 1 .Values.config.cluster.enabled | int }}
+{{- $last := printf "%s-%d" $name (sub $running 1) }}
+{{- $isRemoved := and (eq (add1 $wanted | int) $running) (eq (default "" .Values.removedPod) $last) }}
+{{- if and .Values.config.jetstream.enabled (lt $wanted $running) (not $isRemoved) }}
+{{- fail (printf "the cluster has %d nodes, and these values would stop all but %d: raise config.cluster.replicas, or remove %s as docs/kubernetes.md says" $running $wanted $last) }}
 {{- end }}
 {{- end }}

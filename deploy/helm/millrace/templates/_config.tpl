@@ -103,7 +103,17 @@ accounts:
   APP: { jetstream: {{ $config.jetstream.enabled }}, users: [{ user: app, password: << $APP_PASSWORD >> }] }
   SYS: { users: [{ user: admin, password: << $ADMIN_PASSWORD >> }] }
 system_account: SYS
+{{- else if include "millrace.addsSystemUser" . }}
+accounts:
+  $SYS: { users: [{ user: admin, password: << $ADMIN_PASSWORD >> }] }
 {{- end }}
+{{- end }}
+
+{{/* `true` unless the values bring logins of their own, or may do so in an included file. */}}
+{{- define "millrace.addsSystemUser" -}}
+{{- $changes := keys (.Values.config.merge | default dict) }}
+{{- range .Values.config.patch }}{{ $changes = append $changes (trimPrefix "/" .path) }}{{ end }}
+{{- if not (regexMatch "(^| )(accounts|authorization|operator|system_account)|\\$include" (join " " $changes)) }}true{{ end }}
 {{- end }}
 
 {{/* The file itself: JSON, in which << >> stand for what JSON can't say, and keys with $include for files. */}}

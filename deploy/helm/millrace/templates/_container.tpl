@@ -62,6 +62,14 @@ env:
     value: {{ $config.serverNamePrefix }}$(POD_NAME)
   {{- if .Values.access.enabled }}
   {{- include "millrace.accessEnv" . | nindent 2 }}
+  {{- else if include "millrace.addsSystemUser" . }}
+  # The login for commands about servers. Without a Secret, each pod generates a password.
+  - { name: MILLRACE_SYSTEM_USER, value: admin }
+  - { name: MILLRACE_SYSTEM_PASSWORD_FILE, value: /var/run/nats/system-password }
+  {{- with .Values.access.existingSecret }}
+  - name: MILLRACE_SYSTEM_PASSWORD
+    valueFrom: { secretKeyRef: { name: {{ . }}, key: admin } }
+  {{- end }}
   {{- end }}
   {{- if include "millrace.usesTls" (dict "root" . "of" $config.nats "name" "nats") }}
   - name: NATS_URL
@@ -85,7 +93,7 @@ ports:
 {{- if $config.monitor.enabled }}
 # The next node is only restarted when this one has caught up. It is never killed for that, nor for a lost quorum.
 startupProbe:
-  {{- $path := ternary "/healthz" "/healthz?js-enabled-only=true" $config.cluster.enabled }}
+  {{- $path := ternary "/healthz?ready=true" "/healthz?js-enabled-only=true" $config.cluster.enabled }}
   {{- include "millrace.probe" (dict "root" . "path" $path) | nindent 2 }}
   periodSeconds: 5
   timeoutSeconds: 5

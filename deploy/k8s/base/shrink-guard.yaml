@@ -1,0 +1,24 @@
+# Refuses manifests that have fewer nodes than are running. Applying them would stop the surplus nodes at once, with the
+# streams that they hold. `kubectl scale` is still allowed, for a node that `millrace server peer-remove` has emptied.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: millrace-shrink-guard
+spec:
+  matchConstraints:
+    objectSelector: { matchLabels: { app: millrace } }
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [statefulsets] }
+  validations:
+    - expression: object.spec.replicas >= oldObject.spec.replicas
+      messageExpression: >-
+        'the cluster has ' + string(oldObject.spec.replicas) + ' nodes, and these manifests would stop all but ' +
+        string(object.spec.replicas) + ': raise their replicas, or remove nodes as docs/kubernetes.md says'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: millrace-shrink-guard
+spec:
+  policyName: millrace-shrink-guard
+  validationActions: [Deny]
