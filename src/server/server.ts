@@ -166,7 +166,7 @@ export class Server {
   /** Resolves when all listeners are open. If one fails, everything is closed again and the promise rejects. */
   async start(): Promise<void> {
     const { options } = this.#state;
-    this.#logger.info({}, `Starting ${this.#parts.program}`);
+    this.#logger.info({}, `Starting ${this.#parts.program} ${ownVersion()}`);
     this.#logger.info({}, `  Version:  ${ownVersion()} (compatible with nats-server ${COMPATIBLE_VERSION})`);
     this.#logger.info({}, `  Name:     ${this.#introduction.serverName}`);
     this.#logger.info({}, `  ID:       ${this.#serverId}`);

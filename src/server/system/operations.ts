@@ -8,8 +8,8 @@ import type { NodeId } from '../../base/brand.ts';
 import { META_GROUP, type GroupHandle, type LogIndex } from '../../raft/index.ts';
 import type { ClusterRescue } from '../jetstream/upkeep/cluster-rescue.ts';
 import type { LeaderBalancer } from '../jetstream/upkeep/leader-balancer.ts';
+import { unsettledStreams } from '../jetstream/upkeep/unsettled-streams.ts';
 import { BadRequest, list, text } from './request.ts';
-import { unsettledStreams } from './unsettled-streams.ts';
 
 /** The most groups in one answer. */
 const MOST_GROUPS = 500;

@@ -62,7 +62,7 @@ async function waitForMoves(node: string, context: Context): Promise<Look> {
   let [movingMs, reportedMs] = [beginMs, -Infinity];
   let removedAt = Infinity;
   let wasFree = false;
-  for (; ; await delay(POLL_MS)) {
+  for (;;) {
     const state = await look(node, context);
     const nowMs = performance.now();
     if (state?.removed === false && state.index > removedAt) {
@@ -85,9 +85,11 @@ async function waitForMoves(node: string, context: Context): Promise<Look> {
       const what = streams.length > 0 ? `it still holds ${describe(streams)}` : 'the cluster has not confirmed that';
       throw new ToolError(`${node} is being removed, but ${what}. Keep its disk, and repeat this command later`);
     }
-    if (state === undefined || state.total === 0 || nowMs - reportedMs < REPORT_MS) continue;
-    reportedMs = nowMs;
-    context.note(`${formatAge(nowMs - beginMs)}: ${await progress(node, state, context)}`);
+    if (state !== undefined && state.total > 0 && nowMs - reportedMs >= REPORT_MS) {
+      reportedMs = nowMs;
+      context.note(`${formatAge(nowMs - beginMs)}: ${await progress(node, state, context)}`);
+    }
+    await delay(POLL_MS);
   }
 }
 

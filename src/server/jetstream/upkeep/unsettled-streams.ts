@@ -3,9 +3,9 @@
  * replica online. `server peer-remove` follows a removal with it, and `server verify` fails while it lists a stream.
  * Any node answers from its own copy of the catalogue, so this works without a meta leader.
  */
-import type { NodeId } from '../../base/brand.ts';
-import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
-import { assignedConfig, peerId } from '../api/index.ts';
+import type { NodeId } from '../../../base/brand.ts';
+import type { ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
+import { assignedConfig, peerId } from '../../api/index.ts';
 
 /** The most streams in one answer. */
 const MOST_STREAMS = 500;
