@@ -82,7 +82,10 @@ test('the version is printed without Node.js', () => {
     }
     const env = { PATH: join(directory, 'bin') };
     const quick = execFileSync(link, ['-v'], { env, encoding: 'utf8' });
-    assert.match(quick, program === 'millrace' ? /^millrace: v\d+\.\d+\.\d+(\+[0-9a-f]{8})? / : /^nats-server: v\d+\.\d+\.\d+\n$/);
+    assert.match(
+      quick,
+      program === 'millrace' ? /^millrace: v\d+\.\d+\.\d+(\+[0-9a-f]{8})? / : /^nats-server: v\d+\.\d+\.\d+\n$/,
+    );
     assert.equal(quick, execFileSync('node', [link, '-v'], { encoding: 'utf8' }));
   }
 });

@@ -1,0 +1,73 @@
+/** Owns the steps for the Helm chart. */
+import assert from 'node:assert/strict';
+import type { Checkout } from '../checkout.ts';
+import { OWN, type Kubernetes } from '../kubernetes.ts';
+import type { Step } from '../step.ts';
+import { checkUpgrade } from './upgrade.ts';
+
+const SIZE = { replicas: 3, messages: 100 };
+
+const helmInstall = (checkout: Checkout): Promise<string> => checkout.follow('kubernetes', 'Install', 'helm install');
+const install = (cluster: Kubernetes): Promise<void> =>
+  cluster.install('chart', OWN, () => helmInstall(cluster.current));
+const follow = (cluster: Kubernetes, words: string): Promise<string> =>
+  cluster.current.follow('kubernetes', 'The chart', words);
+
+export const CHART_STEPS: readonly Step<Kubernetes>[] = [
+  {
+    name: 'chart-upgrade',
+    summary: 'the chart of the last release is upgraded with its data, and passes helm test',
+    async run(cluster) {
+      await cluster.install(undefined, OWN, () => helmInstall(cluster.previous));
+      const figures = await checkUpgrade(cluster, () => follow(cluster, 'reuse-values\n'));
+      assert.match(await cluster.current.sh('helm test millrace'), /Phase: +Succeeded/);
+      cluster.offer('chart');
+      return figures;
+    },
+  },
+  {
+    name: 'chart-scale',
+    summary: 'the cluster grows by a node, and shrinks only when that node was removed',
+    async run(cluster) {
+      await install(cluster);
+      cluster.offer(undefined);
+      const target = await cluster.target();
+      const grown = await cluster.underLoad('planned', () => follow(cluster, 'replicas=4'));
+      await cluster.client.call('fill', target, 'SINGLE', { ...SIZE, replicas: 1 });
+      await assert.rejects(
+        cluster.current.sh('helm upgrade millrace deploy/helm/millrace --reset-values'),
+        /has 4 nodes/,
+      );
+      const shrunk = await cluster.underLoad('planned', () => follow(cluster, 'peer-remove'));
+      assert.equal((await cluster.pods()).length, 3);
+      assert.equal(await cluster.client.call('count', target, 'SINGLE'), SIZE.messages);
+      cluster.offer('chart');
+      return `growing: ${grown}; shrinking: ${shrunk}`;
+    },
+  },
+  {
+    name: 'chart-tls',
+    summary: 'TLS is switched on in a running cluster',
+    async run(cluster) {
+      await install(cluster);
+      cluster.offer(undefined);
+      await cluster.client.call('fill', await cluster.target(), 'PLAIN', SIZE);
+      await cluster.current.follow('kubernetes', 'A new cluster password, or TLS later', 'certManager');
+      await cluster.settled();
+      const target = await cluster.target();
+      assert.ok(target.tls !== undefined);
+      assert.equal(await cluster.client.call('count', target, 'PLAIN'), SIZE.messages);
+      await cluster.millrace('server verify');
+      return undefined;
+    },
+  },
+  {
+    name: 'chart-secure',
+    summary: 'the chart with users, TLS and backups starts, and passes helm test',
+    async run(cluster) {
+      await cluster.install(undefined, OWN, () => follow(cluster, 'helm test'));
+      await cluster.millrace('server verify');
+      return undefined;
+    },
+  },
+];

@@ -1,0 +1,7 @@
+/** Owns the order of the steps. */
+import { CHART_STEPS } from './chart-steps.ts';
+import { MANIFEST_STEPS } from './manifest-steps.ts';
+import { PRODUCTION_STEPS } from './production-steps.ts';
+
+export { DOCKER_STEPS } from './docker-steps.ts';
+export const KUBERNETES_STEPS = [...MANIFEST_STEPS, ...PRODUCTION_STEPS, ...CHART_STEPS];

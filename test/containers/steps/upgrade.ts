@@ -1,0 +1,17 @@
+/** Owns the check that the upgrades of all installations on Kubernetes share. */
+import assert from 'node:assert/strict';
+import type { Kubernetes } from '../kubernetes.ts';
+
+const KEPT = { replicas: 3, messages: 100 };
+
+/** Upgrades the present installation under load. It must keep its data, and all its nodes must name the new version. */
+export async function checkUpgrade(cluster: Kubernetes, upgrade: () => Promise<unknown>): Promise<string> {
+  const target = await cluster.target();
+  await cluster.client.call('fill', target, 'KEPT', KEPT);
+  const figures = await cluster.underLoad('planned', upgrade);
+  assert.equal(await cluster.client.call('count', target, 'KEPT'), KEPT.messages);
+  const servers = await cluster.millrace('server ls 3 --wait 3s');
+  assert.equal(servers.split(` ${cluster.current.version}+`).length - 1, 3, servers);
+  await cluster.millrace('server verify');
+  return figures;
+}
