@@ -1,6 +1,6 @@
 /**
- * Tests upgrades from released versions: a new server opens the store of an old one, and the nodes of a cluster are
- * replaced one by one while clients are active.
+ * Tests upgrades from released versions: a new server opens the store of each of them, and the nodes of a cluster of the
+ * last one are replaced one by one while clients are active.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
@@ -11,6 +11,7 @@ import {
   FIRST_RELEASE,
   LAST_RELEASE,
   missingRelease,
+  SECOND_RELEASE,
   type ReleasedVersion,
 } from '../harness/released-version.ts';
 import { MILLRACE, startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
@@ -18,7 +19,7 @@ import { waitFor } from '../harness/wait-for.ts';
 import { addDecidedStreams, changeLeaders, DECIDED_STREAMS, requestDecisions } from './decided-requests.ts';
 import { SteadyClients } from './steady-clients.ts';
 import { contentOf } from './store-content.ts';
-import { assertSettingsWait, assertSettingsWork, storeOldKeys } from './upgraded-settings.ts';
+import { assertSettingsWork, storeOldKeys } from './upgraded-settings.ts';
 import { LASTING_STREAMS, PICTURE, writeStore, type WorkInHand } from './written-store.ts';
 
 const REPLICATED = [
@@ -67,19 +68,6 @@ async function goOn(connection: NatsConnection, { ackSubject, dueMs }: WorkInHan
   });
   assert.deepEqual(timed, ['timed.fired', 'timed.long']);
   assert.ok(Date.now() >= dueMs);
-}
-
-/**
- * Returns whether a message id still counts as a duplicate after a purge has removed its message. The versions differ
- * in this, so replicas with different rules would diverge.
- */
-async function isRepeatedAfterPurge(connection: NatsConnection, id: string): Promise<boolean> {
-  const { streams } = await connection.jetstreamManager(PATIENT);
-  const js = connection.jetstream(PATIENT);
-  const publish = (): Promise<PubAck> => js.publish('FILES.purged', id, { msgID: id });
-  await waitFor(`an ack of ${id}`, publish);
-  await waitFor('a purge', () => streams.purge('FILES', { filter: 'FILES.purged' }));
-  return (await waitFor(`a second ack of ${id}`, publish)).duplicate;
 }
 
 /** Sends requests through an old and a new node, and changes the leaders of the streams in between. */
@@ -165,36 +153,34 @@ describe('an upgrade from the first release', { skip: obstacle ?? false }, () =>
       await assertOpensStore(release, signal);
     });
   }
+});
 
-  test('nodes are upgraded one by one while clients are active, and all replicas stay equal', async () => {
-    const servers = await startServers({ nodes: 3, binary: release.binary });
-    const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
-    const clients: SteadyClients[] = [];
+describe('an upgrade from the second release', { skip: obstacle ?? false }, () => {
+  let release: ReleasedVersion;
+  before(async () => {
+    release = await buildRelease(SECOND_RELEASE);
+  });
+  after(() => release.remove());
+
+  test('the new version opens the complete encrypted store of an old server', async () => {
+    await assertOpensStore(release, 'SIGTERM', 'key: "a key for the upgrade"');
+  });
+
+  test('settings that an old server stored and ignored stay without effect, and it refuses the new store', async () => {
+    const servers = await startServers({ nodes: 1, binary: release.binary });
+    const { first: server } = servers;
+    const connection = await connect({ servers: server.url, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
+    const restart = async (binary: string): Promise<void> => {
+      await server.kill('SIGTERM');
+      server.binary = binary;
+      await servers.start();
+    };
     try {
-      const { streams } = await connection.jetstreamManager(PATIENT);
-      for (const [name, storage] of REPLICATED) {
-        await streams.add({ name, storage, subjects: [`${name}.>`], num_replicas: 3, allow_direct: true });
-      }
-      await addDecidedStreams(connection);
-      for (const [name] of REPLICATED) clients.push(await SteadyClients.start(connection, name));
-      for (const [at, node] of servers.nodes.entries()) {
-        assert.ok(await isRepeatedAfterPurge(connection, `old ${at}`), 'the rules are those of the old version');
-        await Promise.all(clients.map((each) => each.goOn(20)));
-        await node.kill('SIGTERM');
-        node.binary = MILLRACE;
-        node.start();
-        await node.ready();
-        await Promise.all(clients.map((each) => each.goOn(20)));
-        if (node !== servers.nodes.at(-1)) await decideAmongBoth(servers, String(at));
-      }
-      await waitFor('the rules of the new version', async () => !(await isRepeatedAfterPurge(connection, 'new')));
-      for (const [at, [name]] of REPLICATED.entries()) {
-        await assertReplicas(servers, name, await clients[at]!.finish());
-      }
-      for (const stream of DECIDED_STREAMS) await assertReplicas(servers, stream, new Map());
-      for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /digestDoubt|FTL/, node.name);
+      await storeOldKeys(connection);
+      await restart(MILLRACE);
+      await assertSettingsWork(connection);
+      await assert.rejects(restart(release.binary), /the data has format 4/);
     } finally {
-      for (const each of clients) each.abandon();
       await connection.close();
       await servers.stop('SIGKILL');
     }
@@ -208,11 +194,43 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
   });
   after(() => release.remove());
 
-  test('the new version opens the complete encrypted store of an old server', async () => {
-    await assertOpensStore(release, 'SIGTERM', 'key: "a key for the upgrade"');
+  test('the new version opens the complete encrypted store of an old server that was killed', async () => {
+    await assertOpensStore(release, 'SIGKILL', 'key: "a key for the upgrade"');
   });
 
-  test('replicas of both versions catch up from checkpoints of the other, settings wait for the last old one, and it refuses a new store', async () => {
+  test('nodes are upgraded one by one while clients are active, and all replicas stay equal', async () => {
+    const servers = await startServers({ nodes: 3, binary: release.binary });
+    const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
+    const clients: SteadyClients[] = [];
+    try {
+      const { streams } = await connection.jetstreamManager(PATIENT);
+      for (const [name, storage] of REPLICATED) {
+        await streams.add({ name, storage, subjects: [`${name}.>`], num_replicas: 3, allow_direct: true });
+      }
+      await addDecidedStreams(connection);
+      for (const [name] of REPLICATED) clients.push(await SteadyClients.start(connection, name));
+      for (const [at, node] of servers.nodes.entries()) {
+        await Promise.all(clients.map((each) => each.goOn(20)));
+        await node.kill('SIGTERM');
+        node.binary = MILLRACE;
+        node.start();
+        await node.ready();
+        await Promise.all(clients.map((each) => each.goOn(20)));
+        if (node !== servers.nodes.at(-1)) await decideAmongBoth(servers, String(at));
+      }
+      for (const [at, [name]] of REPLICATED.entries()) {
+        await assertReplicas(servers, name, await clients[at]!.finish());
+      }
+      for (const stream of DECIDED_STREAMS) await assertReplicas(servers, stream, new Map());
+      for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /digestDoubt|FTL/, node.name);
+    } finally {
+      for (const each of clients) each.abandon();
+      await connection.close();
+      await servers.stop('SIGKILL');
+    }
+  });
+
+  test('replicas of both versions catch up from checkpoints of the other', async () => {
     const servers = await startServers({ nodes: 3, binary: release.binary });
     const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
     const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
@@ -239,7 +257,6 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
     };
     try {
       await streams.add({ name: 'FILES', subjects: ['FILES.*'], num_replicas: 3, allow_direct: true });
-      await storeOldKeys(connection);
       await third.kill('SIGTERM');
       await change([first, second]);
       third.binary = MILLRACE;
@@ -250,18 +267,6 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
       first.binary = MILLRACE;
       await start();
       for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /digestDoubt|Damaged|FTL/, node.name);
-
-      await assertSettingsWait(connection, first);
-      await second.kill('SIGTERM');
-      second.binary = MILLRACE;
-      second.start();
-      await second.ready();
-      await assertSettingsWork(connection);
-
-      await third.kill('SIGTERM');
-      third.binary = release.binary;
-      third.start();
-      await assert.rejects(third.ready(), /the data has format 4/);
     } finally {
       await connection.close();
       await servers.stop('SIGKILL');

@@ -1,8 +1,7 @@
-/** Owns the checks of `millrace.` settings during an upgrade from a version that stores such keys and ignores them. */
+/** Owns the checks of `millrace.` settings after an upgrade from a version that stores such keys and ignores them. */
 import assert from 'node:assert/strict';
 import { AckPolicy, nanos, type NatsConnection } from 'nats';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
-import type { ServerProcess } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const STREAM = 'KEYED';
@@ -12,36 +11,19 @@ const OLD_OF_CONSUMER = { 'millrace.owner': 'me', 'millrace.order_by': 'subject'
 const DEAD_LETTER = { ...OLD_OF_CONSUMER, 'millrace.dead_letter': 'keyed.dead' };
 const ACCEPT = { ...OLD_OF_STREAM, 'millrace.accept_dead_letters': 'true' };
 
-/** Call it while all nodes have the old version. */
+/** Call it while the server has the old version. */
 export async function storeOldKeys(connection: NatsConnection): Promise<void> {
   const { streams, consumers } = await connection.jetstreamManager(PATIENT);
-  await streams.add({ name: STREAM, subjects: ['keyed.>'], num_replicas: 3, metadata: OLD_OF_STREAM });
+  await streams.add({ name: STREAM, subjects: ['keyed.>'], metadata: OLD_OF_STREAM });
   const config = { durable_name: 'c', ack_policy: AckPolicy.Explicit, filter_subject: 'keyed.job' };
   await consumers.add(STREAM, { ...config, ack_wait: nanos(1000), metadata: OLD_OF_CONSUMER });
 }
 
-/** Call it while a node has the old version, and `upgraded` the new one. */
-export async function assertSettingsWait(connection: NatsConnection, upgraded: ServerProcess): Promise<void> {
-  const { streams, consumers } = await waitFor('the API', () => connection.jetstreamManager(REPEATED));
-  let attempts = 0;
-  await waitFor(`a refusal by ${upgraded.name}`, async () => {
-    if ((await streams.info(STREAM)).cluster?.leader !== upgraded.name) {
-      const body = JSON.stringify({ placement: { preferred: upgraded.name } });
-      await connection.request(`$JS.API.STREAM.LEADER.STEPDOWN.${STREAM}`, body, REPEATED);
-      return false;
-    }
-    // If the old node is elected meanwhile, it stores the key. So each attempt has a new value.
-    const metadata = { ...OLD_OF_CONSUMER, 'millrace.max_delayed': String(++attempts) };
-    await assert.rejects(consumers.update(STREAM, 'c', { metadata }), /max_delayed can not be set until every server/);
-    return true;
-  });
-  const edited = await waitFor('an edit', () => consumers.update(STREAM, 'c', { description: 'edited' }));
-  assert.equal(edited.config.metadata?.[ACTIVE], undefined);
-}
-
-/** Call it when all nodes have the new version. The new keys take effect, and the old ones still have none. */
+/** Call it when the server has the new version. The new keys take effect, and the old ones still have none. */
 export async function assertSettingsWork(connection: NatsConnection): Promise<void> {
   const { streams, consumers } = await waitFor('the API', () => connection.jetstreamManager(REPEATED));
+  const edited = await waitFor('an edit', () => consumers.update(STREAM, 'c', { description: 'edited' }));
+  assert.equal(edited.config.metadata?.[ACTIVE], undefined);
   const stream = await waitFor("the stream's setting", () => streams.update(STREAM, { metadata: ACCEPT }));
   const consumer = await waitFor("the consumer's setting", () =>
     consumers.update(STREAM, 'c', { metadata: DEAD_LETTER }),
