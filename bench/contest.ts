@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect, type JetStreamManager, type NatsConnection } from 'nats';
-import { startServers, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
+import { startServers, type ServerOptions, type ServerProcess, type Servers } from '../test/harness/server-process.ts';
 import { waitFor } from '../test/harness/wait-for.ts';
 
 const IDLE_MS = 10_000;
@@ -23,12 +23,14 @@ export async function contest(
   title: string,
   measure: (at: Contestant) => Promise<readonly Result[]>,
   nodes: 1 | 3 = 3,
+  options: Pick<ServerOptions, 'relay'> = {},
 ): Promise<void> {
   const columns: { readonly label: string; readonly results: readonly Result[] }[] = [
-    { label: 'millrace', results: await runOne(undefined, nodes, measure) },
+    { label: 'millrace', results: await runOne({ nodes, ...options }, measure) },
   ];
   const peer = process.env['PEER'];
-  if (peer !== undefined) columns.push({ label: 'peer', results: await runOne(peer, nodes, measure) });
+  if (peer !== undefined)
+    columns.push({ label: 'peer', results: await runOne({ nodes, ...options, binary: peer }, measure) });
   console.log(row([title, ...columns.map(({ label }) => label)]));
   for (const [at, [quantity]] of columns[0]!.results.entries()) {
     console.log(row([quantity, ...columns.map(({ results }) => results[at]![1])]));
@@ -36,11 +38,10 @@ export async function contest(
 }
 
 async function runOne(
-  binary: string | undefined,
-  nodes: 1 | 3,
+  options: ServerOptions,
   measure: (at: Contestant) => Promise<readonly Result[]>,
 ): Promise<readonly Result[]> {
-  const servers = await startServers({ nodes, ...(binary !== undefined && { binary }) });
+  const servers = await startServers(options);
   try {
     const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 50 });
     const jsm = await waitFor('JetStream', () => connection.jetstreamManager());

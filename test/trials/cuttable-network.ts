@@ -1,6 +1,7 @@
 /**
  * Owns the network between real nodes, in which a trial can cut links. Each node is reached through a TCP relay. A cut
- * link forwards nothing and stays open, as if its packets were dropped, and delivers the backlog when it is healed.
+ * link forwards nothing and stays open, as if its packets were dropped, and delivers the backlog when it is healed. All
+ * links can also be given a delay.
  */
 import { once } from 'node:events';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
@@ -19,6 +20,8 @@ interface Link {
 }
 
 export class CuttableNetwork {
+  /** Time that bytes take in each direction. Set it before nodes connect. */
+  delayMs = 0;
   #nodes: readonly ServerProcess[] = [];
   readonly #relays: Server[] = [];
   readonly #links = new Set<Link>();
@@ -65,7 +68,10 @@ export class CuttableNetwork {
     const [incoming, outgoing] = link.sockets;
     this.#links.add(link);
     for (const [from, to] of [link.sockets, [outgoing, incoming]] as const) {
-      from.on('data', (bytes) => to.write(bytes));
+      from.on('data', (bytes) => {
+        if (this.delayMs === 0) to.write(bytes);
+        else setTimeout(() => to.write(bytes), this.delayMs);
+      });
       // Any error also closes the socket.
       from.on('error', () => undefined);
       from.on('close', () => {
