@@ -56,12 +56,14 @@ export class MajorityLoss {
   #isHopeless(group: GroupView, wasEmptied: boolean): boolean {
     const { hasNothing, isReplacing, members } = group;
     const { leader, repairing } = group.core;
-    if (leader !== undefined || hasNothing || isReplacing || !members.isVoter) return false;
+    // An emptied replica without data reports that already. One that is new here, or has a new disk, does not.
+    if (leader !== undefined || (hasNothing && wasEmptied) || isReplacing || !members.isVoter) return false;
     const { voterSets } = members;
     // All voters must take part in the new start. Until they can, an operator may still continue with this data.
     if (!voterSets.every((voters) => voters.every((voter) => this.#node.isAlive(voter)))) return false;
     // A surviving leader may have begun to repair this replica before it stepped down. No election can use that copy.
-    if (repairing) return wasEmptied;
-    return voterSets.some((voters) => voters.filter((voter) => this.hasNothing(voter)).length * 2 >= voters.length);
+    if (repairing && wasEmptied) return true;
+    const cannotVote = (voter: NodeId): boolean => (voter === this.#node.node ? repairing : this.hasNothing(voter));
+    return voterSets.some((voters) => voters.filter(cannotVote).length * 2 >= voters.length);
   }
 }
