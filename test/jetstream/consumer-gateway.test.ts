@@ -74,6 +74,7 @@ class Bench {
       pendingTraffic: () => this.pendingBytes,
       isResponsive: (node: NodeId) => !this.down.has(node),
       onStall: () => undefined,
+      catalogueIsCurrent: () => Promise.resolve(),
       onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
       send: (to: NodeId, kind: TrafficKind) => this.seen.push(`to ${to} as ${kind}`) > 0,
       onTraffic: (kind: TrafficKind, listener: (from: NodeId, frame: Buffer) => void) =>

@@ -74,6 +74,7 @@ class Bench {
       request: () => new Promise<void>((resolve) => this.echoes.push(resolve)),
       onTraffic: () => undefined,
       onStall: () => undefined,
+      catalogueIsCurrent: () => Promise.resolve(),
       onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
       onLeaderChange: (listener: () => void) => this.#leaderListeners.push(listener),
     } as unknown as ClusterNode;

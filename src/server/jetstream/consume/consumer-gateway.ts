@@ -55,6 +55,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   readonly #pulls: PullCarrier | undefined;
   /** Clients that have been told of the link that breaks right now, by the reply subject of their pull requests. */
   readonly #told = new Set<string>();
+  /** False while this node's catalogue may lack streams that exist, as it does after the loss of its disk. */
+  #knowsAllStreams = false;
   #flushScheduled = false;
   /** Callers of `sent`. */
   readonly #awaitingFlush: (() => void)[] = [];
@@ -102,6 +104,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   }
 
   #followCluster(): void {
+    void this.#cluster.catalogueIsCurrent().then(() => (this.#knowsAllStreams = true));
     this.#cluster.onInterestLost((node) => {
       this.#pulls?.doubt(node);
       this.#repeatSent(node);
@@ -310,7 +313,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     if (address === undefined) return;
     const group = this.#cluster.catalogue.stream(account, address.stream)?.group;
     if (group === undefined) {
-      this.#refuse(message);
+      // The sender of a kept request takes this node's former process for the leader, and will turn to the next one.
+      if (this.#knowsAllStreams || message.note?.isKept !== true) this.#refuse(message);
       return;
     }
     const isWaiting = this.#waitingIn(relayed ? this.#relayedLanes : this.#lanes, group) !== undefined;
