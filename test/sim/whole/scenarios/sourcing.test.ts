@@ -1,0 +1,66 @@
+/** Tests mirrors and sources on nodes that are killed: every published message arrives once and in order. */
+import assert from 'node:assert/strict';
+import { streamInfo } from '../clients/jetstream.ts';
+import { contentOf, createStream, publishAll, restart, restartLeader, scenario } from '../scenario.ts';
+import { Ledger } from '../workloads/ledger.ts';
+
+const MESSAGES = 1500;
+const IN_FLIGHT = 50;
+
+const payloadsOf = (content: readonly [number, string][]): string[] => content.map(([, payload]) => payload);
+
+scenario(
+  'a mirror and a source neither lose nor duplicate messages while the leaders of all three streams are killed',
+  { nodes: 3 },
+  async (stage) => {
+    await createStream(stage, 'UP', { num_replicas: 3 });
+    await createStream(stage, 'MIRROR', { mirror: { name: 'UP' }, num_replicas: 3 });
+    await createStream(stage, 'INTO', { sources: [{ name: 'UP' }], num_replicas: 3 });
+    const ledger = new Ledger(stage, 'UP');
+    for (const victim of ['UP', 'MIRROR', 'INTO']) {
+      let killed = Promise.resolve();
+      const onAck = (count: number): void => {
+        if (count === IN_FLIGHT) killed = restartLeader(stage, victim);
+      };
+      await publishAll(stage, ledger, { messages: MESSAGES / 3, inFlight: IN_FLIGHT, onAck });
+      await killed;
+    }
+    const expected = await contentOf(stage, 'UP', MESSAGES);
+    assert.deepEqual(await contentOf(stage, 'MIRROR', MESSAGES), expected);
+    assert.deepEqual(payloadsOf(await contentOf(stage, 'INTO', MESSAGES)), payloadsOf(expected));
+  },
+);
+
+scenario('a mirror and a source catch up after all nodes were down', { nodes: 3 }, async (stage) => {
+  await createStream(stage, 'UP');
+  await createStream(stage, 'MIRROR', { mirror: { name: 'UP' }, num_replicas: 3 });
+  await createStream(stage, 'INTO', { sources: [{ name: 'UP' }] });
+  const ledger = new Ledger(stage, 'UP');
+  await publishAll(stage, ledger, { messages: 50, inFlight: 1 });
+  await restart(stage, stage.world.nodes);
+  await publishAll(stage, ledger, { messages: 50, inFlight: 1 });
+  const expected = await contentOf(stage, 'UP', 100);
+  assert.deepEqual(await contentOf(stage, 'MIRROR', 100), expected);
+  assert.deepEqual(await contentOf(stage, 'INTO', 100), expected);
+});
+
+scenario(
+  "every message of a work queue is moved to another stream, even if that stream's leader is killed",
+  { nodes: 3 },
+  async (stage) => {
+    await createStream(stage, 'QUEUE', { retention: 'workqueue', num_replicas: 3 });
+    await createStream(stage, 'INTO', { sources: [{ name: 'QUEUE' }], num_replicas: 3 });
+    const ledger = new Ledger(stage, 'QUEUE');
+    let killed = Promise.resolve();
+    const onAck = (count: number): void => {
+      if (count === MESSAGES / 3) killed = restartLeader(stage, 'INTO');
+    };
+    await publishAll(stage, ledger, { messages: MESSAGES, inFlight: IN_FLIGHT, onAck });
+    await killed;
+    const published = ledger.acknowledged().map(({ payload }) => payload);
+    assert.deepEqual(payloadsOf(await contentOf(stage, 'INTO', MESSAGES)).sort(), published.sort());
+    await stage.eventually('the queue is empty', async () => {
+      return (await streamInfo(stage.operator.admin, 'QUEUE'))?.state.messages === 0;
+    });
+  },
+);

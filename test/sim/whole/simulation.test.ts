@@ -1,0 +1,37 @@
+/** Tests whole servers under random faults, that a seed replays exactly, and that planted bugs are found. */
+import assert from 'node:assert/strict';
+import { test } from '../../harness/computing-test.ts';
+import { PLANTED_BUGS, withBug } from './planted-bugs.ts';
+import { assertNoViolation } from './scenario.ts';
+import { planOf, simulateServers } from './simulation.ts';
+
+const SEEDS = [1, 2, 3, 4, 5, 6];
+/** Seeds that once revealed a defect. A change of the product changes their timing, so each defect has its own test too. */
+const REGRESSIONS = [10, 79, 85, 116, 169];
+/** Most seeds that may pass before one must reveal a planted bug. */
+const LUCKY_SEEDS = 100;
+
+for (const seed of [...SEEDS, ...REGRESSIONS]) {
+  test(`whole servers keep their promises under faults (npm run sim:servers -- --seeds 1 --from ${seed})`, async () => {
+    assertNoViolation(await simulateServers(planOf(seed)));
+  });
+}
+
+test('a seed replays exactly: the same log, and the same bytes for each client at the same times', async () => {
+  const [first, second] = [await simulateServers(planOf(3)), await simulateServers(planOf(3))];
+  assert.deepEqual(second.lines(), first.lines());
+  assert.equal(second.digest, first.digest);
+});
+
+for (const bug of Object.values(PLANTED_BUGS)) {
+  test(`the simulation of whole servers finds a planted bug: ${bug.what}`, () =>
+    withBug(bug, async () => {
+      for (const seed of new Set([bug.seed, ...Array.from({ length: LUCKY_SEEDS }, (_, at) => at + 1)])) {
+        const { violations } = await simulateServers(planOf(seed));
+        if (!violations.some((violation) => bug.symptom.test(violation))) continue;
+        if (seed !== bug.seed) console.log(`To save time, give "seed: ${seed}" to the planted bug "${bug.what}".`);
+        return;
+      }
+      assert.fail('no run has shown it');
+    }));
+}

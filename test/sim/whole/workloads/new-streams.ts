@@ -1,0 +1,71 @@
+/**
+ * Owns the workload of streams that come and go. After the faults, each stream whose creation was confirmed works, each
+ * one whose deletion was confirmed is gone, and a new stream with a new consumer works.
+ */
+import type { Client } from '../clients/client.ts';
+import {
+  ackConfirmed,
+  addConsumer,
+  addStream,
+  api,
+  ATTEMPT_MS,
+  fetch,
+  outcomeOf,
+  STREAM_NOT_FOUND,
+  tryApi,
+} from '../clients/jetstream.ts';
+import type { Stage, Workload } from '../stage.ts';
+
+/** Creates and deletes streams during the faults. */
+export const passingStreams: Workload = (stage) => {
+  const { random, history } = stage;
+  const client = stage.client('creator');
+  const existing = new Map<string, { readonly num_replicas: number }>();
+  const deleted: string[] = [];
+  let count = 0;
+  const running = stage.repeat(client.name, 1500, async () => {
+    if (existing.size > 0 && random.chance(0.4)) {
+      const name = random.pick([...existing.keys()]);
+      existing.delete(name);
+      if (await api(client, `STREAM.DELETE.${name}`)) deleted.push(name);
+      return;
+    }
+    const name = `PASSING${++count}`;
+    const config = { num_replicas: random.pick([1, 3, 3]), storage: random.pick(['file', 'file', 'memory']) };
+    if (!(await addStream(client, name, config))) return;
+    existing.set(name, config);
+    history.count('streams created');
+    client.publish(name, 'first');
+  });
+
+  return Promise.resolve(async () => {
+    await running();
+    for (const name of deleted) {
+      await stage.eventually(`${name} stays deleted`, async () => {
+        const outcome = await tryApi(client, `STREAM.INFO.${name}`);
+        return outcome.kind === 'refused' && outcome.error?.err_code === STREAM_NOT_FOUND;
+      });
+    }
+    const kept = [...existing].filter(([, { num_replicas }]) => num_replicas > 1 || !stage.hasLostNode);
+    await Promise.all(kept.map(([name]) => useStream(stage, client, name)));
+  });
+};
+
+/** Does nothing until the faults are over. */
+export const newStream: Workload = (stage) =>
+  Promise.resolve(async () => {
+    const client = stage.client('newcomer');
+    await stage.eventually('NEW is created', () => addStream(client, 'NEW', { num_replicas: 3 }));
+    await useStream(stage, client, 'NEW');
+  });
+
+/** Takes a message through the stream and a new consumer. */
+async function useStream(stage: Stage, client: Client, name: string): Promise<void> {
+  const consumer = `${name}.reader`;
+  await stage.eventually(`${consumer} is created`, () => addConsumer(client, consumer, { ack_wait: 1e9 }));
+  await stage.eventually(`a message passes through ${name}`, async () => {
+    if (outcomeOf(await client.request(name, 'message', { timeoutMs: ATTEMPT_MS })).kind !== 'done') return false;
+    const [delivery] = await fetch(stage.world, client, { consumer, batch: 1, expiresMs: 1000 });
+    return delivery !== undefined && ackConfirmed(client, delivery);
+  });
+}

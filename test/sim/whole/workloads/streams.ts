@@ -1,0 +1,84 @@
+/** Owns the workload of a plain stream: publishers, a watcher, deletions with erasure, and a mirror. */
+import { api, readStream, streamInfo } from '../clients/jetstream.ts';
+import { OrderedConsumer } from '../clients/ordered-consumer.ts';
+import type { Stage, Workload } from '../stage.ts';
+import { Ledger, markOf } from './ledger.ts';
+
+/** The longest time for an erasure that docs/guarantees.md allows. */
+const ERASURE_MS = 60_000;
+
+export const streams: Workload = async (stage) => {
+  const { random, world, operator } = stage;
+  const ledger = new Ledger(stage, 'LOG');
+  await stage.addStream('LOG', { subjects: ['log.*'], num_replicas: random.pick([3, world.nodes.length]) });
+  // An erasure doesn't reach the copies in a mirror.
+  const extra = random.pick(['erasures', 'erasures', 'mirror', 'source'] as const);
+  if (extra === 'mirror') await stage.addStream('COPY', { mirror: { name: 'LOG' }, duplicate_window: 0 });
+  if (extra === 'source') await stage.addStream('COPY', { sources: [{ name: 'LOG' }] });
+  const writers = [publisher(stage, ledger), publisher(stage, ledger)];
+  if (extra === 'erasures') writers.push(eraser(stage, ledger));
+  const watcher = watch(stage, ledger);
+
+  return async () => {
+    for (const done of writers) await done();
+    await stage.eventually('LOG stores a new message', async () => (await ledger.publish(operator.admin, 'log.0')).seq);
+    const content = await stage.eventually('LOG is read', () => readStream(world, operator.admin, 'LOG'));
+    ledger.checkContent(content);
+    await stage.eventually('the watcher of LOG has every message', () => watcher.lastSeq === ledger.lastSeq);
+    if (extra === 'erasures') await checkErased(stage, ledger);
+    else await checkCopy(stage, ledger);
+  };
+};
+
+function publisher(stage: Stage, ledger: Ledger): () => Promise<unknown> {
+  const { random } = stage;
+  const client = stage.client('publisher');
+  const publish = () => ledger.publish(client, `log.${random.below(5)}`, random.pick([0, 0, 0, 200, 3000, 40_000]));
+  return stage.repeat(client.name, 400, () => Promise.all(Array.from({ length: random.pick([1, 1, 2, 6]) }, publish)));
+}
+
+function eraser(stage: Stage, ledger: Ledger): () => Promise<unknown> {
+  const client = stage.client('eraser');
+  return stage.repeat(client.name, 2000, async () => {
+    // The copy of a message that was refused as a duplicate is not erased.
+    const candidates = ledger.acknowledged().filter(({ attempts, deletion }) => attempts === 1 && !deletion);
+    if (candidates.length === 0) return;
+    const message = stage.random.pick(candidates);
+    message.deletion = 'asked';
+    if (await api(client, 'STREAM.MSG.DELETE.LOG', { seq: message.seq })) message.deletion = 'confirmed';
+  });
+}
+
+function watch(stage: Stage, ledger: Ledger): OrderedConsumer {
+  const { history } = stage;
+  const watcher: OrderedConsumer = new OrderedConsumer(stage.world, stage.client('watcher'), 'LOG', (delivery) => {
+    const { lastSeq } = watcher;
+    ledger.seen(delivery);
+    history.check(delivery.seq > lastSeq, () => `the watcher got ${delivery.seq} after ${lastSeq}`);
+    for (let seq = lastSeq + 1; seq < delivery.seq; seq++) {
+      history.check(ledger.bySeq.get(seq)?.deletion !== undefined, () => `the watcher missed ${seq}`);
+    }
+  });
+  return watcher;
+}
+
+async function checkErased({ world, history }: Stage, ledger: Ledger): Promise<void> {
+  for (const { id } of ledger.acknowledged().filter(({ deletion }) => deletion === 'confirmed')) {
+    const places = (): string[] => world.nodes.flatMap(({ name, volume }) => volume.root.search(markOf(id), name));
+    await world.within(
+      ERASURE_MS,
+      () => `${id} is erased from ${places().join(', ')}`,
+      async () => places().length === 0 || (await world.sleep(2000), false),
+    );
+    history.count('erasures');
+  }
+}
+
+async function checkCopy(stage: Stage, ledger: Ledger): Promise<void> {
+  const { world, history, operator } = stage;
+  const copied = async (): Promise<number> => (await streamInfo(operator.admin, 'COPY'))?.state.messages ?? 0;
+  await stage.eventually('COPY has every message of LOG', async () => (await copied()) >= ledger.lastSeq);
+  const content = await stage.eventually('COPY is read', () => readStream(world, operator.admin, 'COPY'));
+  const wrong = content.find(({ payload }, at) => payload !== ledger.bySeq.get(at + 1)?.payload);
+  history.check(wrong === undefined, () => `COPY differs from LOG at sequence ${wrong?.seq}`);
+}
