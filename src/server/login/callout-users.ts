@@ -5,7 +5,7 @@ import { type AccountClaims, admit } from '../claims/index.ts';
 import type { AccountOptions, CalloutOptions } from '../config/index.ts';
 import { type Decision, refused, type Refused } from './decision.ts';
 import type { CalloutAnswer, Proofs } from './proofs.ts';
-import type { LoginRules } from './rules.ts';
+import { type LoginRules, isDelegated } from './rules.ts';
 
 /** `loginName`: the user's name if the service gives it none. */
 export function decideByCallout(
@@ -14,7 +14,7 @@ export function decideByCallout(
   { nowMs, loginName }: { readonly nowMs: number; readonly loginName: string },
 ): Decision {
   const { callout, systemAccount, timeoutMs } = rules;
-  const { issuer, xkey, allowedAccounts } = callout;
+  const { issuer, xkey } = callout;
   if (answer === undefined)
     return { kind: 'needsCallout', terms: { account: callout.account, issuer, xkey, timeoutMs } };
   if (answer.kind !== 'user') return withoutUser(answer);
@@ -23,9 +23,7 @@ export function decideByCallout(
   if (claims.issuer !== issuer) return refused('Wrong issuer for auth callout response');
   if (textIn(claims.nats, 'issuer_account') !== '') return refused('the user names an issuer account');
   if (account === undefined) return refused('No valid account for auth callout response: account missing');
-  if (allowedAccounts.length > 0 && !allowedAccounts.includes(account.name)) {
-    return refused('the user is for an account that is not allowed');
-  }
+  if (!isDelegated(account.name, callout)) return refused('the user is for an account that is not allowed');
   const login = { claims, jwt: undefined, host, connectionType, name: claims.name || loginName };
   const admission = admit(login, asClaimed(account, claims, callout), {
     strictSigningKeys: false,

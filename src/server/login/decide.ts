@@ -24,7 +24,8 @@ export function decide(rules: LoginRules, proofs: Proofs, nowMs: number): Decisi
     return { kind: 'accepted', identity: { ...rules.anybody, user: shownName(rules, proofs) } };
   }
   const candidate = candidateOf(rules, proofs);
-  if (callout === undefined || skipsCallout(candidate)) return verify(candidate, rules, proofs);
+  if (callout === undefined || ('user' in candidate && candidate.user.skipsCallout))
+    return verify(candidate, rules, proofs);
   return decideByCallout({ ...rules, callout }, proofs, { nowMs, loginName: loginName(rules, proofs) });
 }
 
@@ -50,11 +51,6 @@ function candidateOf(rules: LoginRules, { certificate, isAnonymous, claimedKey, 
   if (rules.token !== undefined) return { by: 'token' };
   if (claimedName === '') return { by: 'nothing', why: 'the client named no user' };
   return chosen('name', rules.byName.get(claimedName));
-}
-
-function skipsCallout(candidate: Candidate): boolean {
-  if (!('user' in candidate)) return false;
-  return candidate.by === 'default' ? candidate.user.skipsCalloutByDefault : candidate.user.skipsCallout;
 }
 
 function verify(candidate: Candidate, rules: LoginRules, proofs: Proofs): Decision {

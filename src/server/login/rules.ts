@@ -4,6 +4,7 @@ import { UserPermissions } from '../client/rights/permissions.ts';
 import { withoutCalloutRequests } from '../claims/index.ts';
 import {
   type AccountOptions,
+  type CalloutOptions,
   GLOBAL_ACCOUNT,
   type PermissionOptions,
   type SecurityOptions,
@@ -25,9 +26,8 @@ export interface ConfiguredUser {
   /** The password or token, or its bcrypt hash. Empty: there is none. */
   readonly secret: string;
   readonly connectionTypes: UserOptions['connectionTypes'];
-  /** Whether the user logs in without the callout service: with its own proof, and as `no_auth_user`. */
+  /** Whether the user logs in without the callout service. */
   readonly skipsCallout: boolean;
-  readonly skipsCalloutByDefault: boolean;
 }
 
 export interface LoginRules extends Pick<SecurityOptions, 'systemAccount' | 'timeoutMs' | 'operator' | 'callout'> {
@@ -47,17 +47,14 @@ export function loginRules({ security, openAccount, needsSecret = false }: DoorT
   const { systemAccount, timeoutMs, operator, callout, anonymous, token, tokenPermissions } = security;
   const accounts = new Map(security.accounts.map((account) => [account.name, account]));
   const prepare = (account: AccountOptions, user: UserOptions): ConfiguredUser => {
-    const isApart =
-      callout !== undefined && callout.allowedAccounts.length > 0 && !callout.allowedAccounts.includes(account.name);
-    const skipsCallout = isApart || callout?.users.includes(user.user) === true;
+    const skipsCallout =
+      callout !== undefined && (callout.users.includes(user.user) || !isDelegated(account.name, callout));
     const permissions = account.name === callout?.account ? withoutCalloutRequests(user.permissions) : user.permissions;
     return {
       identity: identityOf(account, user.user, { systemAccount, permissions, known }),
       secret: user.password,
       connectionTypes: user.connectionTypes,
       skipsCallout,
-      // As in the reference server, the service decides about the global account whatever `allowed_accounts` says.
-      skipsCalloutByDefault: skipsCallout && account.name !== GLOBAL_ACCOUNT,
     };
   };
   const [byName, byKey] = [new Map<string, ConfiguredUser>(), new Map<string, ConfiguredUser>()];
@@ -84,6 +81,11 @@ export function loginRules({ security, openAccount, needsSecret = false }: DoorT
     certificates: new CertificateUsers(byName.keys()),
     accounts,
   };
+}
+
+/** Whether the service decides about the account's users. As in the reference server, it always does for the global one. */
+export function isDelegated(account: string, { allowedAccounts }: CalloutOptions): boolean {
+  return allowedAccounts.length === 0 || account === GLOBAL_ACCOUNT || allowedAccounts.includes(account);
 }
 
 function identityOf(

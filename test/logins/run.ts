@@ -1,0 +1,39 @@
+/**
+ * Compares real servers with the model of logins: `npm run logins -- --seeds 100` makes 100,000 attempts. With PEER, the
+ * reference server's executable, it checks the model against that instead.
+ */
+import { parseArgs } from 'node:util';
+import { differenceOf } from './differences.ts';
+import { Keyring } from './keyring.ts';
+import { runTrial } from './trial.ts';
+
+const { values } = parseArgs({
+  options: { first: { type: 'string', default: '1' }, seeds: { type: 'string', default: '6' } },
+});
+const reference = process.env['PEER'];
+const keyring = new Keyring();
+const total = { admitted: 0, refused: 0, disagree: 0 };
+const known = new Map<string, number>();
+try {
+  for (let seed = Number(values.first); seed < Number(values.first) + Number(values.seeds); seed++) {
+    const { admitted, refused, findings } = await runTrial({
+      seed,
+      configurations: 10,
+      attempts: 100,
+      keyring,
+      reference,
+    });
+    total.admitted += admitted;
+    total.refused += refused;
+    for (const finding of findings) {
+      const difference = reference === undefined ? undefined : differenceOf(finding);
+      if (difference !== undefined) known.set(difference, (known.get(difference) ?? 0) + 1);
+      else console.log(`seed ${seed}, finding ${++total.disagree}: ${JSON.stringify(finding)}`);
+    }
+  }
+} finally {
+  keyring.authority.remove();
+}
+for (const [difference, count] of known) console.log(`${count} times: ${difference}`);
+console.log(`${total.admitted} admitted, ${total.refused} refused, ${total.disagree} disagree with the model`);
+process.exit(total.disagree === 0 ? 0 : 1);

@@ -1,0 +1,106 @@
+/** Owns the terms in which the login tester describes a configuration and an attempt to get in. */
+
+/** Users that can have a password or a certificate, and users that are keys. */
+export const NAMES = ['anna@example.org', 'bert@example.org', 'carl@example.org'] as const;
+export const KEYS = ['key1', 'key2'] as const;
+/** The user of the callout service. */
+export const SERVICE = 'service@example.org';
+export const ACCOUNTS = ['$G', 'APP', 'OTHER'] as const;
+export const CONNECTION_TYPES = {
+  client: 'STANDARD',
+  websocket: 'WEBSOCKET',
+  leaf: 'LEAFNODE',
+  leafOverWebSocket: 'LEAFNODE_WS',
+  console: 'STANDARD',
+} as const;
+
+export type Door = keyof typeof CONNECTION_TYPES;
+export type Listener = 'client' | 'websocket' | 'leaf';
+
+export interface User {
+  /** A name, or one of `KEYS`. */
+  readonly name: string;
+  readonly password: string | undefined;
+  readonly account: string;
+  readonly types: readonly string[] | undefined;
+}
+
+/** What stays the same while a server runs. */
+export interface Site {
+  /** Listeners with `verify_and_map`. The others have no TLS. */
+  readonly mapping: readonly Listener[];
+  readonly hasOperator: boolean;
+  /** `exempt`: the `auth_users`. */
+  readonly callout: { readonly exempt: readonly string[]; readonly allowedAccounts: readonly string[] } | undefined;
+  readonly websocket: { readonly noAuthUser?: string; readonly token?: string } | undefined;
+  readonly leafUsers: readonly User[] | undefined;
+}
+
+/** What a reload changes. */
+export interface Logins {
+  readonly users: readonly User[];
+  readonly token: string | undefined;
+  readonly noAuthUser: string | undefined;
+  /** Under an operator. Empty: no account is pinned. */
+  readonly pinned: readonly string[];
+  readonly sentinel: Jwt | undefined;
+}
+
+export type World = Site & Logins;
+
+/** Ways in which a user's claims can be restricted or wrong. */
+export const FLAWS = [
+  'expired',
+  'notYetValid',
+  'proxyRequired',
+  'onlyWebSocket',
+  'otherNetwork',
+  'strangeSigner',
+] as const;
+export type Flaw = (typeof FLAWS)[number];
+
+/** A user JWT. Under an operator, a callout service listens in the account `AUTH`. */
+export interface Jwt {
+  readonly key: string;
+  readonly account: 'APP' | 'OTHER' | 'AUTH' | 'UNKNOWN';
+  readonly isBearer: boolean;
+  readonly flaw: Flaw | 'revoked' | undefined;
+}
+
+/** What the callout service answers if it is asked. */
+export type Answer =
+  | { readonly kind: 'error' | 'empty' }
+  | {
+      readonly kind: 'user' | 'expired' | 'forOtherServer' | 'forOtherUser';
+      readonly account: string;
+      readonly flaw: Flaw | undefined;
+    };
+
+export interface Attempt {
+  readonly door: Door;
+  /** The name in the client's certificate, which it shows if the listener asks for one. */
+  readonly certificate: string;
+  readonly user?: string | undefined;
+  readonly pass?: string | undefined;
+  readonly token?: string | undefined;
+  /** One of `KEYS`, or any text. */
+  readonly nkey?: string | undefined;
+  /** One of `KEYS`, which then signs the nonce, or any text. */
+  readonly signedBy?: string | undefined;
+  readonly jwt?: Jwt | undefined;
+  readonly answer: Answer;
+}
+
+/** Undefined: the client is refused. `user` undefined: it has no name that matters. */
+export type Entry = { readonly account: string; readonly user: string | undefined } | undefined;
+
+/** The name that the callout service gives its users. */
+export const GUEST = 'guest';
+
+export function listenerOf(door: Door): Listener | undefined {
+  return door === 'console' ? undefined : door === 'leafOverWebSocket' ? 'websocket' : door;
+}
+
+export function isKey(name: string): boolean {
+  return (KEYS as readonly string[]).includes(name);
+}
