@@ -51,6 +51,8 @@ export const USER_TERMS: Fields = {
   src: enforced('textOrTexts'),
   times: enforced({ list: { fields: { start: TEXT, end: TEXT } } }),
   times_location: TEXT,
+  // The JavaScript library's name for `times_location`.
+  locale: TEXT,
   bearer_token: FLAG,
   allowed_connection_types: TEXTS,
   proxy_required: refused('flag', 'the user may only connect through a trusted proxy, and this server has none'),
@@ -127,6 +129,8 @@ export const CLAIM_FIELDS = {
     mappings: enforced({ each: { list: { fields: { subject: TEXT, weight: NUMBER, cluster: TEXT } } } }),
     authorization: enforced({ fields: { auth_users: TEXTS, allowed_accounts: TEXTS, xkey: TEXT } }),
     trace: enforced({ fields: { dest: TEXT, sampling: NUMBER } }),
+    // The JavaScript library also allows this limit here.
+    disallow_bearer: FLAG,
     cluster_traffic: informs(),
   },
   user: { ...COMMON, ...USER_TERMS, issuer_account: TEXT },

@@ -3,6 +3,7 @@ import type { SecureContextOptions } from 'node:tls';
 import type { NodeId } from '../base/brand.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
+import type { StrangerBounds } from '../base/strangers.ts';
 import type { RaftHost } from '../raft/index.ts';
 import type { Links } from './links.ts';
 import type { DurableState } from './node-state.ts';
@@ -28,6 +29,8 @@ export interface LinkOptions {
   /** Nodes that don't know the secret are refused. Default: no secret is required. */
   readonly secret?: string | undefined;
   readonly tls?: PeerTlsOptions | undefined;
+  /** Bounds on connections that have not shown the secret. Default: none. */
+  readonly strangers?: StrangerBounds;
   readonly runtime: Runtime;
   readonly logger: Logger;
 }

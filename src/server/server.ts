@@ -9,6 +9,7 @@ import { connectionLimits } from './assembly/connection-limits.ts';
 import { createConsole, serveConsole } from './assembly/console.ts';
 import { Introduction } from './assembly/introduction.ts';
 import { createJetStream, type JetStreamParts, shareSubjects } from './assembly/jetstream.ts';
+import { Listeners } from './assembly/listeners.ts';
 import { createLogins, type Logins } from './assembly/logins.ts';
 import { type Machine, systemMachine } from './assembly/machine.ts';
 import { openNode, type OpenNode } from './assembly/node.ts';
@@ -16,12 +17,16 @@ import { PortsFile } from './assembly/ports-file.ts';
 import { reload } from './assembly/reload.ts';
 import { RouterLink } from './assembly/router-link.ts';
 import { ServerState } from './assembly/server-state.ts';
-import { ServerTls } from './assembly/server-tls.ts';
 import { COMPATIBLE_VERSION, ownVersion } from './cli/index.ts';
 import { FrontEnd } from './client/front-end.ts';
 import { createRouting, type Routing } from './client/routing.ts';
-import type { WebSocketListener } from './client/websocket/index.ts';
-import { type LoadedOptions, type ServerOptions, storageBudget, type StorageBudget } from './config/index.ts';
+import {
+  LISTENERS,
+  type LoadedOptions,
+  type ServerOptions,
+  storageBudget,
+  type StorageBudget,
+} from './config/index.ts';
 import type { JetStreamService } from './jetstream/jetstream-service.ts';
 import type { LeafNodes } from './leafnode/index.ts';
 import { ClockReport } from './logging/clock-report.ts';
@@ -34,6 +39,7 @@ import {
   type MonitoringServer,
   type MonitoringSources,
   RouteWatch,
+  StoppedStreams,
 } from './monitoring/index.ts';
 import { ServerMetrics } from './monitoring/metrics.ts';
 import { createMonitoringSources } from './monitoring/node-sources.ts';
@@ -64,7 +70,7 @@ export class Server {
   readonly #state: ServerState;
   readonly #serverId: string;
   readonly #introduction: Introduction;
-  readonly #tls: ServerTls;
+  readonly #listeners: Listeners;
   /** Undefined: JetStream is not configured. */
   readonly #budget: StorageBudget | undefined;
   readonly #link = new RouterLink();
@@ -80,11 +86,11 @@ export class Server {
   /** Undefined until it runs, and always on a server without streams and other nodes. */
   #node: RunningNode | undefined;
   #monitoring: MonitoringServer | undefined;
-  #webSocket: WebSocketListener | undefined;
   #leafNodes: LeafNodes | undefined;
   /** True from the moment at which the leaf links begin to load. */
   #wantsLeafNodes = false;
   #routeWatch: RouteWatch | undefined;
+  #stoppedStreams: StoppedStreams | undefined;
   #clockReport: ClockReport | undefined;
   #draining: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
@@ -104,9 +110,9 @@ export class Server {
     this.#state = state;
     const identity = machine.createIdentity();
     this.#serverId = identity.serverId;
-    const introduction = new Introduction(state, identity);
+    this.#listeners = new Listeners(state, common);
+    const introduction = new Introduction(state, identity, this.#listeners);
     this.#introduction = introduction;
-    this.#tls = new ServerTls(options, common);
     this.#budget = options.jetStream && storageBudget(options.jetStream);
     const clientLog = protocolLog(logger, runtime, () => state.options.log);
     const serverInfo = () => introduction.info();
@@ -138,7 +144,10 @@ export class Server {
         authenticator: this.#logins.doors.door('client'),
         protocolLog: clientLog,
         serverInfo,
-        tls: () => this.#tls.clients,
+        tls: () => {
+          const handshakes = this.#listeners.handshakes('client');
+          return handshakes && { handshakes, allowNonTls: state.options.allowNonTls };
+        },
         host: options.host,
         port: Math.max(0, options.port),
         createDoor: machine.createClientDoor,
@@ -182,8 +191,8 @@ export class Server {
     await this.#cluster?.peersReached();
     await this.#startWebSocket();
     await this.#frontEnd.listen();
-    this.#state.clientPort = this.#frontEnd.port;
-    this.#cluster?.setClientUrls(this.#introduction.clientUrls, this.#introduction.webSocketUrls);
+    this.#listeners.opened('client', { port: this.#frontEnd.port });
+    this.#cluster?.setClientUrls(this.#listeners.urls('client'), this.#listeners.urls('websocket'));
     this.#introduction.noteUrls();
     await this.#startLeafNodes();
     this.#welcomeClients();
@@ -216,7 +225,7 @@ export class Server {
     await this.#transferLeaderships();
     const { lameDuckGraceMs, lameDuckDurationMs } = this.#state.options;
     await this.#frontEnd.lameDuck({ graceMs: lameDuckGraceMs, durationMs: lameDuckDurationMs });
-    this.#webSocket?.close();
+    this.#listeners.closeForClients();
     await this.stop();
   }
 
@@ -227,12 +236,11 @@ export class Server {
         state: this.#state,
         runtime: this.#runtime,
         log: this.#parts.log,
-        tls: this.#tls,
+        listeners: this.#listeners,
         logins: this.#logins,
         frontEnd: this.#frontEnd,
         node: this.#node,
         budget: this.#budget,
-        webSocket: this.#webSocket,
         leafNodes: this.#leafNodes,
         leafNodesWanted: () => {
           if (this.#state.listening) this.#startLeafNodes().catch(this.#parts.fatal);
@@ -281,8 +289,7 @@ export class Server {
       options: () => state.options,
       accounts: () => this.#logins.accounts.all(),
       configLoadedUs: () => wallUsAt(runtime, state.configLoadedMs),
-      monitoringPort: () => state.monitoringPort,
-      webSocketPort: () => state.webSocketPort,
+      port: (listener) => this.#listeners.port(listener),
       leafNodes: () => this.#leafNodes,
       routeWatch: () => this.#routeWatch,
       listening: () => state.listening,
@@ -297,11 +304,18 @@ export class Server {
     this.#console.start();
     const HttpServer = await loadMonitoringServer();
     const { basePath, secure, host } = monitoring;
-    const terms = { basePath, handshakes: this.#tls.monitoring, console: this.#console, started };
-    this.#monitoring = new HttpServer(endpoints, terms, this.#logger);
+    const requestTimeoutMs = LISTENERS.monitoring.terms(this.#state.options)!.loginTimeoutMs;
+    const terms = {
+      basePath,
+      requestTimeoutMs,
+      handshakes: this.#listeners.handshakes('monitoring'),
+      console: this.#console,
+      started,
+    };
+    this.#monitoring = new HttpServer(endpoints, terms, { runtime: this.#runtime, logger: this.#logger });
     await this.#monitoring.listen(monitoring);
     const { port } = this.#monitoring;
-    this.#state.monitoringPort = port;
+    this.#listeners.opened('monitoring', { port });
     this.#logger.info({}, `Starting ${secure ? 'https' : 'http'} monitor on ${host}:${port}`);
     if (monitoring.console.messages && !secure) {
       this.#logger.warn({}, 'Passwords and messages on the console are not encrypted, unless a proxy does it');
@@ -322,8 +336,10 @@ export class Server {
     this.#link.connect(cluster, this.#routing);
     serveConsole(cluster, this.#console);
     this.#logins.operator?.countClientsWith(cluster, this.#frontEnd);
-    if (cluster.clustered)
+    if (cluster.clustered) {
       this.#routeWatch = new RouteWatch(cluster, { runtime: this.#runtime, serverId: this.#serverId });
+      this.#stoppedStreams = new StoppedStreams(cluster, { runtime: this.#runtime, logger: this.#logger });
+    }
     cluster.onNodesChange(() => {
       if (this.#introduction.noteUrls() && this.#state.listening) this.#frontEnd.broadcastInfo();
     });
@@ -332,6 +348,7 @@ export class Server {
     this.#node = { ...open, service };
     this.#introduction.cluster = cluster;
     await cluster.start();
+    if (cluster.listenPort !== undefined) this.#listeners.opened('cluster', { port: cluster.listenPort });
     if (options.jetStream !== undefined && options.cluster?.routes.length === 0 && cluster.metaStatus() === undefined) {
       this.#logger.info({}, 'JetStream starts once other servers have connected whose routes lead to this one');
     }
@@ -382,17 +399,23 @@ export class Server {
     const { webSocket: options } = this.#state.options;
     if (options === undefined) return;
     const { listenForWebSockets } = await import('./client/websocket/index.ts');
-    this.#webSocket = await listenForWebSockets({
+    const listener = await listenForWebSockets({
       options,
       serverOptions: () => this.#state.options,
       frontEnd: this.#frontEnd,
       runtime: this.#runtime,
       logger: this.#logger,
       authenticator: this.#logins.doors.door('websocket'),
-      serverInfo: () => this.#introduction.infoForWebSocket(),
+      tls: this.#listeners.handshakes('websocket'),
+      serverInfo: () => this.#introduction.info('websocket'),
       admitLeaf: () => this.#leafNodes?.admitWebSocket,
     });
-    this.#state.webSocketPort = this.#webSocket.port;
+    this.#listeners.opened('websocket', {
+      port: listener.port,
+      close: () => {
+        listener.close();
+      },
+    });
   }
 
   async #startLeafNodes(): Promise<void> {
@@ -414,9 +437,11 @@ export class Server {
       accounts: this.#logins.accounts,
       doors: this.#logins.doors,
       cluster: this.#cluster,
-      webSocketUrls: () => this.#introduction.infoForWebSocket().connectUrls,
+      webSocketUrls: () => this.#introduction.info('websocket').connectUrls,
+      tls: this.#listeners.handshakes('leafnode'),
       watcher: this.#events,
     });
+    if (options.listener !== undefined) this.#listeners.opened('leafnode', { port: this.#leafNodes.port });
     // The server may have been reloaded or stopped in the meantime.
     if (this.#state.options.leafNodes !== options) this.#leafNodes.reload(this.#state.options.leafNodes);
     if (this.#stopping !== undefined) this.#leafNodes.close();
@@ -427,11 +452,11 @@ export class Server {
     this.#state.listening = true;
     if (tls !== undefined)
       this.#logger.info({}, `TLS ${allowNonTls ? 'available' : 'required'} for client connections`);
-    this.#logger.info({}, `Listening for client connections on ${host}:${this.#state.clientPort}`);
+    this.#logger.info({}, `Listening for client connections on ${host}:${this.#frontEnd.port}`);
   }
 
   #writePortsFile(): void {
-    this.#portsFile.write(this.#state, { cluster: this.#cluster?.listenPort, leafNodes: this.#leafNodes?.port });
+    this.#portsFile.write(this.#state.options, this.#listeners);
   }
 
   async #transferLeaderships(): Promise<void> {
@@ -450,12 +475,13 @@ export class Server {
     await this.#transferLeaderships();
     this.#events.stop();
     this.#routeWatch?.stop();
+    this.#stoppedStreams?.close();
     this.#console.stop();
     this.#logins.operator?.stop();
     await node?.service.requests.publishesAnswered();
     node?.service.stop();
     await this.#frontEnd.closeOnceAnswered();
-    this.#webSocket?.close();
+    this.#listeners.closeForClients();
     await node?.service.requests.publishesAnswered();
     await node?.service.acksRecorded();
     await this.#routing.router.lateReplies?.settled();

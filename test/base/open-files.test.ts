@@ -10,7 +10,7 @@ test('storage always keeps some file descriptors, and clients get at least half 
     assert.ok(clientsEnd >= limit / 2, `clients with ${limit}`);
     assert.ok(limit - clientsEnd - segments >= Math.min(40, Math.floor(limit / 4)), `kept back of ${limit}`);
   }
-  assert.deepEqual(shareOpenFiles(Infinity), { limit: Infinity, segments: 128, monitoring: 256, clientsEnd: Infinity });
+  assert.deepEqual(shareOpenFiles(Infinity), { limit: Infinity, segments: 128, clientsEnd: Infinity });
 });
 
 /** A program that takes all file descriptors, frees one a little later, and meanwhile opens a file. */

@@ -19,6 +19,7 @@ test('a websocket block needs only a port and no_tls', () => {
     cookies: { user: undefined, pass: undefined, authToken: undefined, jwt: undefined },
     headers: {},
     security: undefined,
+    loginTimeoutMs: undefined,
   });
   assert.equal(webSocket('no_tls: true'), undefined);
   assert.equal(load('ws { listen: "127.0.0.1:-1", no_tls: true }').options.webSocket?.host, '127.0.0.1');
@@ -43,6 +44,7 @@ test('every option of the websocket block is read', () => {
       cookies: { user: 'u', pass: 'p', authToken: 't', jwt: undefined },
       headers: { 'X-A': 'b' },
       security: undefined,
+      loginTimeoutMs: undefined,
     },
   );
 });

@@ -67,6 +67,8 @@ export class ServerProcess {
   readonly directory: string;
   /** The executable for the next start. */
   binary: string;
+  /** Further flags for the next start. */
+  flags: readonly string[] = [];
   readonly #env: NodeJS.ProcessEnv;
   #child: ChildProcess | undefined;
   /** Length of the log when the previous process had ended. */
@@ -99,7 +101,7 @@ export class ServerProcess {
 
   start(): void {
     const log = openSync(this.logFile, 'a');
-    this.#child = spawn(this.binary, ['-c', this.configFile], {
+    this.#child = spawn(this.binary, ['-c', this.configFile, ...this.flags], {
       stdio: ['ignore', log, log],
       env: { ...process.env, ...this.#env },
     });

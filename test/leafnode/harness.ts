@@ -142,6 +142,7 @@ export function startLinked(
     logger: silentLogger,
     accounts,
     doors,
+    tls: undefined,
     cluster: cluster?.node(node),
     ...(watcher !== undefined && { watcher: watcher(frontEnd, options) }),
     dial: async (url) => {

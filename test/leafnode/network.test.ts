@@ -7,6 +7,8 @@ import { after, test } from 'node:test';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { AccountRegistry } from '../../src/server/accounts/index.ts';
+import { Listeners } from '../../src/server/assembly/listeners.ts';
+import { ServerState } from '../../src/server/assembly/server-state.ts';
 import { createFrontEnd } from '../../src/server/client/front-end.ts';
 import { listenForWebSockets } from '../../src/server/client/websocket/index.ts';
 import { emptyOverrides, loadOptions, type ServerOptions } from '../../src/server/config/index.ts';
@@ -29,6 +31,7 @@ async function startServer(name: string, config: string) {
   const options = optionsOf(`server_name: ${name}\n${config}`);
   const common = { runtime: new SystemRuntime(), logger: silentLogger };
   const serverInfo = () => ({ ...SERVER_INFO, serverName: name });
+  const listeners = new Listeners(new ServerState(options, common.runtime), common);
   const doors = new Doors(options, common);
   const frontEnd = createFrontEnd({ ...common, serverInfo, authenticator: doors.door('client') });
   const leafNodes = await startLeafNodes({
@@ -39,6 +42,7 @@ async function startServer(name: string, config: string) {
     frontEnd,
     accounts: new AccountRegistry(options.security.accounts),
     doors,
+    tls: listeners.handshakes('leafnode'),
     cluster: undefined,
   });
   const serverOptions = (): ServerOptions => options;
@@ -52,6 +56,7 @@ async function startServer(name: string, config: string) {
       frontEnd,
       serverInfo,
       admitLeaf,
+      tls: listeners.handshakes('websocket'),
       authenticator: doors.door('websocket'),
     }));
   return {

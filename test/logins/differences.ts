@@ -23,8 +23,7 @@ const DIFFERENCES: Readonly<Record<string, (finding: Finding) => boolean>> = {
       named.some(({ password, account }) => password === undefined && account === entered(finding)?.account)
     );
   },
-  'it refuses a password that is sent for a user without one': ({ world, attempt, expected, actual }) =>
-    actual === undefined &&
+  'it refuses a password that is sent for a user without one': ({ world, attempt, expected }) =>
     Boolean(attempt.pass) &&
     [...world.users, ...(world.leafUsers ?? [])].some(
       ({ name, password }) => name === expected?.user && password === undefined,

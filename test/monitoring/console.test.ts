@@ -101,7 +101,10 @@ async function withConsole(setup: Setup, body: (page: Page) => Promise<void>, ba
   });
   const metrics = new ServerMetrics();
   const terms = { basePath, console: entry };
-  const server = new MonitoringServer(new MonitoringEndpoints(from, metrics), terms, silentLogger);
+  const server = new MonitoringServer(new MonitoringEndpoints(from, metrics), terms, {
+    runtime: new SystemRuntime(),
+    logger: silentLogger,
+  });
   await server.listen({ host: '127.0.0.1', port: -1 });
   const origin = `http://127.0.0.1:${server.port}${basePath}`;
   const login = `Basic ${Buffer.from('ops:päss:word').toString('base64')}`;

@@ -1,5 +1,6 @@
 /** Owns a simulated server that consists of facts, with real monitoring over HTTP. */
 import { silentLogger } from '../../src/base/logger.ts';
+import { SystemRuntime } from '../../src/base/runtime.ts';
 import { emptyOverrides, loadOptions } from '../../src/server/config/index.ts';
 import { ServerMetrics } from '../../src/server/monitoring/metrics.ts';
 import { RefusalCounts } from '../../src/server/client/refusal-counts.ts';
@@ -124,11 +125,7 @@ export function sources(more: Partial<MonitoringSources> = {}): MonitoringSource
     configLoadedUs: () => START_US,
     nowUs: () => NOW_US,
     listeners: () => ({
-      clientPort: 4222,
-      clusterPort: undefined,
-      monitoringPort: 8222,
-      webSocketPort: undefined,
-      leafPort: undefined,
+      port: (listener) => (listener === 'client' ? 4222 : listener === 'monitoring' ? 8222 : undefined),
       connectUrls: [],
     }),
     traffic: () => ({
@@ -325,7 +322,11 @@ export async function withMonitoring(
   metrics.wrote(0.003, 4096);
   metrics.committed(20);
   metrics.leaderChanged();
-  const server = new MonitoringServer(new MonitoringEndpoints(from, metrics), { basePath }, silentLogger);
+  const server = new MonitoringServer(
+    new MonitoringEndpoints(from, metrics),
+    { basePath },
+    { runtime: new SystemRuntime(), logger: silentLogger },
+  );
   await server.listen({ host: '127.0.0.1', port: -1 });
   try {
     await body(async (path, method = 'GET') => {

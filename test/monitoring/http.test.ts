@@ -60,7 +60,7 @@ test('during the start only probes are answered, and documents once clients can 
   const server = new MonitoringServer(
     new MonitoringEndpoints(sources(), metrics),
     { basePath: '', started },
-    silentLogger,
+    { runtime: new SystemRuntime(), logger: silentLogger },
   );
   await server.listen({ host: '127.0.0.1', port: -1 });
   const ask = async (path: string): Promise<void> => {
@@ -128,7 +128,9 @@ test('the index page links to the documents', () =>
 test('listening on a port in use fails', async () => {
   const metrics = new ServerMetrics();
   const endpoints = new MonitoringEndpoints(sources(), metrics);
-  const [first, second] = [0, 1].map(() => new MonitoringServer(endpoints, { basePath: '' }, silentLogger));
+  const [first, second] = [0, 1].map(
+    () => new MonitoringServer(endpoints, { basePath: '' }, { runtime: new SystemRuntime(), logger: silentLogger }),
+  );
   await first!.listen({ host: '127.0.0.1', port: -1 });
   try {
     await assert.rejects(second!.listen({ host: '127.0.0.1', port: first!.port }), { code: 'EADDRINUSE' });
@@ -146,7 +148,10 @@ test('HTTPS serves the same documents, to clients without certificates', { skip:
   assert.equal(command.kind, 'run');
   const parts = { options: command.options.tls!, runtime: new SystemRuntime(), logger: silentLogger };
   const terms = { basePath: '', handshakes: new TlsHandshakes(parts) };
-  const server = new MonitoringServer(new MonitoringEndpoints(sources(), metrics), terms, silentLogger);
+  const server = new MonitoringServer(new MonitoringEndpoints(sources(), metrics), terms, {
+    runtime: new SystemRuntime(),
+    logger: silentLogger,
+  });
   await server.listen({ host: '127.0.0.1', port: -1 });
   try {
     const request = get({ host: '127.0.0.1', port: server.port, path: '/varz', ca: authority.ca });

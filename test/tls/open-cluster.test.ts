@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseCommandLine } from '../../src/server/cli/index.ts';
-import { isOpenToStrangers } from '../../src/server/assembly/server-tls.ts';
+import { isOpenToStrangers } from '../../src/server/assembly/peer-security.ts';
 
 test('a cluster port without a secret is reported as open to anyone, unless it listens on loopback only', () => {
   const isOpen = (url: string): boolean => {

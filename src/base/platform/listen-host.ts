@@ -1,5 +1,7 @@
-/** Owns the meaning of a configured host: all interfaces, or the addresses that the system's resolver finds. */
+/** Owns listening on a configured host, which means all interfaces, or the addresses that the system's resolver finds. */
 import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import type { AddressInfo, Server } from 'node:net';
 
 const ALL_INTERFACES = new Set(['', '0.0.0.0', '::']);
 
@@ -14,7 +16,7 @@ export function isAllInterfaces(host: string): boolean {
  * `localhost`.
  * @throws the resolver's error
  */
-export async function listenHost(host: string): Promise<string | undefined> {
+async function listenHost(host: string): Promise<string | undefined> {
   if (isAllInterfaces(host)) return undefined;
   const found = await lookup(host, { all: true });
   return (found.find(({ family }) => family === 4) ?? found[0])?.address;
@@ -24,4 +26,19 @@ export async function listenHost(host: string): Promise<string | undefined> {
 export async function resolveAll(host: string): Promise<readonly string[]> {
   const found = await lookup(host, { all: true });
   return found.map(({ address }) => address);
+}
+
+/**
+ * Makes `server` listen, and resolves with its port. Later errors concern single connections, and go to `onError`.
+ * @throws the error of the resolver or of `listen`, such as EADDRINUSE
+ */
+export async function listenOn(
+  server: Server,
+  { host, port, backlog }: { readonly host: string; readonly port: number; readonly backlog?: number },
+  onError: (error: Error) => void,
+): Promise<number> {
+  server.listen({ host: await listenHost(host), port: Math.max(0, port), backlog });
+  await once(server, 'listening');
+  server.on('error', onError);
+  return (server.address() as AddressInfo).port;
 }

@@ -13,7 +13,6 @@ const KEPT_BACK_PART = 1 / 4;
 const SHARE_PART = 1 / 16;
 const MIN_SHARE = 4;
 const MAX_SEGMENTS = 128;
-const MAX_MONITORING = 256;
 const RETRY_MS = 25;
 
 export interface OpenFileShares {
@@ -21,8 +20,6 @@ export interface OpenFileShares {
   readonly limit: number;
   /** Most log segments that stay open for reading. */
   readonly segments: number;
-  /** Most connections for monitoring. */
-  readonly monitoring: number;
   /** Clients don't get descriptors from this number on. The system always assigns the lowest free number. */
   readonly clientsEnd: number;
 }
@@ -36,9 +33,8 @@ export function openFileShares(): OpenFileShares {
 export function shareOpenFiles(limit: number): OpenFileShares {
   const share = Math.max(MIN_SHARE, Math.floor(limit * SHARE_PART));
   const segments = Math.min(MAX_SEGMENTS, share);
-  const monitoring = Math.min(MAX_MONITORING, share);
   const keptBack = segments + Math.min(KEPT_BACK, Math.floor(limit * KEPT_BACK_PART));
-  return { limit, segments, monitoring, clientsEnd: limit - keptBack };
+  return { limit, segments, clientsEnd: limit - keptBack };
 }
 
 function readLimit(): number {

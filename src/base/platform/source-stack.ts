@@ -1,5 +1,5 @@
 /** Owns stack traces that name the original source files instead of the built ones. */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
@@ -27,6 +27,9 @@ export function withSourcePlaces(text: string): string {
 }
 
 function readMap(path: string): SourceMap | undefined {
-  if (!existsSync(path)) return undefined;
-  return new SourceMap(JSON.parse(readFileSync(path, 'utf8')) as SourceMapPayload);
+  try {
+    return new SourceMap(JSON.parse(readFileSync(path, 'utf8')) as SourceMapPayload);
+  } catch {
+    return undefined; // There is no map, or no file descriptor is left, which may be why the process ends.
+  }
 }

@@ -6,14 +6,16 @@
  * window (a server is limited to 64 KiB). And an unknown client can't send any data, because the server only reads
  * empty requests.
  */
+import { createServer, type Socket } from 'node:net';
 import * as grpc from '@grpc/grpc-js';
-import { formatAddress } from '../../base/address.ts';
 import { invariant } from '../../base/errors.ts';
-import { isAllInterfaces } from '../../base/platform/listen-host.ts';
+import type { Logger } from '../../base/logger.ts';
+import { listenOn } from '../../base/platform/listen-host.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { type StrangerBounds, Strangers } from '../../base/strangers.ts';
 import { parseAddress } from '../addresses.ts';
 import type { Description } from '../links.ts';
-import type { PeerTlsOptions } from '../options.ts';
+import type { LinkOptions, PeerTlsOptions } from '../options.ts';
 import {
   type Endpoint,
   type EndpointHandler,
@@ -55,6 +57,8 @@ const SERVER_OPTIONS: grpc.ServerOptions = {
   'grpc.max_send_message_length': MAX_PACKET_BYTES,
 };
 
+const NO_BOUNDS: StrangerBounds = { most: Infinity, shareOfFiles: 1 };
+
 const same = (bytes: Buffer): Buffer => bytes;
 const EMPTY = Buffer.alloc(0);
 
@@ -74,9 +78,19 @@ export class GrpcEndpoint implements Endpoint {
   /** Undefined if links are not encrypted. */
   readonly #credentials: PeerCredentials | undefined;
   readonly #server = new grpc.Server(SERVER_OPTIONS);
+  /** Accepts the connections and hands them to gRPC, which would neither count nor time those that stay silent. */
+  readonly #port = createServer({ noDelay: true });
+  readonly #strangers: Strangers;
+  /** Accepted connections, by the address that gRPC gives as the peer of their calls. */
+  readonly #sockets = new Map<string, Socket>();
+  readonly #logger: Logger;
 
-  constructor(runtime: Runtime, tls: PeerTlsOptions | undefined) {
+  constructor({ runtime, logger, tls, strangers = NO_BOUNDS }: LinkOptions) {
     this.#runtime = runtime;
+    this.#logger = logger;
+    // A busy node reads a greeting late, and its peer waits for that.
+    const limitMs = strangers.limitMs && strangers.limitMs + GREET_TIMEOUT_MS;
+    this.#strangers = new Strangers('cluster', { ...strangers, limitMs }, { runtime, logger });
     this.#credentials = tls && new PeerCredentials(tls);
   }
 
@@ -89,29 +103,24 @@ export class GrpcEndpoint implements Endpoint {
           answerGreet(call, reply, handler);
         },
         attach: (call: grpc.ServerWritableStream<Buffer, Buffer>) => {
-          acceptAttach(call, handler);
+          const socket = this.#sockets.get(call.getPeer());
+          if (acceptAttach(call, handler) && socket !== undefined) this.#strangers.release(socket);
         },
       },
     );
-    if (!isAllInterfaces(host)) return this.#bind(formatAddress({ host, port }));
-    try {
-      return await this.#bind(`[::]:${port}`);
-    } catch {
-      // This machine may not support IPv6. If the port is in use instead, this attempt reports it.
-      return this.#bind(`0.0.0.0:${port}`);
-    }
-  }
-
-  #bind(address: string): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#server.bindAsync(
-        address,
-        this.#credentials?.server ?? grpc.ServerCredentials.createInsecure(),
-        (error, bound) => {
-          if (error === null) resolve(bound);
-          else reject(error);
-        },
-      );
+    const injector = this.#server.createConnectionInjector(
+      this.#credentials?.server ?? grpc.ServerCredentials.createInsecure(),
+    );
+    this.#port.on('connection', (socket) => {
+      const peer = `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`;
+      this.#sockets.set(peer, socket);
+      socket.on('error', () => socket.destroy());
+      socket.once('close', () => this.#sockets.get(peer) === socket && this.#sockets.delete(peer));
+      this.#strangers.add(socket);
+      injector.injectConnection(socket);
+    });
+    return listenOn(this.#port, { host, port }, (error) => {
+      this.#logger.warn({ error }, 'cluster listener');
     });
   }
 
@@ -169,7 +178,9 @@ export class GrpcEndpoint implements Endpoint {
   }
 
   stop(): void {
+    this.#port.close();
     this.#server.forceShutdown();
+    this.#strangers.closeAll();
   }
 
   reloadTls(tls: PeerTlsOptions): void {
@@ -197,13 +208,14 @@ function answerGreet(
   }
 }
 
-function acceptAttach(call: grpc.ServerWritableStream<Buffer, Buffer>, handler: EndpointHandler): void {
+/** Returns false if the peer was refused. */
+function acceptAttach(call: grpc.ServerWritableStream<Buffer, Buffer>, handler: EndpointHandler): boolean {
   let accepted;
   try {
     accepted = handler.attached(helloOf(call.metadata), remoteHost(call.getPeer()));
   } catch (error) {
     call.emit('error', refusalStatus(error));
-    return;
+    return false;
   }
   let open = true;
   const ended = (): void => {
@@ -227,6 +239,7 @@ function acceptAttach(call: grpc.ServerWritableStream<Buffer, Buffer>, handler: 
       call.emit('error', { code: grpc.status.UNAVAILABLE, details: reason });
     },
   });
+  return true;
 }
 
 function helloMetadata(hello: Hello): grpc.Metadata {

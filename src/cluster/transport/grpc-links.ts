@@ -5,6 +5,6 @@ import { NodeLinks } from './node-links.ts';
 
 export class GrpcLinks extends NodeLinks {
   constructor(options: LinkOptions) {
-    super(options, new GrpcEndpoint(options.runtime, options.tls));
+    super(options, new GrpcEndpoint(options));
   }
 }

@@ -2,6 +2,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { NodeId } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
+import { LimitedLog } from '../../base/limited-log.ts';
 import type { Timer } from '../../base/runtime.ts';
 import type { RaftTransport } from '../../raft/index.ts';
 import { completeAddress } from '../addresses.ts';
@@ -25,6 +26,7 @@ export class NodeLinks implements Links {
   };
   readonly #options: LinkOptions;
   readonly #endpoint: Endpoint;
+  readonly #refusalLog: LimitedLog;
   #secret: string;
   #secretDigest: Buffer;
   /** Empty until known: a cluster without a configured name takes that of the first node that has one. */
@@ -37,6 +39,7 @@ export class NodeLinks implements Links {
   constructor(options: LinkOptions, endpoint: Endpoint) {
     this.#options = options;
     this.#endpoint = endpoint;
+    this.#refusalLog = new LimitedLog(options.runtime, options.logger);
     this.#clusterName = options.clusterName;
     this.#secret = options.secret ?? '';
     this.#secretDigest = digest(this.#secret);
@@ -183,12 +186,19 @@ export class NodeLinks implements Links {
 
   /** Checks the whole handshake and refuses peers that fail it. A peer without the secret doesn't even get a reason. */
   #introduce(hello: Hello, remoteHost: string): Description {
-    if (this.#stopped || !timingSafeEqual(digest(hello.secret), this.#secretDigest)) throw new Refusal('refused');
+    if (this.#stopped) throw new Refusal('refused');
+    const refusal = (reason: string, told = reason): Refusal => {
+      const fields = { address: remoteHost, node: hello.from.node, reason };
+      this.#refusalLog.write('warn', { kind: 'peer', source: remoteHost }, () => 'peer.refused', fields);
+      return new Refusal(told);
+    };
+    if (!timingSafeEqual(digest(hello.secret), this.#secretDigest))
+      throw refusal("the cluster's user or password is wrong", 'refused');
     if (hello.protocol < OLDEST_PROTOCOL_VERSION || hello.oldestProtocol > PROTOCOL_VERSION) {
-      throw new Refusal(`protocol ${hello.protocol} is not spoken here`);
+      throw refusal(`protocol ${hello.protocol} is not spoken here`);
     }
     const clusterName = this.#clusterName || hello.cluster;
-    if (hello.cluster !== '' && hello.cluster !== clusterName) throw new Refusal('this is another cluster');
+    if (hello.cluster !== '' && hello.cluster !== clusterName) throw refusal('this is another cluster');
     if (hello.to !== '' && hello.to !== this.#options.node) throw new Refusal(`this is ${this.#options.node}`);
     const from = { ...hello.from, address: completeAddress(hello.from.address, remoteHost) };
     // A second server with the same name must not replace a working one. If the first one was restarted instead, its

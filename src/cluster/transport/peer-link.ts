@@ -265,7 +265,9 @@ export class PeerLink {
     if (this.#wanted) this.#redialLater();
     // Repeated failures for the same reason are logged once.
     if (reason !== this.#lastReason) {
-      this.#logger.info({ address: this.#address, reason }, wasUp ? 'peer.down' : 'peer.notReached');
+      // A node that leaves as planned is not wanted any more.
+      const level = wasUp && this.#wanted ? 'warn' : 'info';
+      this.#logger[level]({ address: this.#address, reason }, wasUp ? 'peer.down' : 'peer.notReached');
     }
     this.#lastReason = reason;
     this.#hooks.down();

@@ -2,21 +2,28 @@
 import { API_LEVEL } from '../../base/api-level.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { COMPATIBLE_VERSION } from '../cli/index.ts';
-import { clientUrls } from '../client/client-urls.ts';
 import type { ServerIdentity } from '../client/server-identity.ts';
+import { LISTENERS } from '../config/index.ts';
 import { connectUrls } from '../monitoring/node-sources.ts';
 import type { ServerInfo } from '../protocol/index.ts';
+import type { Listeners } from './listeners.ts';
 import type { ServerState } from './server-state.ts';
+
+/** Where other nodes describe their listeners for clients. */
+const URLS_OF_NODES = { client: 'clientUrls', websocket: 'webSocketUrls' } as const;
+type ClientListenerName = keyof typeof URLS_OF_NODES;
 
 export class Introduction {
   /** Undefined: this server is in no cluster, or has not joined it yet. */
   cluster: ClusterNode | undefined;
   readonly #state: ServerState;
   readonly #identity: ServerIdentity;
+  readonly #listeners: Listeners;
   /** The addresses in INFO at the last call of `noteUrls`. */
   #notedUrls = '';
 
-  constructor(state: ServerState, identity: ServerIdentity) {
+  constructor(state: ServerState, identity: ServerIdentity, listeners: Listeners) {
+    this.#listeners = listeners;
     this.#state = state;
     this.#identity = identity;
   }
@@ -25,52 +32,26 @@ export class Introduction {
     return this.#state.options.serverName ?? this.#identity.serverId;
   }
 
-  get clientUrls(): string[] {
-    const { options, clientPort: port } = this.#state;
-    return clientUrls({ host: options.host, port, advertise: options.clientAdvertise });
-  }
-
-  /** Addresses for WebSocket clients. Empty without a listener for them. */
-  get webSocketUrls(): string[] {
-    const { options, webSocketPort: port } = this.#state;
-    if (options.webSocket === undefined || port === undefined) return [];
-    const { host, advertise } = options.webSocket;
-    return clientUrls({ host, port, advertise });
-  }
-
-  /** INFO for clients that connect over plain TCP or TLS, without WebSocket. */
-  info(): ServerInfo {
-    const { options, clientPort: port } = this.#state;
-    const { host, tls, allowNonTls } = options;
+  /** Returns the INFO for the clients of a listener. */
+  info(name: ClientListenerName = 'client'): ServerInfo {
+    const { options } = this.#state;
+    const { host = '', tls } = LISTENERS[name].terms(options) ?? {};
+    const isOptional = name === 'client' && options.allowNonTls;
     return {
       ...this.#common(),
       host,
-      port,
-      tlsRequired: tls !== undefined && !allowNonTls,
-      tlsAvailable: tls !== undefined && allowNonTls,
+      port: this.#listeners.port(name) ?? 0,
+      tlsRequired: tls !== undefined && !isOptional,
+      tlsAvailable: tls !== undefined && isOptional,
       tlsVerify: tls?.verify,
-      connectUrls: this.#withOthers(this.clientUrls, 'clientUrls'),
-    };
-  }
-
-  infoForWebSocket(): ServerInfo {
-    const { options, webSocketPort: port = 0 } = this.#state;
-    const { host = '', tls } = options.webSocket ?? {};
-    return {
-      ...this.#common(),
-      host,
-      port,
-      tlsRequired: tls !== undefined,
-      tlsAvailable: false,
-      tlsVerify: tls?.verify,
-      connectUrls: this.#withOthers(this.webSocketUrls, 'webSocketUrls'),
+      connectUrls: this.#connectUrls(name),
     };
   }
 
   /** Returns whether the addresses in INFO have changed since the last call. Clients report each INFO as a change. */
   noteUrls(): boolean {
     const before = this.#notedUrls;
-    this.#notedUrls = JSON.stringify([this.info().connectUrls, this.infoForWebSocket().connectUrls]);
+    this.#notedUrls = JSON.stringify([this.#connectUrls('client'), this.#connectUrls('websocket')]);
     return this.#notedUrls !== before;
   }
 
@@ -92,8 +73,9 @@ export class Introduction {
   }
 
   /** All addresses that clients may use, this server's own first. In lame duck mode its own are left out. */
-  #withOthers(own: readonly string[], listener: 'clientUrls' | 'webSocketUrls'): string[] {
-    const all = connectUrls(this.cluster, this.#state.options, listener);
+  #connectUrls(name: ClientListenerName): string[] {
+    const own = this.#listeners.urls(name);
+    const all = connectUrls(this.cluster, this.#state.options, URLS_OF_NODES[name]);
     const others = all.filter((url) => !own.includes(url));
     return this.#state.lameDuck || all.length === 0 ? others : [...own, ...others];
   }

@@ -3,6 +3,7 @@
  * server with JetStream is a cluster of one node. A server without JetStream stores nothing.
  */
 import { join } from 'node:path';
+import type { Logger } from '../../base/logger.ts';
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -21,14 +22,16 @@ import {
   openVolatileStorage,
   type RaftHost,
   type RaftTransport,
+  type GroupId,
 } from '../../raft/index.ts';
 import { APPLY_LEVEL } from '../../stream/index.ts';
 import { ownVersion } from '../cli/index.ts';
-import type { ClusterOptions, JetStreamOptions, ServerOptions } from '../config/index.ts';
+import { type ClusterOptions, type JetStreamOptions, type ServerOptions, LISTENERS } from '../config/index.ts';
 import type { ServerLogger } from '../logging/log.ts';
+import { namingStreams } from '../logging/stream-names.ts';
 import type { ServerMetrics } from '../monitoring/metrics.ts';
 import type { Machine } from './machine.ts';
-import { isOpenToStrangers, peerTls } from './server-tls.ts';
+import { isOpenToStrangers, peerTls } from './peer-security.ts';
 
 /** File in the store's directory with the state of the cluster layer. */
 const NODE_STATE_FILE = 'cluster-state';
@@ -57,33 +60,38 @@ interface Named {
   readonly node: NodeId;
   readonly clusterName: string;
   readonly runtime: Runtime;
-  readonly logger: ServerLogger;
+  readonly logger: Logger;
 }
 
 /** Opens the storage and the links of the node. Start its `cluster` once everything that listens to it is ready. */
 export async function openNode(options: ServerOptions, parts: NodeParts): Promise<OpenNode> {
-  const { machine, logger, metrics, memoryBudget, fatal } = parts;
+  const { machine, metrics, memoryBudget, fatal } = parts;
+  const late: { cluster?: ClusterNode } = {};
+  const logger = namingStreams(parts.logger, (group) => late.cluster?.catalogue.streamOfGroup(group as GroupId));
   const { runtime } = machine;
   const { jetStream, cluster: clusterOptions } = options;
   // A node without a store needs no lasting name, but its name must be unique in the cluster.
   const unnamed = jetStream === undefined ? parts.serverId : UNNAMED_NODE;
   const node = (options.serverName ?? unnamed) as NodeId;
   const named: Named = { node, clusterName: clusterOptions?.name ?? '', runtime, logger };
-  const links = clusterOptions && (await openLinks(clusterOptions, named, machine));
+  const links = clusterOptions && (await openLinks(options, named, machine));
   const storage = await (jetStream === undefined ? openVolatileStorage(named) : openStorage(jetStream, named, machine));
   const transport = links?.raft ?? NO_TRANSPORT;
   const host = createRaftHost({ ...named, transport, storage, metrics, memoryBudget, onFatal: fatal });
-  const cluster = await joinCluster(options, { named, machine, host, links, fatal });
-  return { cluster, storage, links };
+  late.cluster = await joinCluster(options, { named, machine, host, links, fatal });
+  return { cluster: late.cluster, storage, links };
 }
 
-function openLinks(cluster: ClusterOptions, named: Named, machine: Machine): Promise<NodeLinks> {
+function openLinks(options: ServerOptions, named: Named, machine: Machine): Promise<NodeLinks> {
+  const cluster = options.cluster!;
   if (isOpenToStrangers(cluster)) {
     const text = 'Anybody who reaches the cluster port can join the cluster; set cluster.tls or cluster.authorization';
     named.logger.warn({ host: cluster.host }, text);
   }
   const listen = { host: cluster.host, port: Math.max(0, cluster.port) };
-  return machine.peers.createLinks({ ...named, listen, secret: secretOf(cluster), tls: peerTls(cluster) });
+  const { tls, loginTimeoutMs } = LISTENERS.cluster.terms(options)!;
+  const strangers = { ...LISTENERS.cluster.strangers, limitMs: (tls?.timeoutMs ?? 0) + loginTimeoutMs };
+  return machine.peers.createLinks({ ...named, listen, strangers, secret: secretOf(cluster), tls: peerTls(cluster) });
 }
 
 async function openStorage(jetStream: JetStreamOptions, named: Named, machine: Machine): Promise<NodeStorage> {

@@ -4,7 +4,6 @@ import type { Runtime } from '../../base/runtime.ts';
 import { writePidFile } from '../cli/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import { reviewLogins } from '../client/login-review.ts';
-import type { WebSocketListener } from '../client/websocket/index.ts';
 import type { LeafNodes } from '../leafnode/index.ts';
 import {
   type ClusterOptions,
@@ -16,22 +15,22 @@ import {
 } from '../config/index.ts';
 import type { ServerLog } from '../logging/log.ts';
 import { connectionLimits } from './connection-limits.ts';
+import type { Listeners } from './listeners.ts';
 import type { Logins } from './logins.ts';
 import { type OpenNode, routesOf, secretOf } from './node.ts';
-import { peerTls, type ServerTls } from './server-tls.ts';
+import { peerTls } from './peer-security.ts';
 import type { ServerState } from './server-state.ts';
 
 export interface ReloadedParts {
   readonly state: ServerState;
   readonly runtime: Runtime;
   readonly log: ServerLog;
-  readonly tls: ServerTls;
+  readonly listeners: Listeners;
   readonly logins: Logins;
   readonly frontEnd: FrontEnd;
   /** Undefined, like the following members: the server does not have this part, or not yet. */
   readonly node: OpenNode | undefined;
   readonly budget: StorageBudget | undefined;
-  readonly webSocket: WebSocketListener | undefined;
   readonly leafNodes: LeafNodes | undefined;
   /** Called when a server without leaf links has got its first remote. */
   readonly leafNodesWanted: () => void;
@@ -62,9 +61,7 @@ function apply(parts: ReloadedParts, options: ServerOptions): void {
   const { state, frontEnd } = parts;
   const before = state.options;
   // Steps that can fail come first.
-  parts.tls.reload(options);
-  if (options.webSocket?.tls !== undefined) parts.webSocket?.reloadTls(options.webSocket.tls);
-  if (options.leafNodes !== undefined) parts.leafNodes?.reloadTls(options.leafNodes);
+  parts.listeners.configureTls(options);
   if (options.cluster !== undefined) reloadLinks(parts.node?.links, options.cluster);
   if (options.pidFile !== undefined && options.pidFile !== before.pidFile) writePidFile(options.pidFile);
   parts.log.configure(options.log);

@@ -9,7 +9,6 @@ import { type Claims, decodeClaims, encodeClaims, untimely } from '../../base/na
 import { encodeNkey, rawKey } from '../../base/nkey.ts';
 import { randomToken } from '../../base/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { CALLOUT_SUBJECT } from '../claims/index.ts';
 import type { AuthenticationAttempt } from '../client/rights/connection-auth.ts';
 import type { CalloutAnswer, CalloutService, CalloutTerms } from '../login/index.ts';
 import type { ServerInfo } from '../protocol/index.ts';
@@ -18,6 +17,7 @@ import type { Router } from '../router/types.ts';
 import { CalloutBox } from './callout-box.ts';
 import { type CalloutAttempt, clientFacts } from './client-facts.ts';
 
+const SUBJECT = '$SYS.REQ.USER.AUTH';
 const TOKEN_LENGTH = 22;
 
 /** A login that failed after the service was asked. */
@@ -89,7 +89,7 @@ export class CalloutInquiry implements CalloutService {
   async #send(request: string, reply: string, { account, xkey }: CalloutTerms): Promise<void> {
     const payload = xkey === undefined ? Buffer.from(request) : await this.#box.seal(request, xkey);
     const headers = Buffer.from(`NATS/1.0\r\nNats-Server-Xkey: ${this.#identity.curveKey}\r\n\r\n`);
-    this.#router.publish(account, { subject: CALLOUT_SUBJECT, reply, payload, ...(xkey !== undefined && { headers }) });
+    this.#router.publish(account, { subject: SUBJECT, reply, payload, ...(xkey !== undefined && { headers }) });
     this.#router.flushSoon();
   }
 

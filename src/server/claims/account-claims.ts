@@ -131,7 +131,7 @@ function accountOf(jwt: string, claims: Claims): AccountClaims {
       ...objectsIn(nats, 'signing_keys').map((scope) => [textIn(scope, 'key'), scope] as const),
     ]),
     revocations: objectIn(nats, 'revocations'),
-    disallowsBearers: flagIn(limits, 'disallow_bearer'),
+    disallowsBearers: flagIn(limits, 'disallow_bearer') || flagIn(nats, 'disallow_bearer'),
     defaultPermissions: permissionClaims(objectIn(nats, 'default_permissions')),
     callout: calloutOf(objectIn(nats, 'authorization')),
     tags: textsIn(nats, 'tags'),

@@ -1,5 +1,4 @@
 /** Public interface of claims/: what signed claims say about accounts and users, and whether a user may connect. */
 export { type AccountClaims, provisionalAccount, type ReadAccount, readAccount } from './account-claims.ts';
 export { shareAccounts } from './account-sharing.ts';
-export { CALLOUT_SUBJECT, withoutCalloutRequests } from './permission-claims.ts';
 export { accountOfUser, admit, type Admission, type RefusalCause, type UserLogin } from './user-login.ts';

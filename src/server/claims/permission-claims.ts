@@ -3,9 +3,6 @@ import { isObject, type JsonObject, numberIn, objectIn, textsIn } from '../../ba
 import { type PermissionOptions, responseOptions, type SubjectRules, withResponses } from '../config/index.ts';
 
 const NS_PER_MS = 1e6;
-/** Only servers may ask an auth callout service. */
-export const CALLOUT_SUBJECT = '$SYS.REQ.USER.AUTH';
-const NO_RULES: SubjectRules = { allow: undefined, deny: [] };
 
 /** Undefined: the claims say nothing about permissions. */
 export function permissionClaims(claims: JsonObject): PermissionOptions | undefined {
@@ -17,12 +14,6 @@ export function permissionClaims(claims: JsonObject): PermissionOptions | undefi
   if (isOpen && !mayAnswer) return undefined;
   const terms = { max: numberIn(response, 'max'), expiresMs: numberIn(response, 'ttl') / NS_PER_MS };
   return withResponses({ publish, subscribe, responses: mayAnswer ? responseOptions(terms) : undefined });
-}
-
-/** Returns the permissions of a user in the account of an auth callout service. */
-export function withoutCalloutRequests(given: PermissionOptions | undefined): PermissionOptions {
-  const { publish = NO_RULES, subscribe = NO_RULES, responses } = given ?? {};
-  return { publish: { ...publish, deny: [...publish.deny, CALLOUT_SUBJECT] }, subscribe, responses };
 }
 
 /** Reads the rules for one direction. An empty list restricts nothing. */

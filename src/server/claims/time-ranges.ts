@@ -14,7 +14,7 @@ const DAY_SECONDS = 86_400;
 export function allowedSeconds(claims: JsonObject, now: Date): number {
   const ranges = objectsIn(claims, 'times');
   if (ranges.length === 0) return Number.POSITIVE_INFINITY;
-  const at = secondOfDay(now, textIn(claims, 'times_location'));
+  const at = secondOfDay(now, textIn(claims, 'times_location') || textIn(claims, 'locale'));
   if (at === undefined) return 0;
   const left = ranges.map((range) => {
     const [start, end] = [seconds(textIn(range, 'start')), seconds(textIn(range, 'end'))];

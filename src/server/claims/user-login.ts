@@ -8,7 +8,7 @@ import type { Identity, IdentityExpiry } from '../client/rights/connection-auth.
 import { UserPermissions } from '../client/rights/permissions.ts';
 import { CONNECTION_TYPES, type ConnectionType, type PermissionOptions } from '../config/index.ts';
 import type { AccountClaims } from './account-claims.ts';
-import { permissionClaims, withoutCalloutRequests } from './permission-claims.ts';
+import { permissionClaims } from './permission-claims.ts';
 import { fillTemplates } from './scope-template.ts';
 import { allowedSeconds } from './time-ranges.ts';
 
@@ -61,9 +61,8 @@ export function admit(login: UserLogin, account: AccountClaims, rules: Admission
   if (!allowsHost(terms, login.host)) return refused('terms', 'the user may not connect from this address');
   const secondsLeft = allowedSeconds(terms, new Date(rules.nowMs));
   if (secondsLeft === 0) return refused('terms', 'the user may not connect at this time of day');
-  const granted = permissionsOf(claims, account, scope === undefined ? undefined : terms);
-  if (granted === 'impossible') return refused('terms', "the templates in the signing key's scope can't be filled");
-  const permissions = account.callout === undefined ? granted : withoutCalloutRequests(granted);
+  const permissions = permissionsOf(claims, account, scope === undefined ? undefined : terms);
+  if (permissions === 'impossible') return refused('terms', "the templates in the signing key's scope can't be filled");
   const limit = (name: 'subs' | 'payload'): number => {
     const most = numberIn(terms, name, claims.version === 1 ? -1 : 0);
     // Callout services for configured accounts often leave the limits out, because the reference server ignores them.

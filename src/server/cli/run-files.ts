@@ -14,13 +14,7 @@ export function writePidFile(path: string): void {
 }
 
 /** Per listener, the URLs at which it can be reached. */
-export interface ListeningPorts {
-  readonly nats?: readonly string[];
-  readonly monitoring?: readonly string[];
-  readonly cluster?: readonly string[];
-  readonly websocket?: readonly string[];
-  readonly leafnodes?: readonly string[];
-}
+export type ListeningPorts = Readonly<Record<string, readonly string[]>>;
 
 /** Writes `<dir>/<program>_<pid>.ports`. The returned function deletes it again. @throws errors of the file system */
 export function writePortsFile(directory: string, program: string, ports: ListeningPorts): () => void {

@@ -1,11 +1,13 @@
 /**
- * Owns the TCP listener for clients: accepts connections, and refuses those that would use too many file descriptors.
+ * Owns the TCP port of a listener for clients or leaf links. It bounds the connections that have not logged in, and
+ * refuses those that would use too many file descriptors.
  */
 import { createServer, type Server, type Socket } from 'node:net';
-import type { AddressInfo } from 'node:net';
-import { listenHost } from '../../base/platform/listen-host.ts';
+import { listenOn } from '../../base/platform/listen-host.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { Strangers } from '../../base/strangers.ts';
+import { type ListenerName, LISTENERS } from '../config/index.ts';
 import type { ConnectionOrigin } from './connection.ts';
 import { DescriptorGuard } from './descriptor-guard.ts';
 
@@ -33,12 +35,17 @@ export class ClientListener {
   /** Accepted connections that have not been greeted yet. */
   #waiting: WaitingSocket[] = [];
   #greeting = false;
-  #address: AddressInfo | undefined;
+  #port = 0;
+  readonly #strangers: Strangers;
 
-  constructor(options: { readonly runtime: Runtime; readonly logger: Logger; readonly onSocket: SocketHandler }) {
+  constructor(
+    name: ListenerName,
+    options: { readonly runtime: Runtime; readonly logger: Logger; readonly onSocket: SocketHandler },
+  ) {
     this.#runtime = options.runtime;
     this.#logger = options.logger;
     this.#onSocket = options.onSocket;
+    this.#strangers = new Strangers(name, LISTENERS[name].strangers, options);
     const guard = new DescriptorGuard(options.runtime, options.logger);
     this.#server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
       // The connection may be reset while it waits. Without this listener, that error would end the process.
@@ -48,6 +55,7 @@ export class ClientListener {
         socket.destroy();
         return;
       }
+      this.#strangers.add(socket);
       this.#waiting.push({ socket, hasRoom: verdict === 'welcome' });
       if (!this.#greeting) this.#greetSome();
     });
@@ -55,30 +63,21 @@ export class ClientListener {
 
   /** The port at which clients can connect; 0 while not listening. */
   get port(): number {
-    return this.#address?.port ?? 0;
+    return this.#port;
   }
 
   /** Resolves once clients can connect. @throws errors of `listen`, e.g. EADDRINUSE */
   async listen(host: string, port: number): Promise<void> {
-    const address = await listenHost(host);
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen({ host: address, port, backlog: BACKLOG }, () => {
-        this.#server.off('error', reject);
-        this.#server.on('error', (error) => {
-          // Usually no file descriptors are left. Node.js continues to listen, and clients try again.
-          this.#logger.error({ error: error.message }, 'client_accept_failed');
-        });
-        this.#address = this.#server.address() as AddressInfo;
-        resolve();
-      });
+    this.#port = await listenOn(this.#server, { host, port, backlog: BACKLOG }, (error) => {
+      // Usually no file descriptors are left. Node.js continues to listen, and clients try again.
+      this.#logger.error({ error: error.message }, 'client_accept_failed');
     });
   }
 
   /** Accepts no more connections. Open ones stay. */
   close(): void {
-    if (this.#address === undefined) return;
-    this.#address = undefined;
+    if (this.#port === 0) return;
+    this.#port = 0;
     this.#server.close();
     for (const { socket } of this.#waiting) socket.destroy();
     this.#waiting = [];
@@ -96,8 +95,13 @@ export class ClientListener {
 
   #greet({ socket, hasRoom }: WaitingSocket): void {
     const { remoteAddress, remotePort } = socket;
-    // The client has already disconnected.
-    if (remoteAddress === undefined || remotePort === undefined) socket.destroy();
-    else this.#onSocket(socket, { host: remoteAddress.replace(/^::ffff:/, ''), port: remotePort }, hasRoom);
+    if (socket.destroyed || remoteAddress === undefined || remotePort === undefined) {
+      socket.destroy(); // The client has already disconnected, or was evicted.
+      return;
+    }
+    const admitted = (): void => {
+      this.#strangers.release(socket);
+    };
+    this.#onSocket(socket, { host: remoteAddress.replace(/^::ffff:/, ''), port: remotePort, admitted }, hasRoom);
   }
 }

@@ -59,6 +59,8 @@ export interface ConnectionOrigin {
   readonly connectionId: number;
   readonly host: string;
   readonly port: number;
+  /** Tells the listener that the other side has logged in, or needs no login. */
+  readonly admitted?: (() => void) | undefined;
   /** Set if the client has already received its INFO, with this nonce. */
   readonly greeted?: { readonly connectionId: number; readonly nonce: string | undefined };
   /** Undefined: the connection is not encrypted. */
@@ -79,6 +81,7 @@ export class ClientConnection implements SessionConnection, Flushable {
   readonly certificate: AuthenticationAttempt['certificate'];
   readonly #greeted: boolean;
   readonly givenCredentials: Partial<Credentials> | undefined;
+  readonly admitted: ConnectionOrigin['admitted'];
   readonly #port: number;
   readonly #context: ConnectionContext;
   readonly #transport: Duplex;
@@ -109,6 +112,7 @@ export class ClientConnection implements SessionConnection, Flushable {
     this.host = origin.host;
     this.givenCredentials = origin.credentials;
     this.#port = origin.port;
+    this.admitted = origin.admitted;
     this.#context = context;
     this.#transport = transport;
     this.security = origin.security;

@@ -160,6 +160,7 @@ export class FrontEnd {
       serverInfo: () => options.serverInfo(this.port),
       onConnected: (id) => {
         const connection = this.#connections.get(id)!;
+        connection.admitted?.();
         this.#tell((watcher) => {
           watcher.connected(connection.report());
         });
@@ -178,7 +179,7 @@ export class FrontEnd {
   #createListener(): ClientDoor {
     const options = this.#options;
     const entrance = this.#createEntrance();
-    return new ClientListener({
+    return new ClientListener('client', {
       runtime: options.runtime,
       logger: options.logger,
       onSocket: (socket, origin, hasRoom) => {
@@ -306,6 +307,7 @@ export class FrontEnd {
     const full = !hasRoom || lacksMemory || this.#connections.size >= this.#limits.maxConnections;
     this.#connections.set(connection.connectionId, connection);
     connection.open();
+    if (context.authenticator.anonymous !== undefined) origin.admitted?.();
     if (full)
       connection.close(
         'Maximum Connections Exceeded',

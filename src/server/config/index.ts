@@ -41,3 +41,4 @@ export type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls-options.ts
 export type { RouteAddress } from './readers.ts';
 export { CLUSTER_AUTH_TIMEOUT_MS } from './server-options.ts';
 export { Offers } from './offers.ts';
+export { configuredListeners, type ListenerName, LISTENERS, type ListenerTerms } from './listeners.ts';

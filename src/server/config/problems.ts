@@ -1,4 +1,5 @@
 /** Owns collecting the problems of a configuration, to report all of them at once with their places in the file. */
+import { withoutSeeds } from '../../base/withheld.ts';
 
 /** A place in a configuration file. Line and column start at 1. */
 export interface Position {
@@ -31,7 +32,7 @@ export class Problems {
   readonly #advice: string[] = [];
 
   error(position: Position | undefined, message: string): void {
-    this.#errors.push(describe(position, message));
+    this.#errors.push(describe(position, withoutSeeds(message)));
   }
 
   /** A setting that is valid, but probably not what was meant. It fails a configuration test, but not a start. */

@@ -3,6 +3,7 @@
  * reports the problem and returns undefined.
  */
 import { parseDurationMs } from '../../base/time/go-duration.ts';
+import { withoutLogins } from '../../base/withheld.ts';
 import type { Position, Problems } from './problems.ts';
 import { kindName, type ConfigValue } from './values.ts';
 
@@ -219,7 +220,7 @@ export function invalidRoute(written: string): string {
 
 /** Quotes a URL for an error text. */
 export function withoutSecret(written: string): string {
-  return `"${written.trim().replace(/^([^/]*\/\/)?.*@/s, '$1[REDACTED]@')}"`;
+  return `"${withoutLogins(written.trim())}"`;
 }
 
 export function parseRoute(written: string): RouteAddress | undefined {

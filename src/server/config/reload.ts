@@ -1,5 +1,6 @@
 /** Owns which options a reload may change. It applies all changes or none. */
 import { goDurationText } from '../../base/time/go-duration.ts';
+import { withoutLogins } from '../../base/withheld.ts';
 import { GLOBAL_ACCOUNT } from './options.ts';
 import { type ServerOptions, CLUSTER, JETSTREAM, LIMITS, LOG, SERVER } from './server-options.ts';
 import { firstName, type OptionTable, type ValuesOf } from './table.ts';
@@ -27,6 +28,10 @@ interface ReloadRule {
 
 /** Matches credentials. They are compared, but never shown. */
 const SECRET = /"(password|token|jwt|seed|passphrase)":"(?:[^"\\]|\\.)*"/g;
+
+function withoutSecrets(shown: string): string {
+  return shown.replace(SECRET, '"$1":"[redacted]"').replace(/(?<="url":")[^"]*/g, withoutLogins);
+}
 
 function json(value: unknown): string {
   return value === undefined ? '""' : JSON.stringify(value);
@@ -120,7 +125,7 @@ const ORDERED: readonly ReloadRule[] = [
   OF_CLUSTER.authorization,
   fixed('Websocket', ({ webSocket }) => {
     const { tls, security, ...others } = webSocket ?? {};
-    return webSocket && { ...others, tls: tls !== undefined, authTimeoutMs: security?.timeoutMs };
+    return webSocket && { ...others, tls: tls !== undefined, hasOwnLogin: security !== undefined };
   }),
   secret('websocket authorization', ({ webSocket }) => {
     const { token, anonymous, accounts } = webSocket?.security ?? {};
@@ -195,10 +200,10 @@ export function planReload(running: ServerOptions, loaded: ServerOptions): Reloa
     const refusal = rule.refusal?.(running, loaded);
     if (refusal !== undefined) return { kind: 'refuse', reason: `config reload not supported for ${refusal}` };
     if (!rule.reloadable) {
-      const [old, now] = [before, after].map((shown) => shown.replace(SECRET, '"$1":"[redacted]"'));
+      const [old, now] = [before, after].map((shown) => withoutSecrets(shown));
       return { kind: 'refuse', reason: `config reload not supported for ${rule.name}: old=${old}, new=${now}` };
     }
-    const value = rule.isSecret === true ? undefined : after.replace(SECRET, '"$1":"[redacted]"');
+    const value = rule.isSecret === true ? undefined : withoutSecrets(after);
     changes.push({ option: rule.name, value });
   }
   return { kind: 'apply', changes };

@@ -53,6 +53,7 @@ export interface WebSocketOptions extends ValuesOf<typeof WEBSOCKET> {
   readonly cookies: ValuesOf<typeof COOKIES>;
   /** Undefined: the server's setting applies. */
   readonly security: SecurityOptions | undefined;
+  readonly loginTimeoutMs: number | undefined;
 }
 
 export interface WebSocketDraft extends DraftOf<typeof WEBSOCKET> {
@@ -116,7 +117,13 @@ export function assembleWebSocket(
     else if (RESERVED_HEADER.test(name)) fail(`headers: "${name}" can not be set, the handshake needs it`);
     else if (!HEADER_VALUE.test(value)) fail(`headers: the value of "${name}" may not have line breaks`);
   }
-  return { ...values, cookies, headers, security: ownSecurity(draft, server, fail) };
+  return {
+    ...values,
+    cookies,
+    headers,
+    loginTimeoutMs: draft.login.timeoutMs,
+    security: ownSecurity(draft, server, fail),
+  };
 }
 
 function isOrigin(written: string): boolean {

@@ -5,8 +5,8 @@ import type { Runtime } from '../../base/runtime.ts';
 import { ClientListener } from '../client/client-listener.ts';
 import { createNonce } from '../client/rights/nonce.ts';
 import { TlsEntrance } from '../client/tls-entrance.ts';
-import type { LeafListenerOptions, TlsOptions } from '../config/index.ts';
-import { type ConnectionSecurity, TlsHandshakes } from '../tls/index.ts';
+import type { LeafListenerOptions } from '../config/index.ts';
+import { type ConnectionSecurity, type TlsHandshakes } from '../tls/index.ts';
 
 /** A connected server that has received its INFO. */
 export interface Arrival {
@@ -18,10 +18,13 @@ export interface Arrival {
   /** The nonce in that INFO. */
   readonly nonce: string;
   readonly security: ConnectionSecurity | undefined;
+  /** Tells the listener that the server has logged in. */
+  readonly admitted?: (() => void) | undefined;
 }
 
 export interface LeafListenerParts {
   readonly options: LeafListenerOptions;
+  readonly tls: TlsHandshakes | undefined;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly nextConnectionId: () => number;
@@ -33,26 +36,22 @@ export interface LeafListenerParts {
 export class LeafListener {
   readonly #parts: LeafListenerParts;
   readonly #listener: ClientListener;
-  readonly #tls: TlsHandshakes | undefined;
 
-  /** @throws OpenSSL's error if the certificates are invalid */
   constructor(parts: LeafListenerParts) {
     this.#parts = parts;
-    const { runtime, logger, options, accept } = parts;
-    this.#tls = options.tls && new TlsHandshakes({ options: options.tls, runtime, logger });
+    const { runtime, logger, tls, accept } = parts;
     const entrance = new TlsEntrance({
       runtime,
       greet: (socket) => ({ greeted: this.#greet(socket) }),
-      enter: (transport, { host, port, greeted, security }) => {
+      enter: (transport, { host, port, greeted, security, admitted }) => {
         const { connectionId, nonce = '' } = greeted ?? this.#greet(transport);
-        accept({ transport, connectionType: 'LEAFNODE', host, port, connectionId, nonce, security });
+        accept({ transport, connectionType: 'LEAFNODE', host, port, connectionId, nonce, security, admitted });
       },
     });
-    this.#listener = new ClientListener({
+    this.#listener = new ClientListener('leafnode', {
       runtime,
       logger,
       onSocket: (socket, address, hasRoom) => {
-        const tls = this.#tls;
         if (!hasRoom) socket.destroy();
         else if (tls !== undefined) entrance.admit(socket, address, { handshakes: tls, allowNonTls: false });
         else {
@@ -71,12 +70,7 @@ export class LeafListener {
   /** @throws errors of `listen`, e.g. EADDRINUSE */
   async listen(): Promise<void> {
     const { host, port } = this.#parts.options;
-    await this.#listener.listen(host, Math.max(0, port));
-  }
-
-  /** Applies to further connections. @throws like the constructor; then nothing changes */
-  reloadTls(options: TlsOptions): void {
-    this.#tls?.reload(options);
+    await this.#listener.listen(host, port);
   }
 
   /** Open connections stay. */

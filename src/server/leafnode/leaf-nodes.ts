@@ -14,6 +14,7 @@ import type { Identity } from '../client/rights/connection-auth.ts';
 import { createNonce } from '../client/rights/nonce.ts';
 import type { Doors } from '../login/index.ts';
 import { ChunkPool, ERR } from '../protocol/index.ts';
+import type { TlsHandshakes } from '../tls/index.ts';
 import { agree, CompressedStream, type Compress } from './compression.ts';
 import type { LeafCompression, LeafNodeOptions, LeafUrl, ServerOptions } from '../config/index.ts';
 import { quoted } from '../logging/printable.ts';
@@ -58,6 +59,8 @@ export interface LeafNodesParts {
   readonly logger: Logger;
   readonly accounts: AccountRegistry;
   readonly doors: Doors;
+  /** Undefined: the listener has no TLS. */
+  readonly tls: TlsHandshakes | undefined;
   /** This server's cluster node; undefined for a standalone server without JetStream. */
   readonly cluster: ClusterNode | undefined;
   /** Returns the addresses of this cluster's listeners for WebSockets. Default: there are none. */
@@ -70,7 +73,7 @@ export interface LeafNodesParts {
 }
 
 type ConnectionType = Arrival['connectionType'];
-type LinkOrigin = Pick<Arrival, 'host' | 'port'> & Partial<Pick<Arrival, 'security'>>;
+type LinkOrigin = Pick<Arrival, 'host' | 'port'> & Partial<Pick<Arrival, 'security' | 'admitted'>>;
 
 /** State shared by the links of one account. */
 interface AccountLinks {
@@ -111,6 +114,7 @@ export class LeafNodes {
       listener &&
       new LeafListener({
         options: listener,
+        tls: parts.tls,
         runtime,
         logger,
         nextConnectionId: () => frontEnd.nextConnectionId(),
@@ -185,11 +189,6 @@ export class LeafNodes {
     this.#migration?.watch();
   }
 
-  /** Applies to further links. @throws OpenSSL's error if a certificate is invalid; then nothing changes */
-  reloadTls({ listener }: LeafNodeOptions): void {
-    if (listener?.tls !== undefined) this.#listener?.reloadTls(listener.tls);
-  }
-
   /** Applies reloaded remotes. Undefined: the configuration has no leaf links any more. */
   reload(options: LeafNodeOptions | undefined): void {
     this.#options = options ?? { ...this.#options, remotes: [] };
@@ -252,7 +251,7 @@ export class LeafNodes {
     }
   }
 
-  #accept({ transport, nonce, security, connectionType, ...address }: Arrival): LinkConnection {
+  #accept({ transport, nonce, security, connectionType, admitted, ...address }: Arrival): LinkConnection {
     const { serverOptions, frontEnd, watcher, doors } = this.#parts;
     const options = this.#options;
     const connection = this.#connect(transport, address);
@@ -271,7 +270,10 @@ export class LeafNodes {
         const { connectionId } = address;
         return infoLine(this.#own(), { kind: 'terms', connectionId, account, isSystem, ...rules });
       },
-      opened: (terms) => this.#openAccepted(connection, terms),
+      opened: (terms) => {
+        admitted?.();
+        return this.#openAccepted(connection, terms);
+      },
       refused: (refusal) => {
         frontEnd.refusals.connectionClosed(refusal.reason);
         watcher?.linkRefused(refusal);

@@ -1,7 +1,6 @@
 /** Owns preparing the configured logins of one door for the decision. */
 import type { Identity } from '../client/rights/connection-auth.ts';
 import { UserPermissions } from '../client/rights/permissions.ts';
-import { withoutCalloutRequests } from '../claims/index.ts';
 import {
   type AccountOptions,
   type CalloutOptions,
@@ -49,9 +48,8 @@ export function loginRules({ security, openAccount, needsSecret = false }: DoorT
   const prepare = (account: AccountOptions, user: UserOptions): ConfiguredUser => {
     const skipsCallout =
       callout !== undefined && (callout.users.includes(user.user) || !isDelegated(account.name, callout));
-    const permissions = account.name === callout?.account ? withoutCalloutRequests(user.permissions) : user.permissions;
     return {
-      identity: identityOf(account, user.user, { systemAccount, permissions, known }),
+      identity: identityOf(account, user.user, { systemAccount, permissions: user.permissions, known }),
       secret: user.password,
       connectionTypes: user.connectionTypes,
       skipsCallout,

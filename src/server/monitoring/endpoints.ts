@@ -1,4 +1,6 @@
 /** Owns the list of monitoring documents, for requests over HTTP and for services in the system account. */
+import { memoryUsage } from '../../base/platform/memory-usage.ts';
+import { withoutSecrets } from './command-line-words.ts';
 import type { ServerMetrics } from './metrics.ts';
 import { accountz, accstatz } from './documents/accounts.ts';
 import { connz } from './documents/connz.ts';
@@ -106,7 +108,7 @@ export class MonitoringEndpoints {
       // This server has no gateways and no such queues, but tools expect the documents.
       ['/gatewayz', () => document({ ...this.#head(), outbound_gateways: {}, inbound_gateways: {} })],
       ['/ipqueuesz', () => document({})],
-      ['/debug/vars', () => document({ cmdline: process.argv, memstats: process.memoryUsage() })],
+      ['/debug/vars', () => document({ cmdline: withoutSecrets(process.argv), memstats: memoryUsage() })],
       ['/metrics', () => this.#prometheus()],
     ]);
   }

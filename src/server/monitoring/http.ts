@@ -1,9 +1,11 @@
 /** Owns the HTTP server for monitoring: paths, redirects and headers. The documents themselves are in endpoints.ts. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo, Socket } from 'node:net';
-import { listenHost } from '../../base/platform/listen-host.ts';
+import type { Socket } from 'node:net';
+import { listenOn } from '../../base/platform/listen-host.ts';
 import type { Logger } from '../../base/logger.ts';
-import { openFileShares } from '../../base/platform/open-files.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { Strangers } from '../../base/strangers.ts';
+import { LISTENERS } from '../config/index.ts';
 import type { TlsHandshakes } from '../tls/index.ts';
 import type { ConsoleEntry } from './console-entry.ts';
 import { NOT_FOUND, type EndpointAnswer, type MonitoringEndpoints } from './endpoints.ts';
@@ -19,6 +21,8 @@ const ANSWERED_DURING_START = new Set(['/healthz', '/metrics']);
 
 export interface MonitoringTerms {
   readonly basePath: string;
+  /** Time for a connection to send its next request. Default: unlimited. */
+  readonly requestTimeoutMs?: number;
   /** Undefined: plain HTTP, without TLS. */
   readonly handshakes?: TlsHandshakes | undefined;
   /** Undefined: there is no console. */
@@ -34,39 +38,44 @@ export class MonitoringServer {
   readonly #started: Promise<void> | undefined;
   readonly #logger: Logger;
   readonly #server: Server;
+  /** Connections between requests, and those that are being answered. Idle ones never evict one that is served. */
+  readonly #idle: Strangers;
+  readonly #served: Strangers;
+  #port = 0;
 
-  constructor(endpoints: MonitoringEndpoints, terms: MonitoringTerms, logger: Logger) {
+  constructor(
+    endpoints: MonitoringEndpoints,
+    terms: MonitoringTerms,
+    parts: { readonly runtime: Runtime; readonly logger: Logger },
+  ) {
     const { basePath, handshakes, console, started } = terms;
     this.#started = started;
     this.#endpoints = endpoints;
     this.#basePath = basePath;
     this.#console = console;
-    this.#logger = logger;
+    this.#logger = parts.logger;
+    const { strangers } = LISTENERS.monitoring;
+    this.#idle = new Strangers('monitoring', { ...strangers, limitMs: terms.requestTimeoutMs }, parts);
+    this.#served = new Strangers('monitoring', strangers, parts);
     this.#server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
+      this.#countAsServed(request.socket, response);
       void this.#handle(request, response);
     });
-    if (handshakes !== undefined) secureConnections(this.#server, handshakes);
-    this.#server.maxConnections = openFileShares().monitoring;
+    this.#server.on('connection', (socket: Socket) => {
+      this.#idle.add(socket);
+    });
+    if (handshakes !== undefined) secureConnections(this.#server, handshakes, this.#idle);
   }
 
   /** Rejects with the error of the system, for example EADDRINUSE. */
   async listen({ host, port }: { readonly host: string; readonly port: number }): Promise<void> {
-    const address = await listenHost(host);
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen({ port: Math.max(0, port), host: address }, () => {
-        this.#server.off('error', reject);
-        // Errors after this point concern single connections, which are closed already. The listener continues.
-        this.#server.on('error', (error) => {
-          this.#logger.warn({ error }, 'monitoring listener');
-        });
-        resolve();
-      });
+    this.#port = await listenOn(this.#server, { host, port }, (error) => {
+      this.#logger.warn({ error }, 'monitoring listener');
     });
   }
 
   get port(): number {
-    return (this.#server.address() as AddressInfo).port;
+    return this.#port;
   }
 
   close(): Promise<void> {
@@ -75,6 +84,18 @@ export class MonitoringServer {
         resolve();
       });
       this.#server.closeAllConnections();
+      this.#idle.closeAll();
+    });
+  }
+
+  #countAsServed(socket: Socket, response: ServerResponse): void {
+    this.#idle.release(socket);
+    this.#served.release(socket);
+    this.#served.add(socket);
+    response.once('finish', () => {
+      this.#served.release(socket);
+      this.#idle.release(socket);
+      if (!socket.destroyed) this.#idle.add(socket);
     });
   }
 
@@ -122,12 +143,14 @@ export class MonitoringServer {
  * Passes connections to the HTTP server after their TLS handshake. The HTTP server listens itself, so that it knows all
  * connections and can close them.
  */
-function secureConnections(server: Server, handshakes: TlsHandshakes): void {
+function secureConnections(server: Server, handshakes: TlsHandshakes, idle: Strangers): void {
   const serve = server.listeners('connection');
   server.removeAllListeners('connection');
   server.on('connection', (socket: Socket) => {
     socket.on('error', () => socket.destroy());
+    idle.add(socket);
     handshakes.begin(socket, (stream) => {
+      idle.release(socket);
       for (const listener of serve) listener.call(server, stream);
     });
   });

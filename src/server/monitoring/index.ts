@@ -31,3 +31,4 @@ export type {
 export { CpuMeter, jetStreamFields } from './documents/varz.ts';
 export { documentText, TOO_LONG } from './document-text.ts';
 export { RouteWatch } from './route-watch.ts';
+export { StoppedStreams } from './stopped-streams.ts';

@@ -1,5 +1,6 @@
 /** Owns describing a stream and a consumer of this node in the form of the JetStream API. */
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
+import { WITHHELD } from '../../base/withheld.ts';
 import { jobSettingsOf, type ConsumerInfo } from '../../consumer/index.ts';
 import { consumerClusterJson, consumerInfoJson, dynamicMetadata, streamInfoJson } from '../api/index.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
@@ -25,12 +26,20 @@ export function consumerDocument(
 ): WireObject {
   const { backend } = service.requests;
   const view = { status: instance.status, leaderSinceUs };
+  // Keys are parts of messages, and monitoring has no login.
+  const jobs =
+    info.jobs?.fullestKey === undefined
+      ? info.jobs
+      : { ...info.jobs, fullestKey: { ...info.jobs.fullestKey, key: WITHHELD } };
   return {
-    ...consumerInfoJson(info, {
-      stream: assignment.name,
-      metadata: dynamicMetadata(jobSettingsOf(info.config), backend.serverVersion),
-      cluster: cluster.clustered ? consumerClusterJson({ backend, assignment, view }, info) : undefined,
-      nowUs: backend.runtime.wallUs(),
-    }),
+    ...consumerInfoJson(
+      { ...info, jobs },
+      {
+        stream: assignment.name,
+        metadata: dynamicMetadata(jobSettingsOf(info.config), backend.serverVersion),
+        cluster: cluster.clustered ? consumerClusterJson({ backend, assignment, view }, info) : undefined,
+        nowUs: backend.runtime.wallUs(),
+      },
+    ),
   };
 }

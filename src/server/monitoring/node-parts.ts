@@ -4,7 +4,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { NodeStorage } from '../../raft/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
-import type { AccountOptions, ServerOptions, StorageBudget } from '../config/index.ts';
+import type { AccountOptions, ServerOptions, StorageBudget, ListenerName } from '../config/index.ts';
 import type { JetStreamService } from '../jetstream/jetstream-service.ts';
 import type { LeafNodes } from '../leafnode/index.ts';
 import type { RouteWatch } from './route-watch.ts';
@@ -20,8 +20,8 @@ export interface MonitoredParts {
   readonly options: () => ServerOptions;
   readonly accounts: () => readonly AccountOptions[];
   readonly configLoadedUs: () => number;
-  readonly monitoringPort: () => number;
-  readonly webSocketPort: () => number | undefined;
+  /** Undefined: the listener has not been opened. */
+  readonly port: (listener: ListenerName) => number | undefined;
   /** Undefined: there are no leaf links. */
   readonly leafNodes: () => LeafNodes | undefined;
   readonly listening: () => boolean;

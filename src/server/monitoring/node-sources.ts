@@ -5,7 +5,7 @@ import { API_LEVEL } from '../../base/api-level.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP, type GroupStatus } from '../../raft/index.ts';
 import { consumerGroupName, peerId } from '../api/index.ts';
-import type { ClusterOptions, ServerOptions } from '../config/index.ts';
+import { type ClusterOptions, type ServerOptions, configuredListeners } from '../config/index.ts';
 import { GLOBAL_ACCOUNT } from '../config/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
@@ -45,11 +45,7 @@ export function createMonitoringSources(parts: MonitoredParts): MonitoringSource
     configLoadedUs: parts.configLoadedUs,
     nowUs: () => runtime.wallUs(),
     listeners: () => ({
-      clientPort: frontEnd.port,
-      clusterPort: parts.jetStream()?.cluster.listenPort,
-      monitoringPort: parts.monitoringPort(),
-      webSocketPort: parts.webSocketPort(),
-      leafPort: parts.leafNodes()?.port,
+      port: parts.port,
       connectUrls: connectUrls(parts.jetStream()?.cluster, parts.options()),
     }),
     traffic: () => traffic(parts),
@@ -392,7 +388,7 @@ function readiness(parts: MonitoredParts, outages: StreamOutages): Readiness {
 
 function missingListeners(parts: MonitoredParts): readonly string[] {
   if (parts.listening()) return [];
-  return parts.options().webSocket === undefined ? ['server'] : ['server', 'websocket'];
+  return configuredListeners(parts.options()).flatMap(({ forClients }) => forClients ?? []);
 }
 
 function metaReadiness(running: RunningJetStream | undefined): Readiness['meta'] {

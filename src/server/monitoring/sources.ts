@@ -2,7 +2,7 @@
  * Owns the interface through which monitoring reads the state of the server. Everything is read on request, so it costs
  * nothing between requests.
  */
-import type { AccountOptions, ServerOptions } from '../config/index.ts';
+import type { AccountOptions, ServerOptions, ListenerName } from '../config/index.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { MemoryPressure } from '../../base/memory-pressure.ts';
 import type { StreamSummary } from '../jetstream/stream-summary.ts';
@@ -54,12 +54,8 @@ export interface MonitoredServer {
 }
 
 export interface Listeners {
-  readonly clientPort: number;
-  readonly clusterPort: number | undefined;
-  readonly monitoringPort: number;
-  /** Undefined: there is no such listener. */
-  readonly webSocketPort: number | undefined;
-  readonly leafPort: number | undefined;
+  /** Undefined: the listener has not been opened. */
+  readonly port: (listener: ListenerName) => number | undefined;
   /** `host:port` of all client listeners in the cluster. Empty if there is only one. */
   readonly connectUrls: readonly string[];
 }

@@ -1,5 +1,6 @@
 /** Owns the document `statsz`: a summary of the server, as shown by `nats server ping`, `list` and `watch`. */
 import { availableParallelism } from 'node:os';
+import { memoryUsage } from '../../base/platform/memory-usage.ts';
 import {
   formatTime,
   jetStreamFields,
@@ -15,7 +16,7 @@ export function statsz(sources: MonitoringSources, cpu: CpuMeter): object {
   const jetstream = jetStreamFields(sources, sources.options());
   return {
     start: formatTime(sources.identity.startedUs),
-    mem: process.memoryUsage.rss(),
+    mem: memoryUsage().rss,
     cores,
     cpu: cpu.read(sources.nowUs()),
     connections: sources.connections().length,

@@ -3,4 +3,4 @@ export { canonicalName, type ClientCertificate } from './client-certificate.ts';
 export { connectionSecurity, type ConnectionSecurity } from './connection-security.ts';
 export { dialingContextOptions } from './dialing-context.ts';
 export { TlsHandshakes } from './handshakes.ts';
-export { expiryOf, peerContextOptions } from './server-context.ts';
+export { expiryOf, peerContextOptions, checkCertificates } from './server-context.ts';

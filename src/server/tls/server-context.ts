@@ -86,3 +86,8 @@ function contextOptions(options: TlsOptions, candidates: readonly Candidate[]) {
 export function expiryOf({ pairs }: TlsOptions): Date {
   return new Date(Math.min(...pairs.map(({ certificate }) => Date.parse(new X509Certificate(certificate).validTo))));
 }
+
+/** @throws OpenSSL's error if the certificates are invalid */
+export function checkCertificates(options: TlsOptions): void {
+  createSecureContext(serverContextOptions(options));
+}

@@ -2,6 +2,7 @@
 import type { Logger } from '../../../base/logger.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { ServerOptions, WebSocketOptions } from '../../config/index.ts';
+import type { TlsHandshakes } from '../../tls/index.ts';
 import type { FrontEnd } from '../front-end.ts';
 import type { Authenticator } from '../rights/connection-auth.ts';
 import type { ServerInfo } from '../../protocol/index.ts';
@@ -19,6 +20,7 @@ export async function listenForWebSockets(parts: {
   readonly serverOptions: () => ServerOptions;
   readonly frontEnd: FrontEnd;
   readonly authenticator: Authenticator;
+  readonly tls: TlsHandshakes | undefined;
   readonly runtime: Runtime;
   readonly logger: Logger;
   /** Returns the INFO for WebSocket clients. `port` is the port that the listener got. */
@@ -27,18 +29,18 @@ export async function listenForWebSockets(parts: {
   readonly admitLeaf: () => AdmitLeaf | undefined;
 }): Promise<WebSocketListener> {
   const { options, frontEnd, runtime, logger, admitLeaf, authenticator } = parts;
-  const { security, pingIntervalMs } = options;
+  const { loginTimeoutMs, pingIntervalMs } = options;
   const accept = frontEnd.addEntrance({
     connectionType: 'WEBSOCKET',
     serverInfo: () => parts.serverInfo(listener.port),
     authenticator,
     limits: {
       ...(pingIntervalMs !== undefined && { pingIntervalMs }),
-      ...(security !== undefined && { authTimeoutMs: security.timeoutMs }),
+      ...(loginTimeoutMs !== undefined && { authTimeoutMs: loginTimeoutMs }),
     },
   });
   const maxPayload = (): number => parts.serverOptions().maxPayloadBytes;
-  const listener = new WebSocketListener({ options, runtime, logger, maxPayload, accept, admitLeaf });
+  const listener = new WebSocketListener({ options, tls: parts.tls, runtime, logger, maxPayload, accept, admitLeaf });
   await listener.listen();
   const scheme = options.tls === undefined ? 'ws' : 'wss';
   logger.info({}, `Listening for websocket clients on ${scheme}://${options.host}:${listener.port}`);

@@ -7,9 +7,9 @@ import type { Duplex } from 'node:stream';
 import { LimitedLog } from '../../../base/limited-log.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
-import type { TlsOptions, WebSocketOptions } from '../../config/index.ts';
+import type { WebSocketOptions } from '../../config/index.ts';
 import { printable } from '../../logging/printable.ts';
-import { connectionSecurity, TlsHandshakes } from '../../tls/index.ts';
+import { connectionSecurity, type TlsHandshakes } from '../../tls/index.ts';
 import { ClientListener } from '../client-listener.ts';
 import type { ConnectionOrigin } from '../connection.ts';
 import type { AcceptConnection } from '../front-end.ts';
@@ -26,11 +26,13 @@ const GATHERED_BYTES = 8 * 1024 * 1024;
 /** Takes over the connection of a leaf server, which is open once it has logged in. */
 export type AdmitLeaf = (
   transport: Duplex,
-  origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security'>,
+  origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security' | 'admitted'>,
 ) => { readonly isOpen: boolean };
 
 interface WebSocketListenerOptions {
   readonly options: WebSocketOptions;
+  /** Undefined if clients connect without TLS. */
+  readonly tls: TlsHandshakes | undefined;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly maxPayload: () => number;
@@ -41,7 +43,7 @@ interface WebSocketListenerOptions {
 
 /** A connection whose handshake has not finished. */
 interface Handshake {
-  readonly origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security'>;
+  readonly origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security' | 'admitted'>;
   readonly hasRoom: boolean;
   readonly timer: Timer;
 }
@@ -57,9 +59,9 @@ export class WebSocketListener {
 
   constructor(parts: WebSocketListenerOptions) {
     this.#parts = parts;
-    const { runtime, logger, options } = parts;
+    const { runtime, logger } = parts;
     this.#log = new LimitedLog(runtime, logger);
-    this.#tls = options.tls && new TlsHandshakes({ options: options.tls, runtime, logger });
+    this.#tls = parts.tls;
     // This HTTP server does not listen itself. It gets its sockets from the listener that also limits file descriptors.
     this.#http = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request) => {
       this.#refuse(request.socket, this.#answer(request));
@@ -67,7 +69,7 @@ export class WebSocketListener {
     this.#http.on('upgrade', (request, socket, head) => {
       this.#upgrade(request, socket, head);
     });
-    this.#listener = new ClientListener({
+    this.#listener = new ClientListener('websocket', {
       runtime,
       logger,
       onSocket: (socket, address, hasRoom) => {
@@ -84,11 +86,6 @@ export class WebSocketListener {
     });
   }
 
-  /** Applies to further connections. @throws OpenSSL's error if the certificates are invalid; then nothing changes */
-  reloadTls(options: TlsOptions): void {
-    this.#tls?.reload(options);
-  }
-
   get port(): number {
     return this.#listener.port;
   }
@@ -96,7 +93,7 @@ export class WebSocketListener {
   /** Resolves once clients can connect. @throws errors of `listen`, e.g. EADDRINUSE */
   async listen(): Promise<void> {
     const { host, port } = this.#parts.options;
-    await this.#listener.listen(host, Math.max(0, port));
+    await this.#listener.listen(host, port);
   }
 
   /** Accepts no more connections. Open ones stay. */

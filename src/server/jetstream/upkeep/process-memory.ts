@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { measureMemory, runInNewContext } from 'node:vm';
 import { memoryLimitBytes } from '../../../base/platform/memory-limit.ts';
+import { memoryUsage } from '../../../base/platform/memory-usage.ts';
 
 const MIB = 2 ** 20;
 /** Allowance for memory that V8 doesn't count: LevelDB, stacks, and gaps between allocations. */
@@ -32,7 +33,7 @@ export class ProcessMemory implements MemoryMeter {
   #gc: ((options?: { readonly type: 'minor' }) => void) | undefined;
 
   read(slabBytes: number): MemoryAmounts {
-    const { heapUsed, heapTotal, arrayBuffers, rss } = process.memoryUsage();
+    const { heapUsed, heapTotal, arrayBuffers, rss } = memoryUsage();
     // V8 doesn't count the slabs of memory streams as array buffers.
     const buffers = arrayBuffers + slabBytes;
     // Memory that was freed may stay resident in the allocator, which uses it again. Counting all of that could keep a node

@@ -1,5 +1,6 @@
 /** Owns the rows that describe a server, a stream, a consumer and a connection. */
 import { formatAddress } from '../../../base/address.ts';
+import { memoryUsage } from '../../../base/platform/memory-usage.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import { healthOfNode } from '../documents/healthz.ts';
 import type { ConsumerLoad, ReplicaLoad, StreamLoad } from '../loads.ts';
@@ -53,7 +54,7 @@ export async function serverRow(sources: MonitoringSources): Promise<Row> {
     outMessages: outClientMsgs,
     inBytes: inClientBytes,
     outBytes: outClientBytes,
-    residentBytes: process.memoryUsage.rss(),
+    residentBytes: memoryUsage().rss,
     uptimeSeconds: Math.floor((sources.nowUs() - identity.startedUs) / 1e6),
     atMs: Date.now(),
     rank: reasons.length > 0 || isFull ? RANKS.bad : 0,

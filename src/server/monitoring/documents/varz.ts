@@ -1,6 +1,7 @@
 /** Owns the document `/varz`: the server's identity, configuration and traffic. */
 import { availableParallelism } from 'node:os';
 import { formatAddress } from '../../../base/address.ts';
+import { memoryUsage } from '../../../base/platform/memory-usage.ts';
 import type { LeafRemoteOptions, SecurityOptions, ServerOptions, TlsOptions } from '../../config/index.ts';
 import { expiryOf } from '../../tls/index.ts';
 import { formatTime, formatUptime, unlessEmpty } from '../format.ts';
@@ -45,7 +46,7 @@ export function varz(sources: MonitoringSources, cpu: CpuMeter, requestCounts: R
     proto: 1,
     go: `node${process.version.slice(1)}`,
     host: options.host,
-    port: listeners.clientPort,
+    port: listeners.port('client') ?? 0,
     ...unlessEmpty('connect_urls', listeners.connectUrls),
     ...unlessEmpty('auth_required', options.security.anonymous.kind !== 'anybody'),
     ...limitFields(options, listeners),
@@ -61,7 +62,7 @@ export function varz(sources: MonitoringSources, cpu: CpuMeter, requestCounts: R
     start: formatTime(nowUs - uptimeUs),
     now: formatTime(nowUs),
     uptime: formatUptime(uptimeUs),
-    mem: process.memoryUsage.rss(),
+    mem: memoryUsage().rss,
     cores,
     gomaxprocs: cores,
     cpu: cpu.read(uptimeUs),
@@ -84,9 +85,9 @@ function limitFields(options: ServerOptions, listeners: Listeners) {
     ping_interval: Math.round(options.pingIntervalMs * 1e6),
     ping_max: options.pingMax,
     http_host: options.monitoring?.host ?? '',
-    http_port: options.monitoring?.secure === true ? 0 : listeners.monitoringPort,
+    http_port: options.monitoring?.secure === true ? 0 : (listeners.port('monitoring') ?? 0),
     http_base_path: options.monitoring?.basePath ?? '',
-    https_port: options.monitoring?.secure === true ? listeners.monitoringPort : 0,
+    https_port: options.monitoring?.secure === true ? (listeners.port('monitoring') ?? 0) : 0,
     auth_timeout: AUTH_TIMEOUT_S,
     max_control_line: options.maxControlLineBytes,
     max_payload: options.maxPayloadBytes,
@@ -113,7 +114,7 @@ function clusterFields(options: ServerOptions, listeners: Listeners) {
   return {
     name: cluster.name,
     addr: cluster.host,
-    cluster_port: listeners.clusterPort ?? cluster.port,
+    cluster_port: listeners.port('cluster') ?? cluster.port,
     auth_timeout: (cluster.authorization?.timeoutMs ?? AUTH_TIMEOUT_S * 1000) / 1000,
     ...unlessEmpty('urls', cluster.routes.map(formatAddress)),
     ...unlessEmpty('tls_required', cluster.tls !== undefined),
@@ -125,7 +126,7 @@ function webSocketFields({ webSocket }: ServerOptions, listeners: Listeners) {
   if (webSocket === undefined) return {};
   return {
     host: webSocket.host,
-    port: listeners.webSocketPort ?? webSocket.port,
+    port: listeners.port('websocket') ?? webSocket.port,
     ...unlessEmpty('advertise', webSocket.advertise),
     ...unlessEmpty('no_auth_user', noAuthUser(webSocket.security)),
     ...unlessEmpty('jwt_cookie', webSocket.cookies.jwt),
@@ -144,7 +145,7 @@ function leafFields({ leafNodes }: ServerOptions, listeners: Listeners) {
   return {
     ...(listener !== undefined && {
       host: listener.host,
-      port: listeners.leafPort ?? listener.port,
+      port: listeners.port('leafnode') ?? listener.port,
       auth_timeout: listener.login.timeoutMs / 1000,
       ...unlessEmpty('tls_required', listener.tls !== undefined),
       ...tlsFields(listener.tls),

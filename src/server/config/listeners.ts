@@ -1,0 +1,94 @@
+/**
+ * Owns the table of listeners. A row says what the rest of the server must know about a port: its address and TLS, what
+ * tools call it, whether it closes when the node drains, and the bounds on connections that have not logged in.
+ */
+import { CLUSTER_AUTH_TIMEOUT_MS, type ServerOptions } from './server-options.ts';
+import type { TlsOptions } from './tls-options.ts';
+
+/** The settings of one listener. */
+export interface ListenerTerms {
+  readonly host: string;
+  /** -1: any free port. */
+  readonly port: number;
+  readonly tls: TlsOptions | undefined;
+  /** `host:port` or `host` that others are told instead of the listener's. */
+  readonly advertise: string | undefined;
+  /** Time for the login after the handshakes. On the monitoring port, the time for a request. */
+  readonly loginTimeoutMs: number;
+}
+
+export interface ListenerRow {
+  /** Undefined: the configuration has no such listener. */
+  readonly terms: (options: ServerOptions) => ListenerTerms | undefined;
+  /** The listener's name and URL schemes in the ports file. */
+  readonly inPortsFile: { readonly name: string; readonly scheme: string; readonly secureScheme: string };
+  /** For a listener for clients, its name in `/healthz`. It opens when the node can serve, and closes when that drains. */
+  readonly forClients?: string;
+  /** How many connections may wait for their login: at most so many, and this share of the open files. */
+  readonly strangers: { readonly most: number; readonly shareOfFiles: number };
+}
+
+const REQUEST_TIMEOUT_MS = 30_000;
+const plain = (name: string) => ({ name, scheme: 'nats', secureScheme: 'nats' });
+
+const ROWS = {
+  client: {
+    terms: ({ host, port, tls, clientAdvertise, security }) => ({
+      host,
+      port,
+      tls,
+      advertise: clientAdvertise,
+      loginTimeoutMs: security.timeoutMs,
+    }),
+    inPortsFile: plain('nats'),
+    forClients: 'server',
+    strangers: { most: 16_384, shareOfFiles: 1 / 2 },
+  },
+  monitoring: {
+    terms: ({ monitoring, tls }) =>
+      monitoring && {
+        ...monitoring,
+        // Browsers, probes and exporters have no certificate.
+        tls:
+          monitoring.secure && tls !== undefined
+            ? { ...tls, verify: false, mapUsers: false, pinnedKeys: undefined }
+            : undefined,
+        advertise: undefined,
+        loginTimeoutMs: REQUEST_TIMEOUT_MS,
+      },
+    inPortsFile: { name: 'monitoring', scheme: 'http', secureScheme: 'https' },
+    strangers: { most: 256, shareOfFiles: 1 / 32 },
+  },
+  cluster: {
+    terms: ({ cluster }) =>
+      cluster && { ...cluster, loginTimeoutMs: cluster.authorization?.timeoutMs ?? CLUSTER_AUTH_TIMEOUT_MS },
+    inPortsFile: plain('cluster'),
+    strangers: { most: 256, shareOfFiles: 1 / 16 },
+  },
+  websocket: {
+    terms: ({ webSocket, security }) =>
+      webSocket && { ...webSocket, loginTimeoutMs: webSocket.loginTimeoutMs ?? security.timeoutMs },
+    inPortsFile: { name: 'websocket', scheme: 'ws', secureScheme: 'wss' },
+    forClients: 'websocket',
+    strangers: { most: 8192, shareOfFiles: 1 / 8 },
+  },
+  leafnode: {
+    terms: ({ leafNodes }) =>
+      leafNodes?.listener && { ...leafNodes.listener, loginTimeoutMs: leafNodes.listener.login.timeoutMs },
+    inPortsFile: plain('leafnodes'),
+    strangers: { most: 4096, shareOfFiles: 1 / 16 },
+  },
+} satisfies Record<string, ListenerRow>;
+
+export type ListenerName = keyof typeof ROWS;
+export const LISTENERS: Readonly<Record<ListenerName, ListenerRow>> = ROWS;
+
+/** Returns the listeners that the configuration has. */
+export function configuredListeners(
+  options: ServerOptions,
+): (ListenerRow & ListenerTerms & { readonly name: ListenerName })[] {
+  return (Object.keys(LISTENERS) as ListenerName[]).flatMap((name) => {
+    const terms = LISTENERS[name].terms(options);
+    return terms === undefined ? [] : [{ ...terms, ...LISTENERS[name], name }];
+  });
+}

@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
+import { test } from 'node:test';
+import { LimitedLog } from '../../src/base/limited-log.ts';
+import { type Logger, silentLogger } from '../../src/base/logger.ts';
+import { Strangers } from '../../src/base/strangers.ts';
+import { ManualRuntime } from '../protocol/manual-runtime.ts';
+
+class FakeSocket extends EventEmitter {
+  destroyed = false;
+  readonly remoteAddress: string;
+
+  constructor(remoteAddress: string) {
+    super();
+    this.remoteAddress = remoteAddress;
+  }
+
+  destroy(): void {
+    this.destroyed = true;
+    this.emit('close');
+  }
+}
+
+function port() {
+  const runtime = new ManualRuntime();
+  const strangers = new Strangers(
+    'test',
+    { most: 3, shareOfFiles: 1, limitMs: 1000 },
+    { runtime, logger: silentLogger },
+  );
+  const connect = (host: string): FakeSocket => {
+    const socket = new FakeSocket(host);
+    strangers.add(socket);
+    return socket;
+  };
+  return { runtime, strangers, connect };
+}
+
+test('a host that floods a port evicts its own connections, and a new host evicts the oldest', () => {
+  const { connect } = port();
+  const client = connect('client');
+  const flood = Array.from({ length: 100 }, () => connect('flooder'));
+  assert.deepEqual([client.destroyed, flood.filter(({ destroyed }) => !destroyed).length], [false, 2]);
+  assert.deepEqual([connect('probe').destroyed, client.destroyed], [false, true]);
+});
+
+test('a connection that has logged in or left takes no place, and only strangers run out of time', () => {
+  const { runtime, strangers, connect } = port();
+  const [member, gone, silent] = [connect('a'), connect('a'), connect('a')];
+  strangers.release(member);
+  gone.destroy();
+  runtime.advance(900);
+  const later = [connect('a'), connect('a')];
+  assert.equal(silent.destroyed, false);
+  runtime.advance(200);
+  assert.deepEqual(
+    [member, silent, ...later].map(({ destroyed }) => destroyed),
+    [false, true, false, false],
+  );
+});
+
+test('a flood of log lines is bounded, hides no other source or kind, and is counted', () => {
+  const runtime = new ManualRuntime();
+  const lines: string[] = [];
+  const logger: Logger = { ...silentLogger, warn: (fields, event) => lines.push(event + JSON.stringify(fields)) };
+  const log = new LimitedLog(runtime, logger);
+  const write = (kind: string, source: string | number): void => {
+    log.write('warn', { kind, source }, () => `${kind} ${source}`);
+  };
+  for (let i = 0; i < 1000; i++) write('publish', 'noisy');
+  write('publish', 'quiet');
+  assert.deepEqual([lines.length, lines.at(-1)], [11, 'publish quiet{"othersSince":990}']);
+  for (let i = 0; i < 1000; i++) write('publish', i);
+  write('login', 'quiet');
+  assert.deepEqual([lines.length, lines.at(-1)], [51, 'login quiet{}']);
+  runtime.advance(5000);
+  write('publish', 'noisy');
+  assert.equal(lines.at(-1), 'publish noisy{"othersSince":961}');
+});
