@@ -99,7 +99,7 @@ async function runMarkedJobs(app: NatsConnection): Promise<void> {
   const config = {
     durable_name: 'worker',
     ack_policy: 'explicit',
-    metadata: { 'millrace.order_by': 'header:Customer' },
+    metadata: { 'millrace.order_by': 'header:Customer', 'millrace.order_window': '2' },
   };
   assert.ok(await call('CONSUMER.CREATE.JOBS.worker', { stream_name: 'JOBS', config }));
   const keyed = headers();

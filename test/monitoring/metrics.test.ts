@@ -12,7 +12,7 @@ const AWKWARD = 'a "b"\\\nc€';
 
 const JOBS = {
   delayed: 2,
-  order: { passedOver: 8, blockedKeys: 3, windowShare: 0.8, fullestKey: { key: AWKWARD, count: 6 } },
+  order: { passedOver: 8, blockedKeys: 3, windowShare: 0.8, fullestKeyMessages: 6 },
   deadLetters: { waiting: 4, sent: 5, failed: 7, isFailing: true },
 };
 
@@ -165,7 +165,7 @@ test('a consumer is stuck while messages wait and nothing is delivered or acknow
 
 test('a job queue has series for its features, and the key that fills its window is named', async () => {
   const exposed = await scrape(everything);
-  assert.equal(valueOf(exposed, 'millrace_consumer_fullest_key_messages', { key: AWKWARD }), 6);
+  assert.equal(valueOf(exposed, 'millrace_consumer_fullest_key_messages', { key: '[REDACTED]' }), 6);
   assert.equal(valueOf(exposed, 'millrace_consumer_order_window_ratio'), 0.8);
   assert.equal(valueOf(exposed, 'millrace_consumer_dead_messages'), 4);
   assert.equal(valueOf(exposed, 'millrace_consumer_dead_letters_failing'), 1);

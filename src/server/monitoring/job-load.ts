@@ -2,10 +2,8 @@
 import type { ConsumerInfo } from '../../consumer/index.ts';
 import type { JobLoad, OrderLoad } from './loads.ts';
 
-/** In an emptier window the fullest key changes all the time, and each one would be a new series in Prometheus. */
-const NAMED_FROM_SHARE = 0.5;
-/** Publishers choose keys, which may be as long as a header. */
-const MAX_KEY_BYTES = 128;
+/** In an emptier window the fullest key changes all the time and says little. */
+const REPORTED_FROM_SHARE = 0.5;
 
 /** Returns undefined if the consumer has no job settings. */
 export function jobLoad({ config, jobs, deadLetters }: ConsumerInfo): JobLoad | undefined {
@@ -25,11 +23,11 @@ export function jobLoad({ config, jobs, deadLetters }: ConsumerInfo): JobLoad | 
 
 function orderLoad(jobs: NonNullable<ConsumerInfo['jobs']>, window: number): OrderLoad {
   const windowShare = jobs.numPassedOver / window;
-  const fullest = windowShare >= NAMED_FROM_SHARE ? jobs.fullestKey : undefined;
+  const fullest = windowShare >= REPORTED_FROM_SHARE ? jobs.fullestKey : undefined;
   return {
     passedOver: jobs.numPassedOver,
     blockedKeys: jobs.numBlockedKeys,
     windowShare,
-    fullestKey: fullest && { key: Buffer.from(fullest.key).toString('utf8', 0, MAX_KEY_BYTES), count: fullest.count },
+    fullestKeyMessages: fullest?.count,
   };
 }

@@ -166,8 +166,8 @@ export interface OrderLoad {
   readonly blockedKeys: number;
   /** Share of the window that passed-over messages take. */
   readonly windowShare: number;
-  /** The key for which most messages wait. Undefined while the window has much room. */
-  readonly fullestKey: { readonly key: string; readonly count: number } | undefined;
+  /** Passed-over messages of the key that has most. Undefined while the window is far from full. */
+  readonly fullestKeyMessages: number | undefined;
 }
 
 export interface DeadLetterLoad {

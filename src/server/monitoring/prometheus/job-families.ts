@@ -1,4 +1,5 @@
 /** Owns the metrics of job queues. A consumer only has the series of the features that it uses. */
+import { WITHHELD } from '../../../base/withheld.ts';
 import type { JobLoad } from '../loads.ts';
 import type { Family } from './family.ts';
 
@@ -27,13 +28,13 @@ function perQueue(
 
 const fullestKey: Family = {
   name: 'millrace_consumer_fullest_key_messages',
-  help: 'Passed-over messages of the key that has most; only while the order window is at least half full.',
+  help: 'Passed-over messages of the key that has most; only while the order window is at least half full. The key itself is withheld.',
   type: 'gauge',
   labels: [...CONSUMER_LABELS, 'key'],
   write: ({ survey }, samples) => {
     for (const { labels, load } of survey.consumers) {
-      const fullest = load.jobs?.order?.fullestKey;
-      if (fullest !== undefined) samples.add(`${labels},${samples.labels([['key', fullest.key]])}`, fullest.count);
+      const fullest = load.jobs?.order?.fullestKeyMessages;
+      if (fullest !== undefined) samples.add(`${labels},${samples.labels([['key', WITHHELD]])}`, fullest);
     }
   },
 };

@@ -2,6 +2,7 @@
  * Owns examining all streams and consumers for a scrape. It computes sums over all of them, and chooses a limited
  * number that get their own series: first those with problems, then the busiest. It yields to other work in between.
  */
+import { WITHHELD } from '../../../base/withheld.ts';
 import type { ConsumerLoad, LoadSources, OriginLoad, ReplicaLoad, ReplicaRole, StreamLoad } from '../loads.ts';
 import { Slice } from '../slice.ts';
 import { Watch, type Track } from '../watch.ts';
@@ -196,7 +197,7 @@ export function isTroubled({ isOffline, keepsUp }: ReplicaLoad['followers'][numb
 }
 
 function isTroubledQueue({ jobs }: ConsumerLoad): boolean {
-  return jobs?.order?.fullestKey !== undefined || jobs?.deadLetters?.isFailing === true;
+  return jobs?.order?.fullestKeyMessages !== undefined || jobs?.deadLetters?.isFailing === true;
 }
 
 function isUnhealthy({ isHere, replica }: StreamLoad): boolean {
@@ -246,7 +247,8 @@ function consumerBytes(labels: string, { jobs }: ConsumerLoad): number {
   if (jobs === undefined) return seriesBytes(labels, SERIES_PER_CONSUMER);
   const { order, deadLetters } = jobs;
   const ofJobs = 1 + (order ? SERIES_FOR_ORDER : 0) + (deadLetters ? SERIES_FOR_DEAD_LETTERS : 0);
-  const ofKey = order?.fullestKey ? seriesBytes(`${labels},${labelText([['key', order.fullestKey.key]])}`, 1) : 0;
+  const ofKey =
+    order?.fullestKeyMessages !== undefined ? seriesBytes(`${labels},${labelText([['key', WITHHELD]])}`, 1) : 0;
   return seriesBytes(labels, SERIES_PER_CONSUMER + ofJobs) + ofKey;
 }
 
