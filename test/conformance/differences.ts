@@ -499,6 +499,36 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
+    what: 'A user without a password logs in only by its certificate, or as `no_auth_user`. A password that is sent for it is ignored.',
+    why: 'The reference server admits such a user by its name alone, unless a listener maps certificates. Monitoring shows the names.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'Only the proof decides who a client is: on a port with `verify_and_map` the certificate, and never a `user` or `nkey` that the client merely adds.',
+    why: "The reference server shows such a name in place of the user's own, and decides by it whether to ask the auth callout service.",
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'A client that sends a JWT or a key does not become `no_auth_user`.',
+    why: "Credentials that don't count should fail, not lead into another account.",
+  },
+  {
+    topic: 'Accounts and logins',
+    what: "The networks, connection types, and positive `subs` and `payload` of a callout's user apply, and so do `resolver_pinned_accounts` and the expiry of the operator's JWT.",
+    why: 'The reference server ignores these restrictions.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'The auth callout service is never asked about a user in `auth_users` or outside `allowed_accounts`.',
+    why: 'The reference server asks it about their leaf links, and after some failed logins.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'A leaf link over WebSocket follows `verify_and_map` of the WebSocket listener.',
+    why: 'That listener does the TLS handshake. The reference server follows the leaf listener.',
+  },
+  {
+    topic: 'Accounts and logins',
     what: 'A subscription is allowed if every subject that it matches is allowed. It gets no messages on denied subjects.',
     why: 'The reference server compares wildcards as tokens: `one.>` passes for `one.*`, and a deny of `a.*` forbids `a.>`.',
   },
@@ -564,7 +594,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: 'With `allowed_accounts`, an auth callout service can place clients only in these accounts.',
+    what: 'With `allowed_accounts`, an auth callout service can place clients only in these accounts and the global one.',
     why: 'The reference server lets it choose any account.',
   },
   {
