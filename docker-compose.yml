@@ -14,7 +14,7 @@ x-node: &node
   # Healthy means caught up, so `docker compose up --wait n1` returns when the next node may be restarted.
   healthcheck:
     test: [CMD, node, -e, "fetch('http://127.0.0.1:8222/healthz?ready=1').then(({ ok }) => process.exit(ok ? 0 : 1))"]
-    interval: 30s
+    interval: 10s
     timeout: 10s
     start_period: 1h
 

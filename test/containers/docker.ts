@@ -56,7 +56,8 @@ export class Docker {
   }
 
   async describe(): Promise<string> {
-    return (await this.current.attempt('docker compose ps --all; docker compose logs --tail 60 n1 n2 n3')).text;
+    return (await this.current.attempt('docker compose ps --all; docker compose logs --no-color --tail 60 n1 n2 n3'))
+      .text;
   }
 
   async close(): Promise<void> {

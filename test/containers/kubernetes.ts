@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Checkout } from './checkout.ts';
 import type { Target } from './client/calls.ts';
-import { RemoteClient } from './remote-client.ts';
+import { RemoteClient, type OperationKind } from './remote-client.ts';
 import { attempt, sh, until } from './shell.ts';
 import type { Versions } from './step.ts';
 
@@ -144,8 +144,8 @@ export class Kubernetes {
   }
 
   /** Runs an operation under load, until the pods have settled. */
-  async underLoad(kind: 'planned' | 'unplanned', operation: () => Promise<unknown>): Promise<string> {
-    return this.client[kind](await this.target(), async () => {
+  async underLoad(kind: OperationKind, operation: () => Promise<unknown>): Promise<string> {
+    return this.client.underLoad(kind, await this.target(), async () => {
       await operation();
       await this.settled();
     });

@@ -7,6 +7,12 @@ import type { CALLS, Flood, Target } from './client/calls.ts';
 
 type Calls = typeof CALLS;
 
+/**
+ * `planned`: no publish may fail, and no worker be idle. `upgrade`: workers may be, because a stopping node of 0.1.0
+ * drops their pull requests. `unplanned`: clients may have to wait and retry.
+ */
+export type OperationKind = 'planned' | 'upgrade' | 'unplanned';
+
 /** How long a planned operation may leave a worker without messages. */
 const MAX_IDLE_MS = 2_000;
 
@@ -37,14 +43,23 @@ export class RemoteClient {
     return result;
   }
 
-  /** Runs an operation that clients must not notice, under load. Returns the load's figures. */
-  planned(target: Target, operation: () => Promise<unknown>): Promise<string> {
-    return this.#underLoad(target, operation, true);
-  }
-
-  /** Runs a failure under load: clients may have to wait and retry, but lose nothing. */
-  unplanned(target: Target, operation: () => Promise<unknown>): Promise<string> {
-    return this.#underLoad(target, operation, false);
+  /** Runs an operation under load, and returns the load's figures. Nothing may be lost, whatever its kind. */
+  async underLoad(kind: OperationKind, target: Target, operation: () => Promise<unknown>): Promise<string> {
+    await this.call('startLoad', target, { outlastsOutage: kind === 'unplanned' });
+    try {
+      await operation();
+    } catch (error) {
+      // The operation's error is the one that explains the failure.
+      await this.call('finishLoad').catch(() => undefined);
+      throw error;
+    }
+    const { acknowledged, lost, unworked, storedTwice, failures, idleMs, idleUntil } = await this.call('finishLoad');
+    const figures = `${acknowledged} acknowledged, ${lost} lost, ${failures.length} failed, workers idle for ${idleMs} ms`;
+    const details = [`${figures} until ${idleUntil}`, ...failures.slice(0, 10)].join('\n');
+    assert.deepEqual({ lost, unworked, storedTwice }, { lost: 0, unworked: 0, storedTwice: 0 });
+    if (kind !== 'unplanned') assert.ok(failures.length === 0, details);
+    if (kind === 'planned') assert.ok(idleMs <= MAX_IDLE_MS, details);
+    return figures;
   }
 
   /** Floods an installation in several ways. Nothing that it acknowledges may be missing. */
@@ -60,24 +75,5 @@ export class RemoteClient {
 
   close(): void {
     this.#process.stdin.end();
-  }
-
-  async #underLoad(target: Target, operation: () => Promise<unknown>, isPlanned: boolean): Promise<string> {
-    await this.call('startLoad', target, { outlastsOutage: !isPlanned });
-    try {
-      await operation();
-    } catch (error) {
-      // The operation's error is the one that explains the failure.
-      await this.call('finishLoad').catch(() => undefined);
-      throw error;
-    }
-    const { acknowledged, lost, unworked, storedTwice, failures, idleMs, idleUntil } = await this.call('finishLoad');
-    const figures = `${acknowledged} acknowledged, ${lost} lost, ${failures.length} failed, workers idle for ${idleMs} ms`;
-    assert.deepEqual({ lost, unworked, storedTwice }, { lost: 0, unworked: 0, storedTwice: 0 });
-    if (isPlanned) {
-      const details = [`${figures} until ${idleUntil}`, ...failures.slice(0, 10)].join('\n');
-      assert.ok(failures.length === 0 && idleMs <= MAX_IDLE_MS, details);
-    }
-    return figures;
   }
 }

@@ -96,7 +96,7 @@ evictionHard: { nodefs.available: 0%, imagefs.available: 0% }
 END
 
 daemon "$name-containerd" containerd --config containerd.toml
-await ctr --address containerd.sock version
+await ctr --address "$home/containerd.sock" version
 daemon "$name-kubelet" kubelet --config kubelet.yaml --kubeconfig "$CLUSTER/admin.conf" --node-ip "$LAN.1$n" --housekeeping-interval 30s
 # With these zeros it leaves the kernel's connection tracking as it is.
 daemon "$name-proxy" kube-proxy --kubeconfig "$CLUSTER/admin.conf" --proxy-mode iptables --cluster-cidr "$PODS.0.0/16" --oom-score-adj 0 \

@@ -63,7 +63,9 @@ export const DOCKER_STEPS: readonly Step<Docker>[] = [
       await docker.client.call('fill', COMPOSE, 'KEPT', KEPT);
       // The documented build then finds its work done, and takes no processor time from the nodes.
       await docker.compose('build');
-      const figures = await docker.client.planned(COMPOSE, () => docker.current.follow('docker', 'Upgrade', 'up'));
+      const figures = await docker.client.underLoad('upgrade', COMPOSE, () =>
+        docker.current.follow('docker', 'Upgrade', 'up'),
+      );
       assert.equal(await docker.client.call('count', COMPOSE, 'KEPT'), KEPT.messages);
       const servers = await docker.current.follow('docker', 'Commands', 'server ls');
       assert.equal(servers.split(` ${docker.current.version}+`).length - 1, NODES.length, servers);
@@ -75,7 +77,7 @@ export const DOCKER_STEPS: readonly Step<Docker>[] = [
     summary: 'a new cluster starts, and its nodes are replaced one at a time',
     async run(docker) {
       await docker.cluster();
-      return docker.client.planned(COMPOSE, () => docker.current.follow('docker', 'Upgrade', 'up'));
+      return docker.client.underLoad('planned', COMPOSE, () => docker.current.follow('docker', 'Upgrade', 'up'));
     },
   },
   {
@@ -91,7 +93,7 @@ export const DOCKER_STEPS: readonly Step<Docker>[] = [
       for (const server of COMPOSE.servers) {
         assert.equal(await docker.client.call('maxPayload', { servers: [server] }), 2 * 2 ** 20);
       }
-      return docker.client.unplanned(COMPOSE, async () => {
+      return docker.client.underLoad('unplanned', COMPOSE, async () => {
         const container = await docker.compose('ps --quiet n3');
         // The first process of a container can be killed only from outside of it.
         const kill = `kill -KILL ${await docker.inspect(container, '.State.Pid')}`;
@@ -106,7 +108,7 @@ export const DOCKER_STEPS: readonly Step<Docker>[] = [
     summary: 'a node loses its volume, and then all nodes are killed at once',
     async run(docker) {
       await docker.cluster();
-      return docker.client.unplanned(COMPOSE, async () => {
+      return docker.client.underLoad('unplanned', COMPOSE, async () => {
         await docker.current.follow('docker', 'Replace a volume', 'volume rm');
         await docker.compose(`kill ${NODES.join(' ')}`);
         await healthy(docker);

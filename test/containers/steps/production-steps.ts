@@ -1,6 +1,7 @@
 /** Owns the steps for the installations `production` and `monitoring`, for which docs/kubernetes.md is written. */
 import assert from 'node:assert/strict';
 import { PRODUCTION, type Kubernetes } from '../kubernetes.ts';
+import type { OperationKind } from '../remote-client.ts';
 import { until } from '../shell.ts';
 import type { Step } from '../step.ts';
 import { checkUpgrade } from './upgrade.ts';
@@ -18,7 +19,7 @@ function install(cluster: Kubernetes): Promise<void> {
 /** A step that runs one operation on the installation, under load. */
 function operation(
   [name, summary]: readonly [string, string],
-  kind: 'planned' | 'unplanned',
+  kind: OperationKind,
   operate: (cluster: Kubernetes) => Promise<unknown>,
 ): Step<Kubernetes> {
   return {

@@ -8,7 +8,7 @@ const KEPT = { replicas: 3, messages: 100 };
 export async function checkUpgrade(cluster: Kubernetes, upgrade: () => Promise<unknown>): Promise<string> {
   const target = await cluster.target();
   await cluster.client.call('fill', target, 'KEPT', KEPT);
-  const figures = await cluster.underLoad('planned', upgrade);
+  const figures = await cluster.underLoad('upgrade', upgrade);
   assert.equal(await cluster.client.call('count', target, 'KEPT'), KEPT.messages);
   const servers = await cluster.millrace('server ls 3 --wait 3s');
   assert.equal(servers.split(` ${cluster.current.version}+`).length - 1, 3, servers);
