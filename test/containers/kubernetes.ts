@@ -155,7 +155,7 @@ export class Kubernetes {
     this.#installed = undefined;
     const inOld = `kubectl -n ${this.#namespace} delete`;
     // Nodes that stop in order would take half a minute.
-    await sh(`${inOld} statefulset --all --cascade orphan; ${inOld} pods --all --grace-period 1`);
+    await sh(`${inOld} statefulset --all --cascade=orphan; ${inOld} pods --all --grace-period 1`);
     await sh(`kubectl delete namespace ${this.#namespace} --ignore-not-found`);
     if (this.#namespace === OWN) await sh(`kubectl create namespace ${OWN}`);
     await sh(

@@ -74,6 +74,6 @@ export class RemoteClient {
   }
 
   close(): void {
-    this.#process.stdin.end();
+    this.#process.kill();
   }
 }

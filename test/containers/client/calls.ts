@@ -65,7 +65,10 @@ export const CALLS = {
   /** Creates the stream if it is missing, and adds messages. Returns the nodes that hold it. */
   fill: (target: Target, name: string, size: { readonly replicas: number; readonly messages: number }) =>
     connected(target, async (manager, connection) => {
-      await until(`the stream ${name}`, () => manager.streams.add({ name, num_replicas: size.replicas }));
+      await until(`the stream ${name}`, async () => {
+        const exists = (await manager.streams.names().next()).includes(name);
+        return exists || manager.streams.add({ name, num_replicas: size.replicas });
+      });
       const body = randomBytes(1_024);
       for (let i = 0; i < size.messages; i++) {
         const msgID = randomBytes(12).toString('hex');
@@ -74,6 +77,26 @@ export const CALLS = {
       return until(`the nodes of ${name}`, async () => {
         const { leader, replicas = [] } = (await manager.streams.info(name)).cluster ?? {};
         return [leader ?? '', ...replicas.map((replica) => replica.name)];
+      });
+    }),
+
+  /**
+   * Creates a stream that `leader` holds. Placement follows free disk space, so the stream begins on all nodes, and then
+   * shrinks, which keeps its leader.
+   */
+  createOn: (target: Target, name: string, wish: { leader: string; replicas: number; nodes: number }) =>
+    connected(target, async (manager, connection) => {
+      await until(`the stream ${name}`, () => manager.streams.add({ name, num_replicas: wish.nodes }));
+      await until(`${wish.leader} leading ${name}`, async () => {
+        if ((await manager.streams.info(name)).cluster?.leader === wish.leader) return true;
+        const placement = { preferred: wish.leader };
+        await connection.request(`$JS.API.STREAM.LEADER.STEPDOWN.${name}`, JSON.stringify({ placement }));
+        return false;
+      });
+      await until(`fewer replicas of ${name}`, () => manager.streams.update(name, { num_replicas: wish.replicas }));
+      await until(`the surplus replicas leaving ${name}`, async () => {
+        const { cluster } = await manager.streams.info(name);
+        return (cluster?.replicas?.length ?? 0) === wish.replicas - 1;
       });
     }),
 

@@ -37,6 +37,7 @@ ip address add "$CLUSTER_DNS/24" dev lan
 for n in $HOSTS; do
   ip netns add "host$n"
   ip link add "host$n" up master lan type veth peer name eth0 netns "host$n"
+  ip route add "$PODS.$n.0/24" via "$LAN.1$n"
   daemon "host$n" bash "$SCRIPTS/host.sh" "$n"
 done
 

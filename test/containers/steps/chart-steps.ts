@@ -33,7 +33,8 @@ export const CHART_STEPS: readonly Step<Kubernetes>[] = [
       cluster.offer(undefined);
       const target = await cluster.target();
       const grown = await cluster.underLoad('planned', () => follow(cluster, 'replicas=4'));
-      await cluster.client.call('fill', target, 'SINGLE', { ...SIZE, replicas: 1 });
+      await cluster.client.call('createOn', target, 'SINGLE', { leader: 'millrace-3', replicas: 1, nodes: 4 });
+      assert.deepEqual(await cluster.client.call('fill', target, 'SINGLE', SIZE), ['millrace-3']);
       await assert.rejects(
         cluster.current.sh('helm upgrade millrace deploy/helm/millrace --reset-values'),
         /has 4 nodes/,

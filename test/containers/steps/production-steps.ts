@@ -63,8 +63,8 @@ async function growAndShrink(cluster: Kubernetes): Promise<string> {
     await follow(cluster, 'Add nodes', 'kustomization.yaml');
   });
   const target = await cluster.target();
-  const [holder] = await cluster.client.call('fill', target, 'SINGLE', { ...SIZE, replicas: 1 });
-  assert.match(holder!, /-[34]$/, 'the only replica is on a node that will be removed');
+  await cluster.client.call('createOn', target, 'SINGLE', { leader: 'millrace-4', replicas: 1, nodes: 5 });
+  assert.deepEqual(await cluster.client.call('fill', target, 'SINGLE', SIZE), ['millrace-4']);
   const shrunk = await cluster.underLoad('planned', async () => {
     const commands = cluster.current.documented('kubernetes', 'Remove a node', 'peer-remove');
     await cluster.current.sh(commands);
