@@ -12,10 +12,10 @@ import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../../cluster/index.ts';
 import { ackKind, LEADERSHIP_CHANGE, type ConsumerSet } from '../../../consumer/index.ts';
-import type { GroupId } from '../../../raft/index.ts';
+import { META_GROUP, type GroupId } from '../../../raft/index.ts';
 import { noRespondersStatus } from '../../protocol/index.ts';
 import type { Flushable, TurnEnd } from '../../router/index.ts';
-import type { Publication, Publisher, Router, ServiceHandler } from '../../router/types.ts';
+import type { Publisher, Router, ServiceHandler } from '../../router/types.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
 import { AddressReader, type ConsumerAddress } from './consumer-address.ts';
 import {
@@ -57,6 +57,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   readonly #told = new Set<string>();
   /** False while this node's catalogue may lack streams that exist, as it does after the loss of its disk. */
   #knowsAllStreams = false;
+  /** Pull requests that wait until `#knowsAllStreams` is true. */
+  readonly #earlyPulls: Lane;
   #flushScheduled = false;
   /** Callers of `sent`. */
   readonly #awaitingFlush: (() => void)[] = [];
@@ -93,6 +95,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
       },
     };
     this.#sent = new SentFrames(options.runtime);
+    this.#earlyPulls = this.#route.openLane(META_GROUP, () => (this.#knowsAllStreams ? this.#cluster.node : undefined));
     this.#pulls = this.#cluster.clustered
       ? new PullCarrier(options, {
           takerNow: (group) => this.#takerNow(group),
@@ -131,11 +134,11 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
    * Handles a message to `$JS.ACK.>`, `$JS.FC.>` or `$JS.API.CONSUMER.MSG.NEXT.>`. Returns false if there is no such
    * consumer.
    */
-  handle(publication: Publication, publisher: Publisher): boolean {
+  handle(publication: ForwardedParts, publisher: Publisher): boolean {
     const address = this.#addresses.read(publication, publisher.account);
     if (address === undefined) return false;
     const assignment = this.#cluster.catalogue.stream(publisher.account, address.stream);
-    if (assignment === undefined) return false;
+    if (assignment === undefined) return address.kind === 'next' && this.#awaitCatalogue(publication, publisher);
     const { group } = assignment;
     const carried =
       address.kind === 'next' ? this.#pulls?.carry(publication, publisher.account, address, group) : undefined;
@@ -145,6 +148,20 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     if (leader === undefined || !this.#forward(this.#outgoing, leader, publisher.account, publication)) {
       this.#wait(group, address, { account: publisher.account, parts: publication, publisher, relayed: false });
     }
+    return true;
+  }
+
+  /**
+   * Holds a pull request for an unknown stream until the catalogue is current. After "no responders", a client would not
+   * pull again for a long time. Returns false if the catalogue is current already.
+   */
+  #awaitCatalogue(parts: ForwardedParts, publisher: Publisher): boolean {
+    if (this.#knowsAllStreams) return false;
+    const handle = (message: ConsumerMessage): void => {
+      if (!this.handle(message.parts, publisher)) this.#refuse(message);
+    };
+    const message = { account: publisher.account, parts, publisher, relayed: false };
+    this.#earlyPulls.send(new WaitingMessage(message, { mayRepeat: false, outcomes: { ...this.#outcomes, handle } }));
     return true;
   }
 

@@ -1,6 +1,7 @@
-/** Tests a leader that returns with an empty disk before the other nodes have replaced it. */
+/** Tests workers while a node returns with an empty disk, and does not know the streams yet. */
+import assert from 'node:assert/strict';
 import { DefaultConsume } from '../clients/default-consume.ts';
-import { settledMembers } from '../clients/jetstream.ts';
+import { fetch, settledMembers } from '../clients/jetstream.ts';
 import { createStream, publishAll, scenario } from '../scenario.ts';
 import { Ledger } from '../workloads/ledger.ts';
 
@@ -25,5 +26,22 @@ scenario(
     await stage.healthy();
     await publishAll(stage, new Ledger(stage, 'JOBS'), { messages: 1, inFlight: 1 });
     await world.within(1000, 'the worker has the message', () => received === 1);
+  },
+);
+
+scenario(
+  'a pull request that arrives before a node with a new disk knows the streams is served',
+  { nodes: 3 },
+  async (stage) => {
+    const { world } = stage;
+    await createStream(stage, 'JOBS', { num_replicas: 3 });
+    await stage.addConsumer('JOBS.work', {});
+    await publishAll(stage, new Ledger(stage, 'JOBS'), { messages: 1, inFlight: 1 });
+    const node = world.node('n3');
+    node.kill();
+    node.replaceDisk();
+    node.start();
+    const worker = stage.client('worker', { node, stays: true, reconnectMs: 1 });
+    assert.equal((await fetch(world, worker, { consumer: 'JOBS.work', batch: 1, expiresMs: 5000 })).length, 1);
   },
 );
