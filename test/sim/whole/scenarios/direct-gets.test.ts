@@ -1,0 +1,133 @@
+/** Tests direct gets through every node: linearizable ones, and those that a mirror answers for its origin. */
+import assert from 'node:assert/strict';
+import type { Client } from '../clients/client.ts';
+import { api, outcomeOf, type PubAck, settledMembers, streamInfo } from '../clients/jetstream.ts';
+import { headerOf, type Message } from '../clients/message-reader.ts';
+import { contentOf, createStream, scenario } from '../scenario.ts';
+import type { ServerNode } from '../server-node.ts';
+import type { Stage } from '../stage.ts';
+
+const LINEARIZABLE = { metadata: { 'millrace.reads': 'linearizable' } };
+
+type Get = (client: Client, stream: string, seq: number) => Promise<Message | undefined>;
+
+function getBy(body: (subject: string, seq: number) => object): Get {
+  return (client, stream, seq) =>
+    client.request(`$JS.API.DIRECT.GET.${stream}`, JSON.stringify(body(`${stream}.key`, seq)));
+}
+
+const getLast: Get = (client, stream) => client.request(`$JS.API.DIRECT.GET.${stream}.${stream}.key`);
+
+/** Every form of a direct get. Each answers first with the message `seq`, which is the last one of the stream. */
+const GETS: readonly Get[] = [
+  getLast,
+  (client, stream) => client.request(`$JS.API.DIRECT.GET.${stream}.${stream}.*`, '', { headers: { Trace: 1 } }),
+  getBy((_, seq) => ({ seq })),
+  getBy((subject) => ({ last_by_subj: subject })),
+  getBy((subject, seq) => ({ seq, next_by_subj: subject })),
+  getBy((_, seq) => ({ seq, batch: 10 })),
+  getBy((subject) => ({ multi_last: [subject] })),
+];
+
+function clientOnEachNode(stage: Stage): Client[] {
+  return stage.world.nodes.map((node) => stage.client('reader', { node, stays: true }));
+}
+
+async function write(client: Client, stream: string, value: string): Promise<number> {
+  const outcome = outcomeOf<PubAck>(await client.request(`${stream}.key`, value));
+  assert.ok(outcome.kind === 'done');
+  return outcome.value.seq;
+}
+
+async function leaderOf(stage: Stage, stream: string): Promise<ServerNode> {
+  const [leader] = await stage.eventually(`${stream} is settled`, () => settledMembers(stage.operator.admin, stream));
+  return stage.world.node(leader!);
+}
+
+/** Creates a stream with the message `first`, and resolves with its leader. */
+async function addStream(stage: Stage, name: string, config: object): Promise<ServerNode> {
+  await createStream(stage, name, { subjects: [`${name}.*`], allow_direct: true, ...config });
+  await write(stage.operator.admin, name, 'first');
+  return leaderOf(stage, name);
+}
+
+/** Waits until `stream` is the one that answers the client's gets for ORIGIN. */
+function comesToAnswer(stage: Stage, client: Client, stream: string): Promise<boolean> {
+  return stage.eventually(`${stream} answers through ${client.node.name}`, async () => {
+    const answer = await getLast(client, 'ORIGIN', 1);
+    return answer?.payload === 'first' && headerOf(answer, 'Nats-Stream') === stream;
+  });
+}
+
+for (const replicas of [3, 1]) {
+  const title = `linearizable gets of every form see a write through any other node, with ${replicas} replicas`;
+  scenario(title, { nodes: 3 }, async (stage) => {
+    await addStream(stage, 'S', { ...LINEARIZABLE, num_replicas: replicas });
+    const clients = clientOnEachNode(stage);
+    for (const writer of clients) {
+      const seq = await write(writer, 'S', writer.name);
+      const answers = clients.flatMap((reader) => GETS.map((get) => get(reader, 'S', seq)));
+      for (const answer of await Promise.all(answers)) assert.equal(answer?.payload, writer.name);
+    }
+  });
+}
+
+scenario(
+  'linearizable gets are refused without a leader, also if a mirror has the message; plain gets are still answered',
+  { nodes: 3 },
+  async (stage) => {
+    const { world } = stage;
+    await addStream(stage, 'PLAIN', { num_replicas: 3 });
+    await addStream(stage, 'EDITED', { num_replicas: 3 });
+    const originNode = await addStream(stage, 'ORIGIN', LINEARIZABLE);
+    const client = clientOnEachNode(stage).find(({ node }) => node !== originNode)!;
+    const edited = { ...(await streamInfo(client, 'EDITED'))?.config, ...LINEARIZABLE };
+    assert.ok(await api(client, 'STREAM.UPDATE.EDITED', edited));
+    const direct = { allow_direct: true, mirror_direct: true };
+    await createStream(stage, 'MIRROR', { mirror: { name: 'ORIGIN' }, num_replicas: 3, ...direct });
+    await stage.eventually('the mirror has its copy', async () => {
+      return (await client.request('$JS.API.DIRECT.GET.MIRROR.ORIGIN.key'))?.payload === 'first';
+    });
+
+    for (const node of world.nodes) if (node !== client.node) node.kill();
+    // The survivor may be a leader whose lease lasts a moment longer.
+    await world.sleep(1000);
+    const answers = ['EDITED', 'ORIGIN'].flatMap((stream) => GETS.map((get) => get(client, stream, 1)));
+    for (const answer of await Promise.all(answers)) assert.equal(answer?.status, 503);
+    assert.equal((await getLast(client, 'PLAIN', 1))?.payload, 'first');
+  },
+);
+
+scenario(
+  'if the only node of a stream is killed, its mirror answers direct gets on every remaining node',
+  { nodes: 3 },
+  async (stage) => {
+    const originNode = await addStream(stage, 'ORIGIN', {});
+    await createStream(stage, 'MIRROR', { mirror: { name: 'ORIGIN' }, num_replicas: 3 });
+    await contentOf(stage, 'MIRROR', 1);
+    const clients = clientOnEachNode(stage);
+    const atOrigin = clients.find(({ node }) => node === originNode)!;
+    await comesToAnswer(stage, atOrigin, 'ORIGIN');
+    originNode.kill();
+    for (const client of clients) if (client !== atOrigin) await comesToAnswer(stage, client, 'MIRROR');
+    originNode.start();
+    await comesToAnswer(stage, atOrigin, 'ORIGIN');
+  },
+);
+
+scenario(
+  'a mirror answers direct gets on its own node while its origin is up, and on every node once that is deleted',
+  { nodes: 3 },
+  async (stage) => {
+    const originNode = await addStream(stage, 'ORIGIN', {});
+    await createStream(stage, 'MIRROR', { mirror: { name: 'ORIGIN' } });
+    await contentOf(stage, 'MIRROR', 1);
+    const mirrorNode = await leaderOf(stage, 'MIRROR');
+    const clients = clientOnEachNode(stage);
+    for (const client of clients) {
+      await comesToAnswer(stage, client, client.node === mirrorNode && mirrorNode !== originNode ? 'MIRROR' : 'ORIGIN');
+    }
+    assert.ok(await api(stage.operator.admin, 'STREAM.DELETE.ORIGIN'));
+    for (const client of clients) await comesToAnswer(stage, client, 'MIRROR');
+  },
+);
