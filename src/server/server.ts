@@ -207,6 +207,11 @@ export class Server {
     return this.#stopping;
   }
 
+  /** See `MemoryBudget.held`. */
+  heldMemory(): Record<string, number> {
+    return this.#routing.memoryBudget.held();
+  }
+
   get inLameDuck(): boolean {
     return this.#state.lameDuck;
   }

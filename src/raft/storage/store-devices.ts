@@ -7,8 +7,8 @@ import type { IndexDatabase } from './log/value-index.ts';
 export interface IndexDatabases {
   /**
    * Opens the database. `onDamaged` is called whenever a later call finds damage.
-   * @throws {StorageError} INDEX_DAMAGED, also if there is no database although `create` is false; STORAGE_OPEN if
-   * another process uses the database, or if it exists although `create` is true
+   * @throws {StorageError} INDEX_DAMAGED, also if the database is missing although `create` is false, or exists
+   * although it is true; STORAGE_OPEN if another process uses the database
    */
   open(
     directory: string,

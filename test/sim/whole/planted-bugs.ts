@@ -1,8 +1,13 @@
 /** Owns bugs that are put into the real server, to show that the simulation of whole servers finds them. */
 import { ClusteredNode } from '../../../src/cluster/clustered-node.ts';
+import { KeyLanes } from '../../../src/consumer/order/key-lanes.ts';
+import { ActiveSegment } from '../../../src/raft/storage/log/active-segment.ts';
+import { LoggedDisk } from '../../../src/raft/storage/log/logged-disk.ts';
 import { LostGroups } from '../../../src/raft/storage/lost-groups.ts';
 import { PullCarrier } from '../../../src/server/jetstream/consume/pull-carrier.ts';
 import { Lane } from '../../../src/server/jetstream/leader-route.ts';
+import { ReadConfirmations } from '../../../src/server/jetstream/requests/read-confirmations.ts';
+import { DedupeWindow } from '../../../src/stream/publish/dedupe-window.ts';
 import { faulty, type Faulty, withFaulty } from '../bug-search.ts';
 
 export interface PlantedBug {
@@ -13,6 +18,8 @@ export interface PlantedBug {
   /** A seed that is known to find it. */
   readonly seed: number;
 }
+
+const append = Reflect.get(ActiveSegment.prototype, 'append');
 
 export const PLANTED_BUGS = {
   silentLeader: {
@@ -32,13 +39,55 @@ export const PLANTED_BUGS = {
     what: 'a node that had a new disk doubts every later stream',
     changes: [faulty(LostGroups, { newGroupsBeginAt: () => undefined })],
     symptom: /NEW|PASSING/,
-    seed: 4,
+    seed: 25,
   },
   droppedPulls: {
     what: 'a change of leader drops the open pull requests',
     changes: [faulty(PullCarrier, { carry: () => undefined })],
     symptom: /a default consume\(\) on .* has no delivery/,
-    seed: 2,
+    seed: 1,
+  },
+  noSync: {
+    what: 'the log is not synced',
+    changes: [
+      faulty(ActiveSegment, {
+        append(batch) {
+          return append.call(this, batch, false);
+        },
+      }),
+    ],
+    symptom: /is lost|both have sequence|damaged/i,
+    seed: 7,
+  },
+  noDeduplication: {
+    what: 'a repeated publish is stored again',
+    changes: [faulty(DedupeWindow, { find: () => 0 })],
+    symptom: /has the sequences|have a gap/,
+    seed: 1,
+  },
+  staleReads: {
+    what: 'a follower answers a linearizable get without asking the leader',
+    changes: [
+      faulty(ReadConfirmations, {
+        add(_group, read) {
+          read.settle('confirmed');
+        },
+      }),
+    ],
+    symptom: /read revision/,
+    seed: 34,
+  },
+  sharedKey: {
+    what: 'a job is delivered while another one of its key is out',
+    changes: [faulty(KeyLanes, { isBusy: () => false })],
+    symptom: /of the same key/,
+    seed: 3,
+  },
+  noErasure: {
+    what: 'an erased message stays in the log',
+    changes: [faulty(LoggedDisk, { scrub: () => Promise.resolve() })],
+    symptom: /is erased from/,
+    seed: 10,
   },
 } satisfies Record<string, PlantedBug>;
 

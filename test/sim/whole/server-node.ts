@@ -52,6 +52,12 @@ export class ServerNode {
     return this.#running !== undefined;
   }
 
+  /** The shares of the memory budget that hold bytes on their way through the node, with their sizes. */
+  bytesInTransit(): string[] {
+    const held = Object.entries(this.#running?.server.heldMemory() ?? {});
+    return held.filter(([share, bytes]) => share !== 'kept' && bytes !== 0).map((entry) => entry.join(' '));
+  }
+
   /** Switches the machine on if it is off, and starts a process. */
   start(): void {
     const { time, network } = this.#around;

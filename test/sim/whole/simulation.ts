@@ -20,6 +20,9 @@ import { World } from './world.ts';
 const WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams };
 const FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
 
+/** Time for what no client waits for: the last entries on followers, and requests whose clients have given up. */
+const SETTLING_MS = 10_000;
+
 type FaultName = keyof typeof FAULTS;
 
 export interface Plan {
@@ -82,10 +85,14 @@ async function play(stage: Stage, plan: Plan): Promise<void> {
   await Promise.all([drills.finish(), stage.healthy(), ...checks.map((check) => check())]);
   history.measure('recovery', world.nowMs - endedMs);
   await world.within(
-    10_000,
+    SETTLING_MS,
     () => `the replicas agree (${operator.problem})`,
     () => operator.replicasAgree(),
   );
+  for (const node of world.nodes) {
+    const what = (): string => `${node.name} has released its memory (${node.bytesInTransit().join(', ')})`;
+    await world.within(SETTLING_MS, what, () => node.bytesInTransit().length === 0);
+  }
   history.measure('run', world.nowMs);
 }
 

@@ -1,4 +1,5 @@
 /** Owns everything that one run consists of: virtual time, the network, the servers, and the process of the clients. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorWithClass } from '../../../src/base/error-text.ts';
 import { loadClusteredCode } from '../../../src/cluster/index.ts';
 import { Random } from '../random.ts';
@@ -96,10 +97,11 @@ export class World {
       if (++events > SPIN.events) history.violation('something spins: events follow each other without a pause');
     };
     try {
+      await nextTurn();
       const isDone = (): boolean => isOver || history.violations.length > 0;
       const hasEnded = await this.time.runUntil(isDone, MAX_RUN_MS, watchForSpin);
       history.check(hasEnded, () => 'the run does not end');
-      await new Promise((resolve) => setImmediate(resolve));
+      await nextTurn();
     } catch (error) {
       failed(error);
     } finally {

@@ -9,6 +9,8 @@ import type { Process } from './process.ts';
 /** Bytes that the kernel accepts from a writer before the receiver has read them. */
 const WINDOW_BYTES = 256 * 1024;
 const PACKET_OVERHEAD_BYTES = 64;
+/** A connection on a thin path notices a change of its share within this time. */
+const THIN_STEP_MS = 50;
 /** After a cut, TCP sends again within the time that the cut lasted, and within this one. */
 const MAX_RETRANSMIT_MS = 1000;
 
@@ -31,6 +33,8 @@ interface Segment {
   /** `open` is the first segment to a listener, `end` the last of a pipe. */
   readonly content: Buffer | 'open' | 'end';
   readonly dueMs: number;
+  /** Bytes that have not passed a thin path yet. */
+  unsentBytes: number;
 }
 
 interface Listener {
@@ -114,8 +118,8 @@ export class Socket {
   #send(content: Segment['content']): void {
     const { time } = this.#network;
     const bytes = typeof content === 'string' ? 0 : content.length;
-    const dueMs = Math.max(this.#network.arrivalMs(this, bytes), this.#segments.at(-1)?.dueMs ?? 0);
-    this.#segments.push({ content, dueMs });
+    const dueMs = Math.max(this.#network.arrivalMs(this), this.#segments.at(-1)?.dueMs ?? 0);
+    this.#segments.push({ content, dueMs, unsentBytes: bytes + PACKET_OVERHEAD_BYTES });
     this.#moveIn(dueMs - time.nowMs);
   }
 
@@ -138,6 +142,8 @@ export class Socket {
     } else if (network.isCut(this.host, peer.host)) {
       this.#isMoving = true;
       network.afterCut(this.host, peer.host, this.#move);
+    } else if (first.unsentBytes > 0 && network.path(this.host, peer.host).bytesPerMs < Infinity) {
+      this.#moveIn(network.squeeze(this, first));
     } else {
       this.#segments.shift();
       if (this.#segments.length > 0) this.#moveIn(this.#segments[0]!.dueMs - network.time.nowMs);
@@ -242,17 +248,22 @@ export class Network {
     this.#held.push({ from, to, retry, sinceMs: this.time.nowMs });
   }
 
-  /** For sockets: when a segment that is sent now arrives. The connections on a thin path share it evenly. */
-  arrivalMs(socket: Socket, bytes: number): number {
-    const { extraDelayMs, bytesPerMs, sending } = this.path(socket.host, socket.peer.host);
-    let sentMs = this.time.nowMs;
-    if (bytesPerMs < Infinity) {
-      for (const [other, untilMs] of sending) if (untilMs <= sentMs) sending.delete(other);
-      const sharers = sending.size + (sending.has(socket) ? 0 : 1);
-      sentMs = (sending.get(socket) ?? sentMs) + ((bytes + PACKET_OVERHEAD_BYTES) * sharers) / bytesPerMs;
-      sending.set(socket, sentMs);
-    }
-    return sentMs + extraDelayMs + this.delayMs * (0.5 + this.#random.next());
+  /** For sockets: when a segment that is sent now arrives, if its path is not thin. */
+  arrivalMs(socket: Socket): number {
+    const { extraDelayMs } = this.path(socket.host, socket.peer.host);
+    return this.time.nowMs + extraDelayMs + this.delayMs * (0.5 + this.#random.next());
+  }
+
+  /** For sockets: sends a part of a segment over a thin path, and returns how long that takes. Connections share evenly. */
+  squeeze(socket: Socket, segment: Segment): number {
+    const { bytesPerMs, sending } = this.path(socket.host, socket.peer.host);
+    const { nowMs } = this.time;
+    for (const [other, untilMs] of sending) if (untilMs < nowMs || other === socket) sending.delete(other);
+    const ownBytesPerMs = bytesPerMs / (sending.size + 1);
+    const bytes = Math.min(segment.unsentBytes, Math.ceil(ownBytesPerMs * THIN_STEP_MS));
+    segment.unsentBytes -= bytes;
+    sending.set(socket, nowMs + bytes / ownBytesPerMs);
+    return bytes / ownBytesPerMs;
   }
 
   /** For sockets: gives a new connection to its listener, or refuses it. */

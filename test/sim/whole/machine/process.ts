@@ -1,4 +1,5 @@
 /** Owns a simulated process: its clocks and timers, which stop while it is frozen and end when it ends. */
+import type { Timer } from '../../../../src/base/runtime.ts';
 import { SimulatedRuntime, type VirtualTime } from '../../virtual-time.ts';
 import type { Random } from '../../random.ts';
 
@@ -27,8 +28,17 @@ export class Process extends SimulatedRuntime {
     this.frozenUntilMs = this.#time.nowMs + durationMs;
   }
 
-  /** Never resolves if the process ends first. */
+  /** As in Node.js, a timer takes at least a millisecond. */
+  override after(delayMs: number, task: () => void): Timer {
+    return super.after(Math.max(1, delayMs), task);
+  }
+
+  override defer(task: () => void): void {
+    super.after(0, task);
+  }
+
+  /** Takes exactly this long. Never resolves if the process ends first. */
   sleep(durationMs: number): Promise<void> {
-    return new Promise((resolve) => this.after(durationMs, resolve));
+    return new Promise((resolve) => super.after(durationMs, resolve));
   }
 }

@@ -134,7 +134,7 @@ export class SimulatedFiles implements FileSystem {
     };
     const writeNow = (buffers: readonly Buffer[], offset: number): number => {
       check(mode !== 'read');
-      const all = Buffer.concat(buffers);
+      const all = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers);
       const grows = offset + all.length > file.length;
       const bytes = grows ? Math.min(all.length, file.length + this.#volume.freeBytes - offset) : all.length;
       if (bytes <= 0 && all.length > 0) throw failure('ENOSPC', path);

@@ -11,7 +11,7 @@ export function simulatedIndexes(files: SimulatedFiles): IndexDatabases {
     async open(path, { create }) {
       const found = (await exists(files, path)) ? files.directory(path).index : undefined;
       if (found === undefined && !create) throw new StorageError('INDEX_DAMAGED', `database ${path} is missing`);
-      if (found !== undefined && create) throw new StorageError('STORAGE_OPEN', `database ${path} exists`);
+      if (found !== undefined && create) throw new StorageError('INDEX_DAMAGED', `database ${path} exists`);
       await files.makeDirectory(path);
       const content = (files.directory(path).index ??= new IndexContent());
       // LevelDB moves the batches that it finds in its own log to a table.

@@ -18,9 +18,10 @@ export class File {
   readonly #durablePages: Pages = [];
   readonly #dirty = new Set<number>();
 
-  /** Keeps `bytes`, which must not change afterwards. */
-  write(bytes: Buffer, offset: number): void {
-    const isZeros = bytes.length <= ZEROS.length && bytes.equals(ZEROS.subarray(0, bytes.length));
+  write(given: Buffer, offset: number): void {
+    const zeros = ZEROS.subarray(0, given.length);
+    const isZeros = given.equals(zeros);
+    const bytes = isZeros ? zeros : Buffer.from(given);
     const end = offset + bytes.length;
     for (let page = Math.floor(offset / PAGE); page * PAGE < end; page++) {
       const [start, former] = [page * PAGE, this.#pages[page]];
