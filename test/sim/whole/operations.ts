@@ -50,6 +50,11 @@ export const OPERATIONS = {
           node.replaceDisk();
           await stage.world.sleep(storm.durationMs() / 4);
           node.start();
+          if (stage.random.chance(0.7)) return;
+          // The process that finds the loss ends before it has repaired it.
+          await stage.world.sleep(300 * stage.random.next());
+          node.kill();
+          node.start();
         });
       }
       await healthy(stage);

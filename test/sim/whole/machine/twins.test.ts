@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { exists, replaceDurably } from '../../../../src/base/durable-files.ts';
+import { silentLogger } from '../../../../src/base/logger.ts';
 import { type Runtime, SystemRuntime } from '../../../../src/base/runtime.ts';
 import { type Endpoint, type Outlet, Refusal } from '../../../../src/cluster/transport/endpoint.ts';
 import { GrpcEndpoint } from '../../../../src/cluster/transport/grpc-endpoint.ts';
 import { encodeNodes, type Hello } from '../../../../src/cluster/wire.ts';
 import { type StoreDevices, systemDevices } from '../../../../src/raft/index.ts';
-import { describe } from '../../../cluster-unit/link-harness.ts';
+import { describe, nodeId } from '../../../cluster-unit/link-harness.ts';
 import { test } from '../../../harness/computing-test.ts';
 import { temporaryDirectory } from '../../../harness/temporary-directory.ts';
 import { Random } from '../../random.ts';
@@ -30,8 +31,9 @@ interface Adapters extends StoreDevices {
 function onBoth(title: string, suite: (adapters: Adapters) => Promise<void>): void {
   test(`${title} (real)`, async () => {
     const [directory, runtime] = [temporaryDirectory('twins'), new SystemRuntime()];
-    const newEndpoint = (): Endpoint => new GrpcEndpoint(runtime, undefined);
-    await suite({ ...systemDevices, directory, runtime, host: '127.0.0.1', port: 0, newEndpoint });
+    const names = { node: nodeId('n1'), clusterName: '', listen: { host: '127.0.0.1', port: 0 } };
+    const newEndpoint = (): Endpoint => new GrpcEndpoint({ ...names, runtime, logger: silentLogger });
+    await suite({ ...systemDevices, directory, runtime, ...names.listen, newEndpoint });
   });
   test(`${title} (simulated)`, async () => {
     const world = new World({ seed: 1, nodes: 0 });

@@ -1,5 +1,5 @@
 /** Owns the workload of a plain stream: publishers, a watcher, deletions with erasure, and a mirror. */
-import { api, readStream, streamInfo } from '../clients/jetstream.ts';
+import { api, readStream, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { OrderedConsumer } from '../clients/ordered-consumer.ts';
 import type { Stage, Workload } from '../stage.ts';
 import { Ledger, markOf } from './ledger.ts';
@@ -62,13 +62,21 @@ function watch(stage: Stage, ledger: Ledger): OrderedConsumer {
   return watcher;
 }
 
-async function checkErased({ world, history }: Stage, ledger: Ledger): Promise<void> {
+/** A node that has given up its replica learns of no later erasure, so only the stream's present nodes count. */
+async function checkErased(stage: Stage, ledger: Ledger): Promise<void> {
+  const { world, history, operator } = stage;
+  const members = await stage.eventually('LOG is settled', () => settledMembers(operator.admin, 'LOG'));
   for (const { id } of ledger.acknowledged().filter(({ deletion }) => deletion === 'confirmed')) {
-    const places = (): string[] => world.nodes.flatMap(({ name, volume }) => volume.root.search(markOf(id), name));
+    const places = (): string[] => members.flatMap((name) => world.node(name).volume.root.search(markOf(id), name));
     await world.within(
       ERASURE_MS,
       () => `${id} is erased from ${places().join(', ')}`,
-      async () => places().length === 0 || (await world.sleep(2000), false),
+      async () => {
+        if (places().length === 0) return true;
+        // A search reads every file.
+        await world.sleep(2000);
+        return false;
+      },
     );
     history.count('erasures');
   }
