@@ -9,6 +9,10 @@ export const DEAD_SUBJECT = `${DEAD_PREFIX}Subject`;
 export const DEAD_TIME = `${DEAD_PREFIX}Time`;
 export const DEAD_DELIVERIES = `${DEAD_PREFIX}Deliveries`;
 export const DEAD_REASON = `${DEAD_PREFIX}Reason`;
+/** The text with which a worker terminated the message. */
+export const DEAD_DETAIL = `${DEAD_PREFIX}Detail`;
+/** Number of the original message's headers for which the dead letter had no room. */
+export const DEAD_DROPPED_HEADERS = `${DEAD_PREFIX}Dropped-Headers`;
 
 /** Put before the name of a header of the original message that must have no effect on the dead letter. */
 export const ORIGINAL_PREFIX = 'Millrace-Original-';

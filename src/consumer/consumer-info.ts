@@ -14,6 +14,7 @@ export interface LeaderFacts {
   readonly ackedUs: ConsumerInfo['ackFloor']['lastActiveUs'];
   /** Undefined without order by key. */
   readonly lanes: LanesSummary | undefined;
+  readonly timedOutInBuffer: number;
 }
 
 const NO_LEADER: LeaderFacts = {
@@ -23,6 +24,7 @@ const NO_LEADER: LeaderFacts = {
   deliveredUs: undefined,
   ackedUs: undefined,
   lanes: undefined,
+  timedOutInBuffer: 0,
 };
 
 /** `numAhead`: the number of matching messages after the consumer's position. */
@@ -49,11 +51,15 @@ export function consumerInfo(state: ReplicatedConsumer, numAhead: number, facts 
     numPending: numAhead + state.numDeferred,
     pushBound: facts.pushBound,
     priorityGroup: facts.priorityGroup,
-    ...(config.jobs && { jobs: jobsInfo(state, config.jobs, facts.lanes) }),
+    ...(config.jobs && { jobs: jobsInfo(state, config.jobs, facts) }),
   };
 }
 
-function jobsInfo(state: ReplicatedConsumer, { order }: JobSettings, lanes: LanesSummary | undefined): JobsInfo {
+function jobsInfo(
+  state: ReplicatedConsumer,
+  { order }: JobSettings,
+  { lanes, timedOutInBuffer }: LeaderFacts,
+): JobsInfo {
   const fullest = lanes?.fullest;
   const numPassedOver = state.numDeferred - (lanes?.free ?? 0);
   return {
@@ -63,5 +69,6 @@ function jobsInfo(state: ReplicatedConsumer, { order }: JobSettings, lanes: Lane
     numBlockedKeys: lanes?.blocked ?? 0,
     fullestKey: fullest && { key: fromByteString(fullest.key), count: fullest.count },
     windowFull: order !== undefined && numPassedOver >= order.window,
+    numTimedOutInBuffer: timedOutInBuffer,
   };
 }

@@ -34,7 +34,12 @@ import { decodeGlobals, encodeGlobals } from './state/globals-page.ts';
 import { LastingConsumers } from './state/lasting-consumers.ts';
 import { InterestSweep } from './interest-sweep.ts';
 import { MemberIndex, type Member } from './member.ts';
-import { decodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
+import {
+  decodeOperation,
+  type ConsumerAction,
+  type ConsumerOperation,
+  type RestoreOperation,
+} from './state/operations.ts';
 import { PROGRESS_VERSION, SWEEP_ID, replaySteps } from './state/progress-log.ts';
 import type { ReplicatedClock } from './state/replicated-clock.ts';
 import { ReplicatedConsumer } from './state/replicated-state.ts';
@@ -47,6 +52,8 @@ import { allowedReplicas, checkConsumerUpdate, consumerConfigsEqual, withPause }
 export interface RegistryChange {
   readonly kind: 'added' | 'configured' | 'restarted' | 'deleted';
   readonly member: Member;
+  /** With `configured`: the position was moved back to before this sequence. */
+  readonly rewoundTo?: number;
 }
 
 /** `change` is undefined if the operation was refused, or changed nothing. */
@@ -110,6 +117,11 @@ export class ConsumerRegistry {
     return this.#sweep.pending;
   }
 
+  /** True if a mirror or source reads the stream through a consumer. */
+  get hasSourcing(): boolean {
+    return this.#sourcing > 0;
+  }
+
   get(name: string): Member | undefined {
     return this.#members.get(name);
   }
@@ -159,7 +171,7 @@ export class ConsumerRegistry {
   }
 
   #applyCreate(
-    { config: wanted, action, sentTimes }: Extract<ConsumerOperation, { op: 'create' }>,
+    { config: wanted, action, sentTimes, rewindTo }: Extract<ConsumerOperation, { op: 'create' }>,
     timestampUs: TimestampUs,
   ): Applied {
     const existing = this.#members.get(wanted.name);
@@ -168,8 +180,19 @@ export class ConsumerRegistry {
     const error = this.#refusal(config, action, existing);
     if (error !== undefined) return refused(error);
     if (existing === undefined) return done(config.name, this.#addNew(config, timestampUs, sentTimes));
-    const changes = !consumerConfigsEqual(existing.replicated.config, config);
-    return done(config.name, changes ? this.#update(existing, config) : undefined);
+    if (consumerConfigsEqual(existing.replicated.config, config)) return done(config.name, undefined);
+    const change = this.#update(existing, config);
+    return done(config.name, rewindTo === undefined ? change : this.#rewind(change, rewindTo));
+  }
+
+  /** Afterwards no message before the consumer's position has been skipped that its new filter matches. */
+  #rewind(change: RegistryChange, seq: number): RegistryChange {
+    const { replicated } = change.member;
+    replicated.formerFilters = undefined;
+    if (seq === 0) return change;
+    replicated.rewind(seq);
+    this.#digest.mix(seq);
+    return { ...change, rewoundTo: seq };
   }
 
   #refusal(config: ConsumerConfig, action: ConsumerAction, existing: Member | undefined): ApiError | undefined {
@@ -239,16 +262,14 @@ export class ConsumerRegistry {
     return { kind: 'configured', member };
   }
 
-  #applyRestore(
-    { config, state, nowMs }: Extract<ConsumerOperation, { op: 'restore' }>,
-    timestampUs: TimestampUs,
-  ): Applied {
+  #applyRestore(operation: RestoreOperation, timestampUs: TimestampUs): Applied {
+    const { config } = operation;
     const existing = this.#members.get(config.name);
     if (existing !== undefined) return refused(CONSUMER_EXISTS);
     const error = this.#refusal(config, 'create', undefined);
     if (error !== undefined) return refused(error);
     const replicated = this.#create(config, timestampUs, 1);
-    takeUpState(replicated, state, nowMs);
+    takeUpState(replicated, operation);
     const change = this.#add(replicated);
     this.#mixState(replicated);
     return done(config.name, change);
@@ -424,6 +445,7 @@ export class ConsumerRegistry {
     digest.mix(state.pending.lowest);
     digest.mix(state.exhausted.size);
     if (state.reservedThrough > 0) digest.mix(state.reservedThrough);
+    if (state.custody !== undefined && state.custody.size > 0) digest.mix(state.custody.size);
     if (state.jobs === undefined) return;
     digest.mix(state.jobs.dead.size);
     digest.mix(state.jobs.delayed.size);

@@ -8,7 +8,14 @@ import { UnavailableError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupStatus, LastingPages, PageSink } from '../raft/index.ts';
-import { LEVEL_3, subjectFilter, type ApplyContext, type ConsumerHost, type StreamConfig } from '../stream/index.ts';
+import {
+  LEVEL_3,
+  LEVEL_5,
+  subjectFilter,
+  type ApplyContext,
+  type ConsumerHost,
+  type StreamConfig,
+} from '../stream/index.ts';
 import { parseAckTokens, type AckTokens } from './acks/ack-subject.ts';
 import { flowControlAck } from './acks/flow-control-ack.ts';
 import { replySubjects } from './acks/reply-subjects.ts';
@@ -19,7 +26,7 @@ import { ConsumerRegistry } from './consumer-registry.ts';
 import { MessageSource } from './delivery/message-source.ts';
 import { LeaderTerm, type TermServices } from './leader/leader-term.ts';
 import type { Member } from './member.ts';
-import { archiveState } from './state/archived-state.ts';
+import { archiveConsumer, restoreOperation } from './state/archived-state.ts';
 import { encodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
 import { ReplicatedClock } from './state/replicated-clock.ts';
 import { TurnsByName } from './turns-by-name.ts';
@@ -121,10 +128,11 @@ class StreamConsumers implements ConsumerSet {
     if (moves && action !== 'create' && this.#term?.find(name)?.pushActive === true) {
       return { ok: false, error: CONSUMER_NAME_IN_USE };
     }
-    const change = (): Promise<unknown> => this.#propose({ op: 'create', config, action, sentTimes });
+    const change = (rewindTo?: number): Promise<unknown> =>
+      this.#propose({ op: 'create', config, action, sentTimes, rewindTo });
     const keepsFilter = existing?.filterSubjects.join(' ') === config.filterSubjects.join(' ');
     const term = existing === undefined || keepsFilter ? undefined : this.#term;
-    const result = (await (term?.passedOver.atRest(name, change) ?? change())) as ConsumerResult<string>;
+    const result = (await (term?.passedOver.atRest(config, change) ?? change())) as ConsumerResult<string>;
     if (!result.ok) return result;
     await this.#term?.passedOver.deliverSkipped(name);
     await this.#term?.find(name)?.prepared;
@@ -163,14 +171,18 @@ class StreamConsumers implements ConsumerSet {
     return { ok: true, value: undefined };
   }
 
-  async restoreArchived({ config, state }: ArchivedConsumer): Promise<ConsumerResult<string>> {
-    const nowMs = this.#clock.nowMs();
-    return (await this.#propose({ op: 'restore', config, state, nowMs })) as ConsumerResult<string>;
+  async restoreArchived(consumer: ArchivedConsumer): Promise<ConsumerResult<string>> {
+    const operation = restoreOperation(consumer, this.#now(), this.#host.rulesAreKnown(LEVEL_5));
+    return (await this.#propose(operation)) as ConsumerResult<string>;
   }
 
   archived(name: string): ArchivedConsumer | undefined {
     const replicated = this.#registry.get(name)?.replicated;
-    return replicated && { config: replicated.config, state: archiveState(replicated) };
+    return replicated && archiveConsumer(replicated, this.#now());
+  }
+
+  #now(): { readonly nowMs: number; readonly nowUs: TimestampUs } {
+    return { nowMs: this.#clock.nowMs(), nowUs: this.#options.runtime.wallUs() };
   }
 
   info(name: string): ConsumerInfo | undefined {
@@ -181,6 +193,7 @@ class StreamConsumers implements ConsumerSet {
     const state = member.replicated;
     const source = new MessageSource(this.#host, {
       position: state.deliveredStreamSeq + 1,
+      leftOut: state.trackedAhead(),
       initial: state.initial,
       filter: member.filter,
       onReady: () => undefined,
@@ -301,6 +314,10 @@ class StreamConsumers implements ConsumerSet {
   messagesRemovedBelow(seq: Seq, purge = false): void {
     this.#registry.removedBelow(seq, purge);
     this.#term?.messagesRemovedBelow(seq, purge);
+  }
+
+  expiryGuard(): ((seq: number) => boolean) | undefined {
+    return this.#term?.expiryGuard();
   }
 
   startedAgain(): void {

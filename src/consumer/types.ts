@@ -25,6 +25,10 @@ export interface JobSettings {
   /** A worker's messages are delivered again this long after its connection ended. */
   readonly releaseAfterDisconnectMs: number;
   readonly order?: OrderSettings;
+  /** Most unacknowledged messages that one connection holds. */
+  readonly maxPerWorker?: number;
+  /** At most `count` deliveries in any period. */
+  readonly rate?: { readonly count: number; readonly periodMs: number };
 }
 
 export interface DeadLetterSettings {
@@ -32,12 +36,15 @@ export interface DeadLetterSettings {
   readonly prefix: string;
   readonly onMaxDeliver: boolean;
   readonly onTerm: boolean;
+  readonly onExpired?: true;
 }
 
 export interface OrderSettings {
   readonly by: OrderKey;
   /** Most messages that may wait for their key while later messages are delivered. */
   readonly window: number;
+  /** So many messages of a key may be out at once, and keys take turns. Without it: one, in stream order. */
+  readonly maxPerKey?: number;
 }
 
 /** The part of a message that is its key. Positions of subject tokens count from 1. */
@@ -93,6 +100,8 @@ export interface JobsInfo {
   readonly fullestKey?: { readonly key: string; readonly count: number } | undefined;
   /** True if no further message can be passed over. */
   readonly windowFull: boolean;
+  /** Messages whose ack wait ended while their worker was busy with earlier ones, since this node leads. */
+  readonly numTimedOutInBuffer: number;
 }
 
 /** The few figures of a consumer that are read every few seconds. */
@@ -121,13 +130,16 @@ export interface ConsumerInspection {
   readonly blockedKeys: readonly { readonly key: string; readonly waiting: number; readonly holderSeq: number }[];
 }
 
-export type DeadReason = 'max_deliver' | 'term';
+export type DeadReason = 'max_deliver' | 'term' | 'expired';
 
 /** A message that waits until a stream has stored its dead letter. */
 export interface DeadMessage {
   readonly seq: number;
+  /** 0 if the message expired before its first delivery. */
   readonly deliveries: number;
   readonly reason: DeadReason;
+  /** The text with which a worker terminated the message. */
+  readonly detail?: string;
 }
 
 /**
@@ -228,7 +240,7 @@ export interface ArchivedConsumerState {
 }
 
 export interface ArchivedJobs {
-  /** Highest stream sequence that was delivered. `deliveredStreamSeq` also covers deferred messages. */
+  /** Highest stream sequence that was delivered. `deliveredStreamSeq` also covers deferred messages, and may be rewound. */
   readonly highestDelivered: number;
   /** Messages that wait for their key, ascending. */
   readonly deferred: readonly number[];
@@ -248,6 +260,10 @@ export interface ArchivedDelivery {
 export interface ArchivedConsumer {
   readonly config: ConsumerConfig;
   readonly state: ArchivedConsumerState;
+  /** Pending messages that no worker has, each with the time of its next attempt. */
+  readonly retries?: readonly (readonly [seq: number, atUs: TimestampUs])[];
+  /** Messages of a job queue that are out of attempts. */
+  readonly exhausted?: readonly (readonly [seq: number, attempts: number])[];
 }
 
 export type ConsumerResult<T> =

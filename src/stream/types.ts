@@ -315,6 +315,11 @@ export interface ConsumerMachine {
   messageRemoved(seq: Seq, subject?: Buffer, start?: number, end?: number): void;
   /** All messages below `seq` were removed, by a `purge` or by limits. Replaces many calls of `messageRemoved`. */
   messagesRemovedBelow(seq: Seq, purge?: boolean): void;
+  /**
+   * Called on the leader before it removes expired messages. The returned function is told of each, and returns true if
+   * the message must stay for now, because it needs a dead letter. Undefined: all may go.
+   */
+  expiryGuard?(): ((seq: number) => boolean) | undefined;
   /** The stream was emptied and its sequences start again, so all consumers start again, too. */
   startedAgain(): void;
   /** Returns whether any consumer still needs a message with this subject (interest retention). */

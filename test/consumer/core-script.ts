@@ -10,6 +10,7 @@
  *     dead | copied 1 ..     takes the dead messages to send, or reports their dead letters as stored
  *     info                   shows the numbers of a consumer info
  *     pull inbox [batch=5] [expires=1000] [heartbeat=100] [max_bytes=200] [no_wait=true] [group=g] [id=pin]
+ *                            the first token of the inbox names the worker
  *     turn                   gives the consumer a turn to deliver
  *     ack 1 .. | term 1 ..   acknowledges or terminates messages, by their sequences in the stream
  *     nak 1 [delay=1000] | progress 1 | next 1 [to=inbox]
@@ -43,7 +44,7 @@ import { RunningDigest } from '../../src/consumer/state/running-digest.ts';
 import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { replaySteps, type ProgressSteps } from '../../src/consumer/state/progress-log.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
-import { APPLY_LEVEL, type ConsumerMachine } from '../../src/stream/index.ts';
+import { APPLY_LEVEL, LEVEL_5, type ConsumerMachine } from '../../src/stream/index.ts';
 import { parseCommand, type ScriptRun } from '../harness/golden-scripts.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
 import { consumerConfig } from './configs.ts';
@@ -129,6 +130,7 @@ export class ConsumerScript implements ScriptRun {
       replies: { ack: '$JS.ACK.S.', flowControl: '$JS.FC.S.' },
       congested: () => false,
       watchWorker: (worker: string, onChange: () => void) => Object.assign(this.#target(worker), { onChange }),
+      knowsLevel5: () => this.#stream.rulesAreKnown(LEVEL_5),
       terminationsHeard: () => true,
     };
     const onReady = (): void => {
@@ -186,7 +188,7 @@ export class ConsumerScript implements ScriptRun {
         this.#stream.removeMessage(Number(first) as Seq);
         return;
       case 'pull':
-        core.pull(this.#target(first), NOTHING, Buffer.from(JSON.stringify(pullBody(options))));
+        core.pull(this.#target(first), first.split('.')[0]!, NOTHING, Buffer.from(JSON.stringify(pullBody(options))));
         return;
       case 'turn':
         this.#turn(core);
@@ -207,7 +209,7 @@ export class ConsumerScript implements ScriptRun {
       case 'next':
         this.#ack(core, Number(first), '+NXT');
         assert.ok(this.#effects.nextPull !== undefined);
-        core.pull(this.#target(options.get('to') ?? 'inbox'), NOTHING, this.#effects.nextPull);
+        core.pull(this.#target(options.get('to') ?? 'inbox'), 'inbox', NOTHING, this.#effects.nextPull);
         this.#effects.nextPull = undefined;
         return;
       case 'record':
@@ -405,6 +407,9 @@ function stepTexts(steps: string[]): ProgressSteps {
     delay: (seq) => steps.push(`delay ${seq}`),
     defer: range('defer'),
     assign: (seq, worker) => steps.push(`assign ${seq} to ${worker || 'an unknown worker'}`),
+    handOut: (seq, worker) => steps.push(`hand ${seq} to ${worker}`),
+    giveBack: (seq, retryMs) => steps.push(`give back ${seq} until ${retryMs} ms`),
+    explain: (seq, detail) => steps.push(`explain ${seq}: ${detail}`),
     clearMessage: (seq) => steps.push(`clear ${seq}`),
     revokeCleared: () => steps.push('revoke cleared'),
     reserve: (through) => steps.push(through === 0 ? 'revoke reserved' : `reserve through ${through}`),

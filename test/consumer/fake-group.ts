@@ -4,7 +4,13 @@
  */
 import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
-import { createConsumers, type ConsumerConfig, type ConsumerInfo, type ConsumerSet } from '../../src/consumer/index.ts';
+import {
+  createConsumers,
+  type DeadLetterPort,
+  type ConsumerConfig,
+  type ConsumerInfo,
+  type ConsumerSet,
+} from '../../src/consumer/index.ts';
 import type { Term } from '../../src/raft/index.ts';
 import { APPLY_LEVEL, type StreamConfig } from '../../src/stream/index.ts';
 import { Random } from '../sim/random.ts';
@@ -40,12 +46,17 @@ export class FakeGroup {
   readonly committed: FakeEntry[] = [];
 
   constructor(
-    options: { readonly replicas?: number; readonly seed?: number; readonly stream?: Partial<StreamConfig> } = {},
+    options: {
+      readonly replicas?: number;
+      readonly seed?: number;
+      readonly stream?: Partial<StreamConfig>;
+      readonly deadLetters?: DeadLetterPort;
+    } = {},
   ) {
     this.random = new Random(options.seed ?? 1);
     const count = options.replicas ?? 1;
     for (let at = 0; at < count; at++) {
-      this.replicas.push(this.#newReplica(at, plainStreamConfig(options.stream)));
+      this.replicas.push(this.#newReplica(at, plainStreamConfig(options.stream), options.deadLetters));
       this.#pages.push(new Map());
     }
     this.#announce();
@@ -192,11 +203,11 @@ export class FakeGroup {
     if (at === this.#leader) this.#announce();
   }
 
-  #newReplica(at: number, config: StreamConfig): Replica {
+  #newReplica(at: number, config: StreamConfig, deadLetters: DeadLetterPort | undefined): Replica {
     const runtime = new SimulatedRuntime(this.time, this.random.fork());
     const outlet = new FakeOutlet();
     const stream = new FakeStream(config, { propose: (entry) => this.#proposeAt(at, entry) });
-    const consumers = createConsumers(stream, { runtime, outlet, logger: silentLogger });
+    const consumers = createConsumers(stream, { runtime, outlet, deadLetters, logger: silentLogger });
     stream.consumerMachine = consumers;
     return { stream, consumers, outlet, runtime };
   }

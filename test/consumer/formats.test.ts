@@ -144,6 +144,9 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     assign: note('assign'),
     reserve: note('reserve'),
     skipReserved: note('skipReserved'),
+    handOut: note('handOut'),
+    giveBack: note('giveBack'),
+    explain: note('explain'),
   });
   assert.deepEqual(seen, [
     ['deliver', 10, 500, 1000],

@@ -143,6 +143,8 @@ export class ReferenceConsumers {
         consumer.exhaust(seq);
       },
       touch: ignored,
+      handOut: ignored,
+      giveBack: ignored,
       wait: ignored,
       unwait: ignored,
       pin: ignored,
@@ -160,6 +162,7 @@ export class ReferenceConsumers {
       reserve: sentAhead,
       skipReserved: sentAhead,
       markDead: unexpected,
+      explain: unexpected,
       endDead: unexpected,
       skip: unexpected,
     });

@@ -1,6 +1,7 @@
 /** Owns what happens to messages whose ack wait has ended. `Ledger.ackDueMs` says when to look for them. */
 import { lowerBound } from '../../base/lower-bound.ts';
 import { SLACK_MS, type Ledger } from '../state/ledger.ts';
+import type { WorkerAnswers } from './worker-answers.ts';
 
 /** With more pending messages than this, the set is searched for expired ones only every `LARGE_PENDING_CHECK_MS`. */
 const LARGE_PENDING = 10_000;
@@ -9,7 +10,7 @@ const LARGE_PENDING_CHECK_MS = 20;
 const CHECKED_PER_CALL = 32_768;
 
 /** Queues expired messages for redelivery. Returns true if a message was queued or ran out of attempts. */
-export function expireAcks(ledger: Ledger, nowMs: number): boolean {
+export function expireAcks(ledger: Ledger, answers: WorkerAnswers, nowMs: number): boolean {
   const { redelivery, held } = ledger;
   const { pending } = ledger.state;
   const exhausted: [seq: number, attempts: number][] = [];
@@ -21,11 +22,12 @@ export function expireAcks(ledger: Ledger, nowMs: number): boolean {
   for (let at = start; at < end; at++) {
     const attempts = pending.attemptsAt(at);
     if (attempts === 0) continue;
-    const deadlineMs = pending.deliveredMsAt(at) + ledger.ackWaitMs(attempts) + SLACK_MS;
+    const deadlineMs = ledger.state.dueMsAt(at) + SLACK_MS;
     if (deadlineMs > nowMs) next = Math.min(next, deadlineMs);
-    else if (held.has(pending.seqAt(at))) continue;
-    else if (ledger.isLast(attempts)) exhausted.push([pending.seqAt(at), attempts]);
-    else redelivery.push(pending.seqAt(at));
+    if (deadlineMs > nowMs || held.has(pending.seqAt(at))) continue;
+    answers.timedOut(at);
+    if (ledger.isLast(attempts)) exhausted.push([pending.seqAt(at), attempts]);
+    else ledger.retry(pending.seqAt(at));
   }
   ledger.ackSearch = end < pending.tail ? { fromSeq: pending.seqAt(end), nextMs: next } : undefined;
   for (const [seq, attempts] of exhausted) ledger.giveUp(seq, attempts);
@@ -39,9 +41,8 @@ export function lastAckMs(ledger: Ledger): number {
   const { pending } = ledger.state;
   let last = -Infinity;
   for (let at = pending.head; at < pending.tail; at++) {
-    const attempts = pending.attemptsAt(at);
-    const waitMs = attempts > 0 ? ledger.ackWaitMs(attempts) : Infinity;
-    if (waitMs !== Infinity) last = Math.max(last, pending.deliveredMsAt(at) + waitMs);
+    const dueMs = pending.attemptsAt(at) > 0 ? ledger.state.dueMsAt(at) : Infinity;
+    if (dueMs !== Infinity) last = Math.max(last, dueMs);
   }
   return last;
 }

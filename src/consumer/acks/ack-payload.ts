@@ -16,6 +16,7 @@ const PLUS_TERM = Buffer.from('+TERM');
 const RECEIPT = Buffer.from(RECEIPT_PREFIX);
 /** Longest argument of a `-NAK` that is read. A delay is one number, so longer text can't be one. */
 const MAX_DELAY_BYTES = 4096;
+const MAX_DETAIL_BYTES = 1024;
 
 export function ackKind(payload: Buffer, start: number, end: number): AckKind {
   const length = end - start;
@@ -41,6 +42,17 @@ export function nakDelayMs(payload: Buffer, start: number, end: number): number 
 /** Reason that the client gave for terminating the message; empty if none. */
 export function termReason(payload: Buffer, start: number, end: number): string {
   return argumentOf(payload, start + PLUS_TERM.length, end);
+}
+
+/** The reason as a dead letter has it: short, and on one line. */
+export function termDetail(reason: string): string {
+  const kept = Buffer.from(reason.slice(0, MAX_DETAIL_BYTES)).subarray(0, MAX_DETAIL_BYTES);
+  // A character that was cut in two is decoded as U+FFFD.
+  return kept
+    .toString()
+    .replace(/\uFFFD$/, '')
+    .replace(/\p{Cc}+/gu, ' ')
+    .trim();
 }
 
 /** The pull request that follows `+NXT`. */

@@ -17,10 +17,7 @@ export class AckPending {
   #seqs = EMPTY;
   /** Consumer sequence of each message's first delivery, from which the ack floor is computed. */
   #firstDeliveries = EMPTY;
-  /**
-   * Replicated time of the last delivery in milliseconds, shifted by a nak's delay or a `+WPI` so that the ack wait
-   * ends later.
-   */
+  /** Replicated time in milliseconds at which the ack wait began: the last delivery or `+WPI`. */
   #deliveredMs = EMPTY;
   /** Time at which the message was stored; 0 if this node doesn't know it. */
   #messageUs = EMPTY;

@@ -6,9 +6,10 @@ import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { JobSettings } from '../types.ts';
-import { ackKind, nakDelayMs, nextRequest, termReason } from './ack-payload.ts';
+import { ackKind, nakDelayMs, nextRequest, termDetail, termReason } from './ack-payload.ts';
 import type { AckSampling } from './ack-sampling.ts';
 import type { AckTokens } from './ack-subject.ts';
+import { WorkerAnswers } from './worker-answers.ts';
 import type { WorkerWatch } from './worker-watch.ts';
 
 export class Acks {
@@ -16,6 +17,7 @@ export class Acks {
   readonly #effects: ConsumerEffects;
   readonly #ledger: Ledger;
   readonly #sampling: AckSampling;
+  readonly answers: WorkerAnswers;
   /** Wall time of the last message that was acked. */
   lastUs: TimestampUs | undefined;
   /** Undefined without `release_after_disconnect`. */
@@ -30,23 +32,23 @@ export class Acks {
     this.#effects = effects;
     this.#ledger = ledger;
     this.#sampling = sampling;
+    this.answers = new WorkerAnswers(ledger.state);
   }
 
   /** Applies an ack whose kind stands in payload[start, end). `reply` is empty if the client wants no answer. */
   handle(tokens: AckTokens, payload: Buffer, start: number, end: number, reply: string): void {
-    switch (ackKind(payload, start, end)) {
+    const kind = ackKind(payload, start, end);
+    if (this.#ledger.state.custody !== undefined && kind !== 'progress' && kind !== 'receipt' && kind !== 'ignored') {
+      this.answers.answered(tokens.seq, tokens.consumerSeq, this.#environment.nowMs);
+    }
+    switch (kind) {
       case 'ack':
         this.#sampling.acked(tokens);
         this.#finish(tokens);
         this.#effects.answerWhenRecorded = reply;
         return;
       case 'term':
-        this.#terminate(tokens);
-        this.#effects.advise({
-          kind: 'terminated',
-          attempt: attemptOf(tokens),
-          reason: termReason(payload, start, end),
-        });
+        this.#terminate(tokens, termReason(payload, start, end));
         this.#effects.answerWhenRecorded = reply;
         return;
       case 'next':
@@ -58,8 +60,7 @@ export class Acks {
         this.#nak(tokens, nakDelayMs(payload, start, end));
         break;
       case 'progress':
-        this.#ledger.touch(tokens.seq, this.#environment.nowMs());
-        this.workers?.progressed(tokens.seq);
+        this.#progress(tokens.seq);
         break;
       case 'receipt':
         this.workers?.received(tokens, receiptWorker(payload, start, end));
@@ -89,14 +90,23 @@ export class Acks {
     if (wasFull) this.#effects.turn = true;
   }
 
-  #terminate(tokens: AckTokens): void {
+  #progress(seq: number): void {
     const ledger = this.#ledger;
+    // The timer of a worker may send one more `+WPI` after its nak. In a job queue, that doesn't end the delay.
+    if (ledger.state.config.jobs !== undefined && ledger.state.isGivenBack(seq)) return;
+    ledger.touch(seq, this.#environment.nowMs());
+    this.workers?.progressed(seq);
+  }
+
+  #terminate(tokens: AckTokens, reason: string): void {
+    const ledger = this.#ledger;
+    this.#effects.advise({ kind: 'terminated', attempt: attemptOf(tokens), reason });
     if (ledger.state.config.jobs?.deadLetter?.onTerm !== true) {
       this.#finish(tokens);
       return;
     }
     if (ledger.full) this.#effects.turn = true;
-    ledger.markDead(tokens.seq, 'term');
+    ledger.markDead(tokens.seq, 'term', termDetail(reason));
     this.lastUs = this.#environment.runtime.wallUs();
   }
 
@@ -123,6 +133,7 @@ export class Acks {
     } else if (delayMs > 0) {
       ledger.delay(seq, Math.ceil(this.#environment.nowMs() + delayMs));
     } else {
+      ledger.giveBack(seq, this.#environment.nowMs());
       redelivery.push(seq);
       this.#effects.turn = true;
     }

@@ -81,7 +81,7 @@ export class WorkerWatch {
       if (!released.has(worker)) continue;
       const attempts = ledger.state.pending.attempts(seq);
       if (ledger.isLast(attempts)) ledger.giveUp(seq, attempts);
-      else ledger.redelivery.push(seq);
+      else ledger.retry(seq);
       this.#effects.turn = true;
     }
   }

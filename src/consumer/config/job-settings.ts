@@ -1,30 +1,38 @@
-/** Owns the settings in a consumer's metadata that make it a job queue: dead letters, retries and order by key. */
+/** Owns the settings in a consumer's metadata that make it a job queue: dead letters, retries, order by key and limits. */
 import { consumerCreateFailed } from '../../base/api-errors.ts';
 import { parseDurationNs } from '../../base/time/go-duration.ts';
 import { DEFAULT_ORDER_WINDOW, SettingKeys, type Features, type HeldSettings } from '../../base/setting-keys.ts';
 import { isLiteralSubject, subjectsCollide } from '../../base/subjects.ts';
-import type { StreamConfig } from '../../stream/index.ts';
-import type { ConsumerConfig, DeadLetterSettings, JobSettings, OrderKey, OrderSettings } from '../types.ts';
+import { LEVEL_3, LEVEL_5, type StreamConfig } from '../../stream/index.ts';
+import { DEAD_REASONS } from '../state/dead-messages.ts';
+import type { ConsumerConfig, DeadLetterSettings, DeadReason, JobSettings, OrderKey, OrderSettings } from '../types.ts';
 import type { ConsumerConfigResult } from './normalise.ts';
 
 const DEAD_LETTER = 'dead_letter';
 const DEAD_LETTER_ON = 'dead_letter_on';
 const MAX_DELAYED = 'max_delayed';
+const MAX_PER_KEY = 'max_per_key';
+const MAX_PER_WORKER = 'max_per_worker';
 const NAK_DELAY = 'nak_delay';
 const ORDER_BY = 'order_by';
 const ORDER_WINDOW = 'order_window';
+const RATE = 'rate';
 const RELEASE = 'release_after_disconnect';
 const FEATURES: Features = [
   [DEAD_LETTER, DEAD_LETTER_ON],
   [MAX_DELAYED],
+  [MAX_PER_WORKER],
   [NAK_DELAY],
-  [ORDER_BY, ORDER_WINDOW],
+  [ORDER_BY, ORDER_WINDOW, MAX_PER_KEY],
+  [RATE],
   [RELEASE],
 ];
 
 /** Most delayed or passed-over messages of a consumer. Each takes memory on every replica. */
 const MAX_COUNT = 1_000_000;
 const MAX_DELAY_MS = 8760 * 3_600_000;
+const MIN_PERIOD_MS = 1000;
+const MAX_PERIOD_MS = 24 * 3_600_000;
 const MAX_NAK_DELAYS = 64;
 const MAX_TOKEN_POSITION = 255;
 const MAX_PREFIX_BYTES = 255;
@@ -35,37 +43,56 @@ const COUNT_FORM = `a whole number from 1 to ${MAX_COUNT}`;
 const RELEASE_FORM = 'a duration from 1ms to 8760h, such as 2s';
 const NAK_DELAY_FORM = `a list of up to ${MAX_NAK_DELAYS} durations from 0s to 8760h, such as 1s,10s,1m`;
 const PREFIX_FORM = `a subject of up to ${MAX_PREFIX_BYTES} bytes without wildcards that does not begin with $`;
-const REASONS_FORM = 'max_deliver, term or max_deliver,term';
+const REASONS_FORM = 'a list of max_deliver, term and expired';
+const RATE_FORM = `a number from 1 to ${MAX_COUNT} per period of 1s to 24h, such as 100/s, 30/m or 5/10s`;
 const ORDER_FORM = `subject, tokens:<positions from 1 to ${MAX_TOKEN_POSITION}, such as 2,3> or header:<name>`;
 
 export interface JobContext {
   readonly stream: Pick<StreamConfig, 'subjects'>;
   readonly held: HeldSettings;
-  /** Tells whether every node of the cluster knows these settings. */
-  readonly rulesAreKnown: () => boolean;
+  /** Tells whether every node of the cluster knows the rules of an apply level. */
+  readonly rulesAreKnown: (level: number) => boolean;
 }
 
 /** Adds the settings that the metadata of a normalised configuration asks for, or refuses them. */
 export function withJobSettings(config: ConsumerConfig, context: JobContext): ConsumerConfigResult {
-  const keys = new SettingKeys(config.metadata, FEATURES, context.held, context.rulesAreKnown);
+  const keys = new SettingKeys(config.metadata, FEATURES, context.held, (name, value) =>
+    context.rulesAreKnown(levelOf(name, value)),
+  );
   const [first] = keys.names;
   if (first === undefined) return { ok: true, config };
   const deadLetter = readDeadLetter(keys);
   const order = readOrder(keys);
+  const maxPerWorker = keys.read(MAX_PER_WORKER, COUNT_FORM, parseCount);
+  const rate = keys.read(RATE, RATE_FORM, parseRate);
   const jobs: JobSettings = {
     ...(deadLetter && { deadLetter }),
     nakDelaysMs: keys.read(NAK_DELAY, NAK_DELAY_FORM, parseDelays) ?? [],
     maxDelayed: keys.read(MAX_DELAYED, COUNT_FORM, parseCount) ?? 0,
     releaseAfterDisconnectMs: keys.read(RELEASE, RELEASE_FORM, (text) => parseDelay(text) || undefined) ?? 0,
     ...(order && { order }),
+    ...(maxPerWorker !== undefined && { maxPerWorker }),
+    ...(rate && { rate }),
   };
   if (config.ackPolicy !== 'explicit') keys.refuse(first, 'requires the ack policy explicit');
   if (config.direct) keys.refuse(first, 'is not allowed on a direct consumer');
+  if (maxPerWorker !== undefined && config.deliverSubject !== '')
+    keys.refuse(MAX_PER_WORKER, 'requires a pull consumer');
+  if (deadLetter?.onExpired === true && config.deliverPolicy === 'last_per_subject') {
+    keys.refuse(DEAD_LETTER_ON, 'can not have expired with the deliver policy last_per_subject');
+  }
   if (deadLetter !== undefined && receivesOwnDeadLetters(config, deadLetter.prefix, context.stream)) {
     keys.refuse(DEAD_LETTER, 'forms a cycle: the consumer would receive its own dead letters');
   }
   if (keys.problem !== undefined) return { ok: false, error: consumerCreateFailed(keys.problem) };
   return { ok: true, config: { ...config, jobs } };
+}
+
+/** The apply level at which nodes know a setting. */
+function levelOf(name: string, value: string): number {
+  const isLater =
+    [MAX_PER_KEY, MAX_PER_WORKER, RATE].includes(name) || (name === DEAD_LETTER_ON && value.includes('expired'));
+  return isLater ? LEVEL_5 : LEVEL_3;
 }
 
 /** The consumer's metadata and the features in force. */
@@ -74,19 +101,26 @@ export function jobSettingsOf({ metadata, jobs }: ConsumerConfig): HeldSettings 
   if (jobs === undefined) return { metadata, active };
   if (jobs.deadLetter !== undefined) active.push(DEAD_LETTER);
   if (jobs.maxDelayed > 0) active.push(MAX_DELAYED);
+  if (jobs.maxPerWorker !== undefined) active.push(MAX_PER_WORKER);
   if (jobs.nakDelaysMs.length > 0) active.push(NAK_DELAY);
   if (jobs.order !== undefined) active.push(ORDER_BY);
+  if (jobs.rate !== undefined) active.push(RATE);
   if (jobs.releaseAfterDisconnectMs > 0) active.push(RELEASE);
   return { metadata, active };
 }
 
 function readDeadLetter(keys: SettingKeys): DeadLetterSettings | undefined {
   const prefix = keys.read(DEAD_LETTER, PREFIX_FORM, (text) => (isPrefix(text) ? text : undefined));
-  const reasons = keys.read(DEAD_LETTER_ON, REASONS_FORM, (text) =>
-    parseList(text, (item) => (item === 'max_deliver' || item === 'term' ? item : undefined)),
-  );
+  const parseReasons = (text: string): DeadReason[] | undefined =>
+    parseList(text, (item) => DEAD_REASONS.find((reason) => reason === item));
+  const reasons = keys.read(DEAD_LETTER_ON, REASONS_FORM, parseReasons) ?? ['max_deliver', 'term'];
   if (prefix === undefined) return undefined;
-  return { prefix, onMaxDeliver: reasons?.includes('max_deliver') ?? true, onTerm: reasons?.includes('term') ?? true };
+  return {
+    prefix,
+    onMaxDeliver: reasons.includes('max_deliver'),
+    onTerm: reasons.includes('term'),
+    ...(reasons.includes('expired') && { onExpired: true }),
+  };
 }
 
 function isPrefix(text: string): boolean {
@@ -106,7 +140,8 @@ function receivesOwnDeadLetters(
 function readOrder(keys: SettingKeys): OrderSettings | undefined {
   const by = keys.read(ORDER_BY, ORDER_FORM, parseOrderKey);
   const window = keys.read(ORDER_WINDOW, COUNT_FORM, parseCount) ?? DEFAULT_ORDER_WINDOW;
-  return by && { by, window };
+  const maxPerKey = keys.read(MAX_PER_KEY, COUNT_FORM, parseCount);
+  return by && { by, window, ...(maxPerKey !== undefined && { maxPerKey }) };
 }
 
 function parseOrderKey(text: string): OrderKey | undefined {
@@ -117,6 +152,15 @@ function parseOrderKey(text: string): OrderKey | undefined {
   if (!text.startsWith('tokens:')) return undefined;
   const positions = parseList(text.slice('tokens:'.length), (item) => parseCount(item, MAX_TOKEN_POSITION));
   return positions && new Set(positions).size === positions.length ? { kind: 'tokens', positions } : undefined;
+}
+
+function parseRate(text: string): JobSettings['rate'] {
+  const [, number = '', period = ''] = /^(\d+)\/(.+)$/.exec(text) ?? [];
+  const count = parseCount(number);
+  const periodMs = parseDelay(/^[smh]$/.test(period) ? `1${period}` : period) ?? 0;
+  return count !== undefined && periodMs >= MIN_PERIOD_MS && periodMs <= MAX_PERIOD_MS
+    ? { count, periodMs }
+    : undefined;
 }
 
 function parseDelays(text: string): number[] | undefined {

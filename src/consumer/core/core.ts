@@ -20,6 +20,7 @@ import { EarlyAcks, type EarlyAck } from '../acks/early-acks.ts';
 import { isOfFormerLife } from '../acks/former-life.ts';
 import { WorkerWatch } from '../acks/worker-watch.ts';
 import type { AttemptFacts } from '../advisories.ts';
+import { limitsWorkers } from '../config/attempt-rules.ts';
 import { consumerInfo } from '../consumer-info.ts';
 import { MessageSource } from '../delivery/message-source.ts';
 import { PushTarget } from '../delivery/push-target.ts';
@@ -29,6 +30,7 @@ import { admitPull } from '../pull/pull-admission.ts';
 import { PullQueue } from '../pull/pull-queue.ts';
 import { LEADERSHIP_CHANGE } from '../pull/status-messages.ts';
 import { recordInboxes } from '../pull/waiting-inboxes.ts';
+import { WorkerLimits } from '../pull/worker-limits.ts';
 import { Ledger } from '../state/ledger.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import { assumeSent } from '../state/sent-ahead.ts';
@@ -51,6 +53,8 @@ import type { CoreEnvironment } from './environment.ts';
 const MESSAGE_DELETED = 'Unacknowledged message was deleted';
 /** If more deferred messages than this leave the stream at once, the keys of the others are looked up again. */
 const MAX_LEAVING_LANES = 8192;
+/** Further messages that have expired stay in the stream, and become dead when there is room. */
+const MAX_DEAD_FOR_EXPIRY = 100_000;
 const NO_ACKS: readonly EarlyAck[] = [];
 
 interface CoreHost {
@@ -84,12 +88,13 @@ export class ConsumerCore {
     environment: CoreEnvironment,
     { effects, onReady, onInterestChange }: CoreHost,
   ) {
-    const ledger = new Ledger(replicated, environment.stream, effects);
+    const ledger = new Ledger(replicated, environment, effects);
     const { config, waiting } = ledger.state;
     const filter = subjectFilter(config.filterSubjects);
     assumeSent(ledger, environment, filter);
     const source = new MessageSource(environment.stream, {
       position: ledger.state.deliveredStreamSeq + 1,
+      leftOut: replicated.trackedAhead(),
       initial: replicated.initial,
       filter,
       onReady,
@@ -172,6 +177,7 @@ export class ConsumerCore {
   replace(former: ConsumerCore): void {
     former.ledger.held.close(this.#effects);
     this.#pulls.takeOver(former.#pulls);
+    this.dispatcher.rate = former.dispatcher.rate;
     former.close();
     this.#startOrder();
     this.#followWorkers();
@@ -209,8 +215,8 @@ export class ConsumerCore {
 
   // ---- clients --------------------------------------------------------------------------------------------------
 
-  /** Handles a pull request whose client receives at `target`. */
-  pull(target: DeliveryTarget, headers: Buffer, body: Buffer): void {
+  /** Handles a pull request whose client receives at `target`. `worker`: see `workerOf`. */
+  pull(target: DeliveryTarget, worker: string, headers: Buffer, body: Buffer): void {
     this.#used();
     const nowMs = this.#environment.nowMs();
     const pulls = this.#pulls;
@@ -230,7 +236,7 @@ export class ConsumerCore {
       return;
     }
     this.#priority.admitted(admission.body.group);
-    pulls.add(target, admission.body, nowMs);
+    pulls.add({ target, worker }, admission.body, nowMs);
     // The request must be replicated: the next leader can only notify clients of requests that it knows.
     if (this.#hasFollowers()) this.#effects.record(RECORD_MS);
     this.#effects.turn = true;
@@ -243,9 +249,9 @@ export class ConsumerCore {
 
   /** Handles an ack whose kind is in payload[start, end). `reply` is empty if the client wants no answer. */
   ack(tokens: AckTokens, payload: Buffer, start: number, end: number, reply: string): void {
-    const { deliveredStreamSeq, pending } = this.ledger.state;
+    const { deliveredStreamSeq, pending, jobs } = this.ledger.state;
     if (tokens.seq === 0 || isOfFormerLife(tokens, pending, this.#environment.stream)) return;
-    if (tokens.seq <= deliveredStreamSeq) {
+    if (tokens.seq <= deliveredStreamSeq || tokens.seq <= (jobs?.highestDelivered ?? 0)) {
       this.#used();
       this.#acks.handle(tokens, payload, start, end, reply);
       return;
@@ -293,11 +299,18 @@ export class ConsumerCore {
 
   // ---- operators ------------------------------------------------------------------------------------------------
 
-  /** The configuration changed. Position and pending messages stay. */
-  configure(config: ConsumerConfig): void {
-    const { state, redelivery } = this.ledger;
+  /** The configuration changed. Pending messages stay, and so does the position, unless it was rewound. */
+  configure(config: ConsumerConfig, rewoundTo?: number): void {
+    const { ledger } = this;
+    const { state } = ledger;
     const { pending, config: before } = state;
-    state.config = config;
+    ledger.configure(config);
+    if (before.jobs?.maxPerWorker !== config.jobs?.maxPerWorker) this.#acks.answers.timedOutInBuffer = 0;
+    if (rewoundTo !== undefined) {
+      state.rewind(rewoundTo);
+      // The replicated state still has the messages whose acks are not recorded yet, and so has the stream.
+      this.#source.rewind(rewoundTo, ledger.replicated.trackedAhead());
+    }
     if (before.filterSubjects.join(' ') !== config.filterSubjects.join(' ')) {
       this.#source.setFilter(subjectFilter(config.filterSubjects));
     }
@@ -310,7 +323,7 @@ export class ConsumerCore {
     this.#followDead();
     if (before.deliverSubject !== config.deliverSubject || before.deliverGroup !== config.deliverGroup) {
       for (let at = pending.head; at < pending.tail; at++) {
-        if (pending.attemptsAt(at) > 0) redelivery.push(pending.seqAt(at));
+        if (pending.attemptsAt(at) > 0 && !state.isGivenBack(pending.seqAt(at))) ledger.retry(pending.seqAt(at));
       }
     }
     if (before.pauseUntilUs !== config.pauseUntilUs) {
@@ -346,6 +359,7 @@ export class ConsumerCore {
       deliveredUs: this.dispatcher.lastUs,
       ackedUs: this.#acks.lastUs,
       lanes: this.dispatcher.order?.summary(),
+      timedOutInBuffer: this.#acks.answers.timedOutInBuffer,
     });
   }
 
@@ -384,6 +398,16 @@ export class ConsumerCore {
     this.ledger.endDead(seq);
   }
 
+  /** Message `seq` has reached its age, and stays in the stream until it has a dead letter. */
+  expired(seq: number): void {
+    const { ledger } = this;
+    if (ledger.state.numDead >= MAX_DEAD_FOR_EXPIRY) return;
+    const wasFull = ledger.full;
+    if (!ledger.markDead(seq, 'expired')) return;
+    if (seq > ledger.state.deliveredStreamSeq) this.#source.leaveOut(seq);
+    if (wasFull || this.dispatcher.order !== undefined) this.#effects.turn = true;
+  }
+
   // ---- the stream -----------------------------------------------------------------------------------------------
 
   /** `count` of the newly stored messages first..last match this consumer's filter. */
@@ -402,11 +426,11 @@ export class ConsumerCore {
   removed(seq: number, subject: Buffer | undefined, start: number, end: number): void {
     const { ledger } = this;
     const at = ledger.state.pending.find(seq);
+    this.#source.removed(seq, subject, start, end);
     if (at < 0) {
       const dead = ledger.state.jobs?.dead.get(seq);
       if (dead !== undefined) adviseLost([dead], this.#effects);
       ledger.removed(seq);
-      this.#source.removed(seq, subject, start, end);
       return;
     }
     const attempt = this.#attemptAt(at);
@@ -452,7 +476,7 @@ export class ConsumerCore {
   /** Handles the deadlines that have passed. Call it at `wakeAtMs`. */
   time(nowMs: number): void {
     const { dispatcher, ledger } = this;
-    if (ledger.ackDueMs <= nowMs && expireAcks(ledger, nowMs)) this.#effects.turn = true;
+    if (ledger.ackDueMs <= nowMs && expireAcks(ledger, this.#acks.answers, nowMs)) this.#effects.turn = true;
     const { workers } = this.#acks;
     if (workers !== undefined && workers.dueMs <= nowMs) workers.release(nowMs);
     if (dispatcher.retryAtMs <= nowMs) {
@@ -482,9 +506,10 @@ export class ConsumerCore {
     if (this.ledger.state.numDead > 0) unmarkDead(this.ledger);
   }
 
-  /** Starts or ends watching the connections of workers, as the configuration says. */
+  /** Starts or ends limiting workers and watching their connections, as the configuration says. */
   #followWorkers(): void {
     const acks = this.#acks;
+    this.#pulls.limits = limitsWorkers(this.config) ? new WorkerLimits(this.ledger, acks.answers) : undefined;
     if ((this.config.jobs?.releaseAfterDisconnectMs ?? 0) > 0) {
       const parts = { ledger: this.ledger, onChange: this.#onInterestChange };
       acks.workers ??= new WorkerWatch(this.#environment, this.#effects, parts);

@@ -5,13 +5,13 @@
  * 1. There is a message: first one that must be delivered again, in the order in which their ack waits ended; otherwise
  *    the next new one that matches the filter, unless `max_ack_pending` messages wait for their acks. With order by
  *    key, a new message whose key is busy is deferred, and deferred ones whose key is free come before new ones.
- * 2. There is a client for it. Pull requests take turns, one message each, as far as the priority policy allows. A
- *    request whose client reads too slowly is skipped. A push consumer needs a subscriber that answers flow control.
- * 3. The rate limit and the replay policy allow the message now.
+ * 2. There is a client for it. Pull requests take turns, one message each, as far as the priority policy and the
+ *    limits of workers allow. A request whose client reads too slowly is skipped. A push consumer needs a subscriber that answers flow control.
+ * 3. The rate limits and the replay policy allow the message now.
  * 4. Not too much earlier progress waits to be recorded.
  *
- * If attempts are limited (`max_deliver`), the consumer has order by key, or it is durable and has no acks, the attempt
- * is recorded first, and the message is sent after that. A turn comes as soon as
+ * If attempts or workers are limited, the consumer has order by key or a rate, or it is durable and has no acks, the
+ * attempt is recorded first, and the message is sent after that. A turn comes as soon as
  * something changes that may allow a delivery: see `ConsumerEffects.turn`, and `retryAtMs` for the passing of time.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
@@ -20,11 +20,13 @@ import { emptyStoredMessage, type StoredMessage } from '../../stream/index.ts';
 import type { AckSampling } from '../acks/ack-sampling.ts';
 import { AckReplyWriter } from '../acks/ack-subject.ts';
 import type { EarlyAcks } from '../acks/early-acks.ts';
+import { DeliveryRate } from '../delivery/delivery-rate.ts';
 import { viewToKeep } from '../delivery/held-deliveries.ts';
 import { headersOnly, wholeMessage, withHeader, type MessageParts } from '../delivery/message-parts.ts';
 import type { MessageSource } from '../delivery/message-source.ts';
 import { Pacing } from '../delivery/pacing.ts';
 import type { PushTarget } from '../delivery/push-target.ts';
+import type { RedeliveryQueue } from '../delivery/redelivery.ts';
 import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
@@ -72,6 +74,8 @@ export class Dispatcher {
   /** Undefined unless an earlier leader may have sent messages without a record. */
   earlyAcks: EarlyAcks | undefined;
   #pacing: Pacing | undefined;
+  /** A consumer keeps it when its core is replaced. */
+  rate: DeliveryRate;
   /** Time at which a postponed delivery may be tried again. */
   retryAtMs = Infinity;
   readonly #reply: AckReplyWriter;
@@ -116,6 +120,8 @@ export class Dispatcher {
     this.#reply = new AckReplyWriter(environment.replies.ack, parts.ledger.state.name);
     const { buffer } = this.#reply;
     this.delivery = { target: undefined, message: this.#view, parts: undefined, reply: buffer, replyBytes: 0 };
+    const idleUs = Math.max(0, environment.runtime.wallUs() - parts.ledger.state.lastDeliveryUs);
+    this.rate = new DeliveryRate(environment.nowMs() - idleUs / 1000);
     this.restartPacing();
   }
 
@@ -143,8 +149,10 @@ export class Dispatcher {
   next(): 'send' | 'held' | 'deferred' | 'none' {
     if (this.earlyAcks !== undefined && this.#lacksDeliveries(this.earlyAcks))
       return this.#noteUnrecorded(this.earlyAcks);
+    const { redelivery } = this.#ledger;
+    const queue = this.#pulls.planLastAttempt() ? redelivery.alone : redelivery.ordinary;
     if (!this.#hasClient()) return 'none';
-    const attempt = this.#nextMessage();
+    const attempt = this.#nextMessage(queue);
     if (attempt <= 0) return attempt === DEFERRED ? 'deferred' : 'none';
     const message = this.#isFromSource ? this.#source.view : this.#view;
     const step = this.#assign(message, attempt);
@@ -167,10 +175,9 @@ export class Dispatcher {
     const step = source.next();
     if (step === 'lost') this.#effects.lost(source.position);
     if (step !== 'message') return step === 'lost' ? 'deferred' : 'none';
-    const { seq, timestampUs, subjectStart, end } = source.view;
+    const { seq, timestampUs } = source.view;
     this.#ledger.deliver(seq, this.#nowMs, timestampUs);
-    source.taken(source.numAfterNext());
-    this.bytes = end - subjectStart;
+    this.#setAside();
     if (!acks.has(seq)) this.#ledger.redelivery.push(seq);
     return 'deferred';
   }
@@ -202,15 +209,15 @@ export class Dispatcher {
   // ---- the message ----------------------------------------------------------------------------------------------
 
   /** Finds the next message and returns the number of its delivery attempt. */
-  #nextMessage(): number {
+  #nextMessage(redelivery: RedeliveryQueue): number {
     this.#isFromSource = false;
-    const attempt = this.#ledger.redelivery.size > 0 ? this.#nextRedelivery() : NO_MESSAGE;
+    const attempt = redelivery.size > 0 ? this.#nextRedelivery(redelivery) : NO_MESSAGE;
     return attempt === NO_MESSAGE ? this.#nextNew() : attempt;
   }
 
   /** Reads the next message to deliver again into `#view`. */
-  #nextRedelivery(): number {
-    const { redelivery, state } = this.#ledger;
+  #nextRedelivery(redelivery: RedeliveryQueue): number {
+    const { state } = this.#ledger;
     for (let seq = redelivery.peek(); seq !== undefined; seq = redelivery.peek()) {
       const attempts = state.pending.attempts(seq);
       if (attempts === 0 || this.#ledger.isLast(attempts)) {
@@ -231,6 +238,7 @@ export class Dispatcher {
   #nextNew(): number {
     if (this.#ledger.full) return NO_MESSAGE;
     const { order } = this;
+    if (order?.readsAhead === true && this.#readAhead(order)) return DEFERRED;
     const free = order === undefined ? 'none' : order.nextFree(this.#view);
     if (free !== 'none') return free === 'message' ? 1 : LOADING;
     this.#isFromSource = true;
@@ -249,6 +257,23 @@ export class Dispatcher {
     }
   }
 
+  /** Puts the next message of the stream into its lane. Returns false if none can be read now. */
+  #readAhead(order: KeyOrder): boolean {
+    const step = this.#source.next();
+    if (step === 'lost') this.#effects.lost(this.#source.position);
+    if (step !== 'message') return step === 'lost';
+    order.defer(this.#source.view);
+    this.#setAside();
+    return true;
+  }
+
+  /** The new message in `#source` is dealt with, although it is not sent. */
+  #setAside(): void {
+    const source = this.#source;
+    source.taken(source.numAfterNext());
+    this.bytes = source.view.end - source.view.subjectStart;
+  }
+
   /** Checks the key of the new message in `#source`. */
   #admit(order: KeyOrder): number {
     const source = this.#source;
@@ -256,8 +281,7 @@ export class Dispatcher {
       case 'deliver':
         return 1;
       case 'deferred':
-        source.taken(source.numAfterNext());
-        this.bytes = source.view.end - source.view.subjectStart;
+        this.#setAside();
         return DEFERRED;
       case 'blocked':
         source.putBack();
@@ -280,13 +304,21 @@ export class Dispatcher {
     const consumerSeq = ledger.state.deliveredConsumerSeq + 1;
     const replyBytes = this.#reply.write(attempt, seq, consumerSeq, timestampUs, left);
     const bytes = replyBytes + this.#contentBytes(message);
+    const { jobs } = ledger.state.config;
+    if (jobs?.rate !== undefined && !this.#rateAllows(this.rate.allowedAtMs(jobs.rate))) return 'none';
     if (this.#pacing !== undefined && !this.#paced(this.#pacing, message, bytes)) return 'none';
     const request = this.push === undefined ? this.#pulls.accept(bytes, nowMs) : undefined;
-    if (request === undefined && this.push === undefined) return 'none';
+    if (request === undefined && this.push === undefined) {
+      // The requests of the chosen worker had no room for the message. Other workers were not asked yet.
+      if (this.#pulls.limits?.servesLastAttempt === true) this.#effects.turn = true;
+      return 'none';
+    }
     this.#request = request;
     this.bytes = bytes;
     if (attempt === 1) ledger.deliver(seq, nowMs, timestampUs);
     else ledger.redeliver(seq, attempt, nowMs);
+    if (jobs !== undefined && request !== undefined) ledger.handOut(seq, request.worker);
+    if (jobs?.rate !== undefined) this.rate.delivered(jobs.rate, nowMs);
     if (isFromSource) {
       this.#source.taken(ahead);
       this.order?.deliveredNew(seq);
@@ -332,7 +364,8 @@ export class Dispatcher {
    */
   #notTaken(seq: number, request: WaitingPull | undefined): void {
     if (request === undefined) return;
-    if (this.#ledger.state.config.ackPolicy !== 'none') this.#ledger.redelivery.push(seq);
+    if (this.#ledger.state.config.ackPolicy !== 'none') this.#ledger.retry(seq);
+    this.#effects.turn ||= this.#pulls.limits !== undefined;
     this.#pulls.abandon(request);
   }
 
@@ -367,7 +400,8 @@ export class Dispatcher {
   /** True if a message is sent only after its attempt is recorded. */
   get recordsFirst(): boolean {
     const { ackPolicy, direct, durableName, maxDeliver, jobs } = this.#ledger.state.config;
-    return !direct && (ackPolicy === 'none' ? durableName !== '' : maxDeliver > 0 || jobs?.order !== undefined);
+    if (direct || ackPolicy === 'none') return !direct && durableName !== '';
+    return maxDeliver > 0 || (jobs !== undefined && (jobs.order ?? jobs.maxPerWorker ?? jobs.rate) !== undefined);
   }
 
   /**
@@ -440,6 +474,14 @@ export class Dispatcher {
       return true;
     }
     this.#retryAt(Math.ceil(allowedAtMs));
+    return false;
+  }
+
+  /** Returns false, and schedules a retry, if `allowedAtMs` has not come yet. Requests with `no_wait` don't wait for it. */
+  #rateAllows(allowedAtMs: number): boolean {
+    if (allowedAtMs <= this.#nowMs) return true;
+    this.#retryAt(Math.ceil(allowedAtMs));
+    this.#pulls.endUnwilling();
     return false;
   }
 

@@ -36,7 +36,7 @@ function oldestOutstanding(
     const deliveries = pending.attemptsAt(at);
     if (deliveries === 0) continue;
     const seq = pending.seqAt(at);
-    const dueInMs = Math.max(0, pending.deliveredMsAt(at) + ledger.ackWaitMs(deliveries) - nowMs());
+    const dueInMs = Math.max(0, ledger.state.dueMsAt(at) - nowMs());
     oldest.push({
       seq,
       deliveries,

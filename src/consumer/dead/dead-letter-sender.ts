@@ -26,6 +26,8 @@ const MAX_BATCH_BYTES = 1024 * 1024;
 /** The pause before a retry doubles from the first to the longest. */
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 5000;
+/** A round of retries ends when so much has failed. The next one continues there. */
+const MAX_FAILED_BYTES = 16 * MAX_BATCH_BYTES;
 
 /** The consumer, as its sender sees it. */
 export interface DeadLetterOwner {
@@ -58,6 +60,8 @@ export class DeadLetterSender {
   readonly #failed = new Set<Unsent>();
   /** So many of `#failed` are tried again before the next pause. */
   #retries = 0;
+  /** Cost of the failures in this round of retries. */
+  #failedBytes = 0;
   #pauseMs = FIRST_PAUSE_MS;
   #pause: Timer | undefined;
   #isSending = false;
@@ -118,13 +122,11 @@ export class DeadLetterSender {
     this.#pauseMs = FIRST_PAUSE_MS;
   }
 
-  /** A batch that fails as a whole ends the round, so that a missing target costs one batch in each pause. */
+  /** A round tries every failed dead letter, because the cause may be gone for any one of them. */
   async #retry(): Promise<void> {
-    const due = this.#retries;
-    const [sent, failures] = [this.#sent, this.#failures];
-    const taken = await this.#sendBatch(this.#failed, Math.min(due, MAX_BATCH_LETTERS));
-    const isStuck = this.#sent === sent && this.#failures > failures;
-    this.#retries = isStuck || taken === 0 ? 0 : due - taken;
+    const taken = await this.#sendBatch(this.#failed, Math.min(this.#retries, MAX_BATCH_LETTERS));
+    // A pause that has ended meanwhile has started the next round.
+    this.#retries = taken === 0 || this.#failedBytes >= MAX_FAILED_BYTES ? 0 : Math.max(0, this.#retries - taken);
   }
 
   /** Sends up to `most` dead letters from the head of `queue`. Resolves with the number that it took from there. */
@@ -156,7 +158,11 @@ export class DeadLetterSender {
       if (result.kind === 'unknown') unsent.mayBeStored = true;
       if (result.kind === 'stored') this.#succeed(unsent);
       else this.#fail(unsent, result.problem);
+      if (result.kind !== 'stored') this.#failedBytes += batch.get(unsent)!.message.length;
     }
+    // The target's search for earlier copies costs as much as a full batch. A target without a leader ends the round.
+    if (sinceUs === 0 && results.every(({ kind }) => kind !== 'stored')) this.#failedBytes += MAX_BATCH_BYTES;
+    if (results.every(({ kind }) => kind === 'unknown')) this.#failedBytes = MAX_FAILED_BYTES;
   }
 
   /** A leader that was deposed without noticing can't know which copies its successor has stored. */
@@ -175,7 +181,12 @@ export class DeadLetterSender {
     const { name: consumer, createdUs } = this.#owner;
     const stream = this.#stream.config.name;
     const identity = shortHash(`${await this.#stream.identity()} ${createdUs}`);
-    return { stream, consumer, origin: `${stream}.${identity}.${consumer}` };
+    return {
+      stream,
+      consumer,
+      origin: `${stream}.${identity}.${consumer}`,
+      holdsDeadLetters: this.#stream.config.acceptsDeadLetters === true,
+    };
   }
 
   /** Resolves with the dead letter, with the reason why there is none, or with undefined if none is needed any more. */
@@ -213,6 +224,7 @@ export class DeadLetterSender {
     this.#pause = this.#stream.runtime.after(this.#pauseMs, () => {
       this.#pause = undefined;
       this.#retries = this.#failed.size;
+      this.#failedBytes = 0;
       this.#start();
     });
     this.#pauseMs = Math.min(this.#pauseMs * 2, LONGEST_PAUSE_MS);

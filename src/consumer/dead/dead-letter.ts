@@ -2,6 +2,8 @@
 import {
   DEAD_CONSUMER,
   DEAD_DELIVERIES,
+  DEAD_DETAIL,
+  DEAD_DROPPED_HEADERS,
   DEAD_REASON,
   DEAD_SEQUENCE,
   DEAD_STREAM,
@@ -21,6 +23,8 @@ import type { DeadMessage } from '../types.ts';
 /** A message is copied at most so often from stream to stream. This ends cycles through several consumers. */
 const MAX_HOPS = 4;
 const MAX_SUBJECT_BYTES = 65_535;
+/** A stream refuses a header block above 64 KiB. The rest is room for the count of dropped headers, and for a redrive. */
+const MAX_HEADER_BYTES = 64_000;
 /** Headers with this prefix steer a stream, or describe the message's place in one. */
 const STEERING_PREFIX = 'Nats-';
 const CRLF = '\r\n';
@@ -33,6 +37,8 @@ export interface DeadLetterSource {
   readonly consumer: string;
   /** See `DeadLetterBatch.origin`. */
   readonly origin: string;
+  /** True if the consumer's stream accepts dead letters. Elsewhere, only a publisher can have set their headers. */
+  readonly holdsDeadLetters: boolean;
 }
 
 /** Returns the dead letter in stored form, or the reason why `message` can't have one. */
@@ -45,10 +51,11 @@ export function deadLetterOf(
   const original = wholeMessage(message);
   const headers = headersIn(withReadableSource(original.headers));
   const hops = headers.filter(([name]) => isDeadLetterHeader(name) && name.endsWith(DEAD_STREAM)).length;
-  if (hops >= MAX_HOPS) return `the message has been a dead letter ${hops} times, so its consumers may form a cycle`;
+  if (hops >= MAX_HOPS && source.holdsDeadLetters)
+    return `the message has been a dead letter ${hops} times, so its consumers may form a cycle`;
   const subject = Buffer.concat([Buffer.from(`${prefix}.`), original.subject]);
   if (subject.length > MAX_SUBJECT_BYTES) return 'the subject of the dead letter is too long';
-  const block = [
+  const own = [
     `${blockStartOf(source.origin)}${dead.seq}`,
     `${DEAD_STREAM}: ${byteString(source.stream)}`,
     `${DEAD_CONSUMER}: ${byteString(source.consumer)}`,
@@ -57,9 +64,9 @@ export function deadLetterOf(
     `${DEAD_TIME}: ${formatRfc3339(message.timestampUs)}`,
     `${DEAD_DELIVERIES}: ${dead.deliveries}`,
     `${DEAD_REASON}: ${dead.reason}`,
-    ...withoutEffect(headers),
-    CRLF,
+    ...(dead.detail === undefined ? [] : [`${DEAD_DETAIL}: ${byteString(dead.detail)}`]),
   ];
+  const block = [...own, ...fitting(withoutEffect(headers), MAX_HEADER_BYTES - bytesOf(own)), CRLF];
   return encodeMessage({ subject, headers: Buffer.from(block.join(CRLF), 'latin1'), payload: original.payload });
 }
 
@@ -73,6 +80,23 @@ function withoutEffect(headers: readonly Header[]): string[] {
     // A message that was redriven has the publisher's header already, so the block doesn't grow with each round.
     return names.has(ORIGINAL_PREFIX + name) ? [] : [ORIGINAL_PREFIX + line];
   });
+}
+
+/** Drops the longest lines until the others fit into `roomBytes`, and adds a header with their number. */
+function fitting(lines: readonly string[], roomBytes: number): readonly string[] {
+  let excessBytes = bytesOf(lines) - roomBytes;
+  if (excessBytes <= 0) return lines;
+  const dropped = new Set<number>();
+  for (const [at, line] of [...lines.entries()].sort(([, a], [, b]) => b.length - a.length)) {
+    if (excessBytes <= 0) break;
+    dropped.add(at);
+    excessBytes -= line.length + CRLF.length;
+  }
+  return [`${DEAD_DROPPED_HEADERS}: ${dropped.size}`, ...lines.filter((_, at) => !dropped.has(at))];
+}
+
+function bytesOf(lines: readonly string[]): number {
+  return lines.reduce((sum, line) => sum + line.length + CRLF.length, 0);
 }
 
 function blockStartOf(origin: string): string {

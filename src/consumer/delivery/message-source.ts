@@ -12,6 +12,7 @@ import {
   type StreamReader,
   type SubjectFilter,
 } from '../../stream/index.ts';
+import { ExhaustedMessages } from '../state/exhausted-messages.ts';
 import { ListedMessages } from './listed-messages.ts';
 
 export type SourceStep = 'message' | 'end' | 'wait' | 'lost';
@@ -20,7 +21,7 @@ export type SourceStep = 'message' | 'end' | 'wait' | 'lost';
 const UNCOUNTED = -1;
 
 export class MessageSource {
-  readonly #stream: Pick<StreamReader, 'openCursor' | 'read'>;
+  readonly #stream: Pick<StreamReader, 'openCursor' | 'read' | 'subjectOf'>;
   readonly #onReady: () => void;
   /** Undefined without a list, and once it is read: it may be large. */
   #listed: ListedMessages | undefined;
@@ -30,15 +31,18 @@ export class MessageSource {
   #cursor: StreamCursor | undefined;
   /** Lowest sequence that the cursor may deliver. It is moved past the list when the cursor is opened. */
   #position: number;
+  /** See `ReplicatedConsumer.trackedAhead`. A message stays here until it leaves the stream. Undefined: none so far. */
+  #leftOut: ExhaustedMessages | undefined;
   #fromInitial = false;
   #numPending = UNCOUNTED;
   /** True if the last `next` found no message, and none was stored since. */
   #atEnd = false;
 
   constructor(
-    stream: Pick<StreamReader, 'isLive' | 'openCursor' | 'read' | 'runtime'>,
+    stream: Pick<StreamReader, 'isLive' | 'openCursor' | 'read' | 'runtime' | 'subjectOf'>,
     start: {
       readonly position: number;
+      readonly leftOut: Iterable<number>;
       readonly initial: SeqList;
       readonly filter: SubjectFilter | undefined;
       readonly onReady: () => void;
@@ -48,6 +52,7 @@ export class MessageSource {
     this.#onReady = start.onReady;
     this.#filter = start.filter;
     this.#position = start.position;
+    for (const seq of start.leftOut) this.leaveOut(seq);
     if (start.initial.first === 0) return;
     this.#initialView = emptyStoredMessage();
     this.#listed = new ListedMessages(stream, start.initial, start.position);
@@ -104,7 +109,8 @@ export class MessageSource {
     }
     this.#fromInitial = false;
     const cursor = this.#openCursor();
-    const step = cursor.advance();
+    let step = cursor.advance();
+    while (step === 'message' && this.#leftOut?.has(cursor.view.seq) === true) step = cursor.advance();
     if (step === 'message') this.#position = cursor.view.seq + 1;
     return step;
   }
@@ -123,6 +129,22 @@ export class MessageSource {
     const cursor = this.#openCursor();
     this.#position = cursor.view.seq;
     cursor.seek(cursor.view.seq);
+  }
+
+  /** Message `seq` lies ahead, and must not be delivered. */
+  leaveOut(seq: number): void {
+    this.#leftOut ??= new ExhaustedMessages();
+    if (this.#leftOut.has(seq)) return;
+    this.#leftOut.set(seq, 0);
+    if (this.#numPending > 0 && this.#matches(seq)) this.#numPending--;
+  }
+
+  /** Continues at an earlier sequence. */
+  rewind(position: number, leftOut: Iterable<number>): void {
+    this.#closeCursor();
+    this.#position = Math.min(this.#position, position);
+    this.recount();
+    for (const seq of leftOut) this.leaveOut(seq);
   }
 
   close(): void {
@@ -165,6 +187,7 @@ export class MessageSource {
 
   /** Message `seq` left the stream. Its subject is in subject[start, end) if it is known. */
   removed(seq: number, subject: Buffer | undefined, start: number, end: number): void {
+    if (this.#leftOut?.delete(seq) === true) return;
     const isListed = this.#listed?.removed(seq) === true;
     if (this.#numPending === UNCOUNTED || (!isListed && seq < this.#position)) return;
     if (this.#filter !== undefined) {
@@ -181,6 +204,7 @@ export class MessageSource {
   removedBelow(seq: number): void {
     if (this.position < seq) this.#numPending = UNCOUNTED;
     this.#listed?.removedBelow(seq);
+    this.#leftOut?.deleteThrough(seq - 1);
   }
 
   /**
@@ -204,9 +228,16 @@ export class MessageSource {
    */
   #count(): number {
     const isReading = this.#cursor !== undefined;
-    const count = this.#openCursor().countPending();
+    const cursor = this.#openCursor();
+    let count = cursor.countPending();
+    for (const [seq] of this.#leftOut ?? []) if (seq >= cursor.position && this.#matches(seq)) count--;
     if (!isReading) this.#closeCursor();
     return count + (this.#listed?.count() ?? 0);
+  }
+
+  #matches(seq: number): boolean {
+    const subject = this.#stream.subjectOf(seq as Seq);
+    return subject !== undefined && this.#filter?.matches(subject, 0, subject.length) !== false;
   }
 
   #openCursor(): StreamCursor {

@@ -1,4 +1,4 @@
-/** Owns the queue of messages to redeliver: first in, first out, each message at most once. */
+/** Owns the queues of messages to redeliver: first in, first out, each message at most once. */
 import type { AckPending } from '../acks/ack-pending.ts';
 
 /** Processed entries are removed from the list once there are this many, and they are at least half of it. */
@@ -57,5 +57,43 @@ export class RedeliveryQueue {
     if (this.#head < MIN_CUT || this.#head * 2 < this.#seqs.length) return;
     this.#seqs = this.#seqs.slice(this.#head);
     this.#head = 0;
+  }
+}
+
+/** The messages to redeliver. Those whose last attempt must go out alone wait apart, so that they hold up no others. */
+export class Redeliveries {
+  readonly ordinary = new RedeliveryQueue();
+  readonly alone = new RedeliveryQueue();
+  readonly #goesAlone: (seq: number) => boolean;
+
+  constructor(goesAlone: (seq: number) => boolean) {
+    this.#goesAlone = goesAlone;
+  }
+
+  get size(): number {
+    return this.ordinary.size + this.alone.size;
+  }
+
+  push(seq: number): void {
+    (this.#goesAlone(seq) ? this.alone : this.ordinary).push(seq);
+  }
+
+  delete(seq: number): void {
+    this.ordinary.delete(seq);
+    this.alone.delete(seq);
+  }
+
+  /** See `RedeliveryQueue.deleteThrough`. */
+  deleteThrough(seq: number, pending: AckPending): void {
+    this.ordinary.deleteThrough(seq, pending);
+    this.alone.deleteThrough(seq, pending);
+  }
+
+  /** The configuration has changed, and with it perhaps which attempt is the last. */
+  sortAgain(): void {
+    for (const seq of [...this.alone, ...this.ordinary]) {
+      (this.#goesAlone(seq) ? this.ordinary : this.alone).delete(seq);
+      this.push(seq);
+    }
   }
 }

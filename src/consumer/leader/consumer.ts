@@ -11,6 +11,7 @@ import type { Delivery } from '../core/dispatcher.ts';
 import { ConsumerEffects, type Outgoing } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { DeadLetterOwner, DeadLetterSender } from '../dead/dead-letter-sender.ts';
+import { workerOf } from '../pull/worker-limits.ts';
 import type { ProgressLog } from '../state/progress-log.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import type {
@@ -164,8 +165,12 @@ export class Consumer implements Delivering, Due, Recorded {
   // ---- clients and operators ------------------------------------------------------------------------------------
 
   pull(reply: string, headers: Buffer, body: Buffer): void {
+    this.#pull(reply, workerOf(headers, reply), headers, body);
+  }
+
+  #pull(reply: string, worker: string, headers: Buffer, body: Buffer): void {
     const options = { queue: undefined, wildcards: true, onChange: this.#onInterestChange };
-    this.#core.pull(this.#services.outlet.openTarget(reply, options), headers, body);
+    this.#core.pull(this.#services.outlet.openTarget(reply, options), worker, headers, body);
     this.#carryOut();
   }
 
@@ -175,13 +180,14 @@ export class Consumer implements Delivering, Due, Recorded {
   }
 
   ack(tokens: AckTokens, payload: Buffer, start: number, end: number, reply: string): void {
+    const holder = reply === '' ? undefined : this.#core.ledger.state.custody?.holderOf(tokens.seq);
     this.#core.ack(tokens, payload, start, end, reply);
     const { nextPull } = this.#effects;
     if (nextPull === undefined) {
       this.#carryOut();
     } else {
       this.#effects.nextPull = undefined;
-      this.pull(reply, NOTHING, nextPull);
+      this.#pull(reply, holder ?? workerOf(NOTHING, reply), NOTHING, nextPull);
     }
   }
 
@@ -190,9 +196,9 @@ export class Consumer implements Delivering, Due, Recorded {
     this.#carryOut();
   }
 
-  configure(config: ConsumerConfig): void {
+  configure(config: ConsumerConfig, rewoundTo?: number): void {
     const { deliverSubject, deliverGroup } = this.config;
-    this.#core.configure(config);
+    this.#core.configure(config, rewoundTo);
     if (config.deliverSubject !== deliverSubject || config.deliverGroup !== deliverGroup) this.#bindPush();
     this.#bindDeadLetters();
     this.#carryOut();
@@ -237,6 +243,11 @@ export class Consumer implements Delivering, Due, Recorded {
 
   recountPending(): void {
     this.#core.recountPending();
+    this.#carryOut();
+  }
+
+  expired(seq: number): void {
+    this.#core.expired(seq);
     this.#carryOut();
   }
 

@@ -9,7 +9,7 @@ import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import { runInSlices, type Sliced } from '../../base/slices.ts';
 import type { Term } from '../../raft/index.ts';
-import { emptyStoredMessage, type ConsumerHost } from '../../stream/index.ts';
+import { emptyStoredMessage, LEVEL_5, type ConsumerHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
 import type { RegistryChange, ConsumerRegistry } from '../consumer-registry.ts';
@@ -63,6 +63,8 @@ export class LeaderTerm {
   readonly #view = emptyStoredMessage();
   /** True while this node still leads but is about to hand over. */
   #leaving = false;
+  /** Once true, it stays so: the log may have entries of that level. */
+  #knowsLevel5 = false;
 
   constructor(number: Term, services: TermServices) {
     const { host, registry, outlet, deadLetters, runtime, advisories, nowMs } = services;
@@ -78,6 +80,7 @@ export class LeaderTerm {
       host,
       runtime,
       member: (name) => registry.get(name),
+      canRewind: () => !registry.hasSourcing && host.rulesAreKnown(LEVEL_5),
       consumer: (name) => this.find(name),
       reset: (name, seq) => this.reset(name, seq),
       recorded: (consumer) => this.recorder.recorded(consumer),
@@ -90,6 +93,7 @@ export class LeaderTerm {
         replies: services.replies,
         congested: (target) => outlet.congested(target),
         watchWorker: (worker, onChange) => outlet.watchWorker(worker, onChange),
+        knowsLevel5: () => (this.#knowsLevel5 ||= host.rulesAreKnown(LEVEL_5)),
         terminationsHeard: (consumer) => advisories.terminationsHeard(consumer),
       },
       outlet,
@@ -198,7 +202,7 @@ export class LeaderTerm {
   // ---- changes of consumers -------------------------------------------------------------------------------------
 
   /** Follows a change of the replicated state. `isOwn`: this node proposed it, and sends the advisory. */
-  follow({ kind, member }: RegistryChange, isOwn: boolean): void {
+  follow({ kind, member, rewoundTo }: RegistryChange, isOwn: boolean): void {
     const { advisories } = this.#services;
     const { name, config } = member.replicated;
     switch (kind) {
@@ -212,7 +216,7 @@ export class LeaderTerm {
       }
       case 'configured':
         this.#refiltered.add(member);
-        this.#consumers.get(member)?.configure(config);
+        this.#consumers.get(member)?.configure(config, rewoundTo);
         return;
       case 'restarted':
         this.#consumers.get(member)?.restart(member.replicated);
@@ -352,6 +356,21 @@ export class LeaderTerm {
   /** See `ConsumerMachine.messagesRemovedBelow`. */
   messagesRemovedBelow(seq: Seq, purge: boolean): void {
     for (const consumer of this.#consumers.values()) consumer.removedBelow(seq, purge);
+  }
+
+  /** See `ConsumerMachine.expiryGuard`. */
+  expiryGuard(): ((seq: number) => boolean) | undefined {
+    const guards = [...this.#consumers].filter(([, { config }]) => config.jobs?.deadLetter?.onExpired === true);
+    if (guards.length === 0) return undefined;
+    return (seq) => {
+      let isKept = false;
+      for (const [{ replicated, filter }, consumer] of guards) {
+        if (!replicated.hasUnfinished(seq, filter, this.#services.host)) continue;
+        consumer.expired(seq);
+        isKept = true;
+      }
+      return isKept;
+    };
   }
 
   /** Adds a step to the next progress entry if stored messages wait for a check whether any consumer needs them. */

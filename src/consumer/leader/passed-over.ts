@@ -1,19 +1,23 @@
 /**
  * Owns the messages that a work queue's consumer skipped, and that match after its filter was changed. No other
- * consumer may deliver them, so the consumer restarts at the first of them. A restart forgets which messages clients
- * are working on, and would deliver these twice. So deliveries stop first until all acks have arrived, or a time limit
- * has passed.
+ * consumer may deliver them, so the consumer is rewound to the first of them, in the same entry that changes the filter.
+ *
+ * That is impossible while a replica runs version 0.1, or a sourcing consumer keeps finished messages in the stream.
+ * Then the consumer restarts instead. A restart forgets which messages clients are working on, so deliveries stop first
+ * until all acks have arrived, or a time limit has passed.
  */
 import type { Seq } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
 import { SubjectMatcher } from '../../base/subjects.ts';
 import { subjectFilter, type ConsumerHost, type SubjectFilter } from '../../stream/index.ts';
 import type { Member } from '../member.ts';
+import type { ConsumerConfig } from '../types.ts';
 import type { Consumer } from './consumer.ts';
 
 const PAUSE_MS = 20;
 const MAX_PATIENCE_MS = 10_000;
+const CHECKED_PER_TURN = 1024;
 const NONE = 0 as Seq;
 const NOTHING = new SubjectMatcher([]);
 const EVERYTHING = new SubjectMatcher(['>']);
@@ -21,6 +25,7 @@ const EVERYTHING = new SubjectMatcher(['>']);
 export interface PassedOverOptions {
   readonly host: ConsumerHost;
   readonly runtime: Runtime;
+  readonly canRewind: () => boolean;
   /** Returns undefined if the consumer was deleted. */
   readonly member: (name: string) => Member | undefined;
   /** Returns undefined if the consumer was deleted, or this node no longer leads. */
@@ -39,18 +44,37 @@ export class PassedOver {
   }
 
   /**
-   * Runs `change`, which changes the filter, while deliveries are stopped: every replica must know exactly which
-   * messages the former filter had skipped.
+   * Runs `change`, which sets the filter of `config`, while deliveries are stopped: every replica must know exactly which
+   * messages the former filter had skipped. `rewindTo`: see `ConsumerOperation`.
    */
-  async atRest<T>(name: string, change: () => Promise<T>): Promise<T> {
+  async atRest<T>(config: ConsumerConfig, change: (rewindTo?: number) => Promise<T>): Promise<T> {
+    const { name } = config;
     const consumer = this.#options.consumer(name);
     if (consumer === undefined || this.#options.host.config.retention !== 'workqueue') return change();
     consumer.drain(true);
     try {
       await this.#options.recorded(consumer);
-      return await change();
+      const rewinds = config.deliverPolicy === 'all' && this.#options.canRewind();
+      return await change(rewinds ? await this.#firstSkippedFor(config) : undefined);
     } finally {
       consumer.drain(false);
+    }
+  }
+
+  /** First undelivered message before the consumer's position that only the filter of `config` matches; 0 if none. */
+  async #firstSkippedFor({ name, filterSubjects }: ConsumerConfig): Promise<Seq> {
+    const { host, runtime, member } = this.#options;
+    const wanted = subjectFilter(filterSubjects) ?? EVERYTHING;
+    for (let from = 1 as Seq, checked = 1; ; from = (from + 1) as Seq, checked++) {
+      if (checked % CHECKED_PER_TURN === 0) await yieldToEventLoop(runtime);
+      from = await host.nextSeqOf(wanted, from);
+      const { replicated, filter } = member(name) ?? {};
+      if (replicated === undefined || filter === undefined || from === NONE || from > replicated.deliveredStreamSeq)
+        return NONE;
+      const subject = host.subjectOf(from);
+      if (subject === undefined || filter.matches(subject, 0, subject.length)) continue;
+      // A deferred message that the present filter leaves out is about to be skipped.
+      if (!replicated.tracks(from) || replicated.jobs?.deferred.has(from) === true) return from;
     }
   }
 

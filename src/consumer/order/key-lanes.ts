@@ -6,7 +6,7 @@ import { RedeliveryQueue } from '../delivery/redelivery.ts';
 
 interface Lane {
   readonly key: string;
-  /** Messages that are pending or dead. More than one only if they were delivered before the order was set. */
+  /** Messages that are pending or dead. Above the limit only if they were delivered before it was set. */
   holders: number;
   /** The waiting messages: their number, and the ends of their list, in stream order. */
   waiting: number;
@@ -40,14 +40,20 @@ export interface BlockedKey {
 }
 
 export class KeyLanes {
-  /** The first waiting message of each lane without a holder, in the order in which the keys became free. */
+  /** The first waiting message of each lane with room for another holder. Keys take turns in this queue. */
   readonly free = new RedeliveryQueue();
   readonly #lanes = new Map<string, Lane>();
   readonly #places = new Map<number, Place>();
+  readonly #maxHolders: number;
 
-  /** True if a message holds `key` or waits for it. */
+  constructor(maxHolders: number) {
+    this.#maxHolders = maxHolders;
+  }
+
+  /** True if a new message of `key` must wait. */
   isBusy(key: string): boolean {
-    return this.#lanes.has(key);
+    const lane = this.#lanes.get(key);
+    return lane !== undefined && (lane.waiting > 0 || lane.holders >= this.#maxHolders);
   }
 
   /** Message `seq` holds `key`, for which no message waits yet. */
@@ -66,7 +72,7 @@ export class KeyLanes {
     lane.last = place;
     lane.waiting++;
     this.#places.set(seq, place);
-    if (lane.holders === 0 && lane.first === place) this.free.push(seq);
+    if (lane.first === place) this.#offer(lane);
   }
 
   /** Message `seq`, the next one of `free`, holds its key now. */
@@ -76,6 +82,7 @@ export class KeyLanes {
     unlink(place);
     place.holds = true;
     place.lane.holders++;
+    this.#offer(place.lane);
   }
 
   /** Message `seq` neither holds its key nor waits for it any more. Returns false if it did neither before. */
@@ -90,9 +97,8 @@ export class KeyLanes {
       unlink(place);
       this.free.delete(seq);
     }
-    if (lane.holders > 0) return true;
-    if (lane.first === undefined) this.#lanes.delete(lane.key);
-    else this.free.push(lane.first.seq);
+    if (lane.holders + lane.waiting === 0) this.#lanes.delete(lane.key);
+    else this.#offer(lane);
     return true;
   }
 
@@ -100,7 +106,7 @@ export class KeyLanes {
     let blocked = 0;
     let fullest: LanesSummary['fullest'];
     for (const { key, holders, waiting } of this.#lanes.values()) {
-      const count = holders === 0 ? waiting - 1 : waiting;
+      const count = holders < this.#maxHolders ? waiting - 1 : waiting;
       if (count > 0) blocked++;
       if (count > (fullest?.count ?? 0)) fullest = { key, count };
     }
@@ -118,6 +124,10 @@ export class KeyLanes {
     const holders = new Map(fullest.map((lane) => [lane, 0]));
     for (const { seq, lane, holds } of this.#places.values()) if (holds && holders.has(lane)) holders.set(lane, seq);
     return Array.from(holders, ([{ key, waiting }, holderSeq]) => ({ key, waiting, holderSeq }));
+  }
+
+  #offer({ holders, first }: Lane): void {
+    if (first !== undefined && holders < this.#maxHolders) this.free.push(first.seq);
   }
 
   #laneOf(key: string): Lane {

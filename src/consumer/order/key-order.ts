@@ -2,6 +2,9 @@
  * Owns order by key: of each key at most one message is out, in stream order. A new message whose key is busy is
  * deferred, and the consumer reads on. It is delivered when the messages before it in its lane have ended.
  *
+ * With `max_per_key`, several messages of a key may be out, and keys take turns. For that, every message is deferred as
+ * far as the window reaches, also if its key is free.
+ *
  * The log has only the sequences of deferred messages. Their keys are looked up again by each new leader, and whenever
  * the key or the filter is changed.
  *
@@ -32,7 +35,7 @@ export class KeyOrder {
   /** Undefined after the order was switched off: the deferred messages then wait for no other. */
   readonly #by: OrderKey | undefined;
   readonly #filter: SubjectFilter | undefined;
-  readonly #lanes = new KeyLanes();
+  readonly #lanes: KeyLanes;
   readonly #view = emptyStoredMessage();
   /** Messages whose keys are not looked up yet, from `#next` on: first the holders, then the deferred ones. */
   #unknown: Float64Array;
@@ -51,6 +54,7 @@ export class KeyOrder {
     this.#ledger = ledger;
     this.#onReady = onReady;
     this.#by = config.jobs?.order?.by;
+    this.#lanes = new KeyLanes(config.jobs?.order?.maxPerKey ?? 1);
     this.#filter = subjectFilter(config.filterSubjects);
     this.#unknown = holdersAndDeferred(ledger);
     if (this.#unknown.length > 0) effects.turn = true;
@@ -59,6 +63,12 @@ export class KeyOrder {
   /** The deferred messages whose key is free, in the order in which they are delivered. */
   get free(): Iterable<number> & { readonly size: number } {
     return this.#lanes.free;
+  }
+
+  /** True if the next message of the stream must join its lane before any message is delivered. */
+  get readsAhead(): boolean {
+    const { config, numDeferred } = this.#ledger.state;
+    return config.jobs?.order?.maxPerKey !== undefined && this.#unknown.length === 0 && numDeferred < this.#window;
   }
 
   get #window(): number {
@@ -147,7 +157,7 @@ export class KeyOrder {
   /** Puts message `seq` into its lane, unless it has ended meanwhile. */
   #lookUp(seq: number): 'done' | 'wait' {
     const { state } = this.#ledger;
-    const holds = state.pending.has(seq) || state.isDead(seq);
+    const holds = state.pending.has(seq) || (state.jobs?.dead.get(seq)?.deliveries ?? 0) > 0;
     if (!holds && state.jobs?.deferred.has(seq) !== true) return 'done';
     const message = this.#keyPartsOf(seq);
     if (message === 'wait') return 'wait';

@@ -18,9 +18,10 @@ export function needsOrder({ state }: Ledger): boolean {
   return state.config.jobs?.order !== undefined || state.numDeferred > 0;
 }
 
-/** True if the keys of messages, or the messages that have one, differ between two configurations. */
+/** True if the keys of messages, their limit, or the messages that have one differ between two configurations. */
 export function changesOrder(before: ConsumerConfig, after: ConsumerConfig): boolean {
-  const facts = (config: ConsumerConfig): string => JSON.stringify([config.jobs?.order?.by, config.filterSubjects]);
+  const facts = (config: ConsumerConfig): string =>
+    JSON.stringify([config.jobs?.order?.by, config.jobs?.order?.maxPerKey, config.filterSubjects]);
   return facts(before) !== facts(after);
 }
 

@@ -106,6 +106,11 @@ export class PriorityRule {
     }
   }
 
+  /** True if `judge` would let the request be served, now or once its pin is recorded. Changes nothing. */
+  allows(request: WaitingPull): boolean {
+    return this.#pins() ? this.pinId === '' || request.pinId === this.pinId : this.judge(request) === 'serve';
+  }
+
   /** A request was accepted. If it names the current pin, the pin is renewed. */
   admitted(group: PullRequestGroup | undefined): void {
     if (this.#pins() && this.pinId !== '' && group?.id === this.pinId) this.renew();

@@ -5,8 +5,7 @@
 import { RECORD_ENDED_PULLS_MS, type ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
-import type { DeliveryTarget } from '../types.ts';
-import type { PriorityRule } from './priority-rule.ts';
+import type { PriorityRule, PriorityVerdict } from './priority-rule.ts';
 import type { PullRequestBody } from './pull-request.ts';
 import {
   CONSUMER_DELETED,
@@ -19,6 +18,7 @@ import {
   wrongPinId,
 } from './status-messages.ts';
 import { isUnwilling, timeoutStatus, unfilled, type WaitingPull } from './waiting-pull.ts';
+import type { WorkerLimits, WorkerVerdict } from './worker-limits.ts';
 
 /**
  * Messages sent to a request between two checks whether its client reads too slowly. This bounds the output queued for
@@ -30,7 +30,7 @@ const CONGESTION_MESSAGE_BYTES = 2048;
 
 const MESSAGE_AT_HAND = (): boolean => true;
 
-/** `passedOver`: the consumer's priority policy doesn't allow any waiting request to be served now. */
+/** `passedOver`: the consumer's priority policy and limits allow no waiting request to be served now. */
 export type PullReadiness = 'ready' | 'nobody' | 'passedOver' | 'congested';
 
 export class PullQueue {
@@ -40,6 +40,8 @@ export class PullQueue {
   readonly #rule: PriorityRule;
   /** Inboxes that the other replicas know. */
   readonly #recorded: ReplicatedConsumer['waiting'];
+  /** Undefined unless the consumer limits its workers. */
+  limits: WorkerLimits | undefined;
   /** When to call `due`. */
   dueMs = Infinity;
   /** Ordered by rank; requests with the same rank in the order in which they are served. */
@@ -69,10 +71,10 @@ export class PullQueue {
     return this.#requests.length;
   }
 
-  /** Total number of messages that all requests still wait for. */
+  /** Total number of messages that the requests still wait for, except those of workers at their limit. */
   get wanted(): number {
     let sum = 0;
-    for (const request of this.#requests) sum += request.remaining;
+    for (const request of this.#requests) if (this.limits?.judge(request) !== 'full') sum += request.remaining;
     return sum;
   }
 
@@ -87,11 +89,12 @@ export class PullQueue {
   }
 
   /** Adds a request whose client receives at `target`. */
-  add(target: DeliveryTarget, body: PullRequestBody, nowMs: number): void {
+  add({ target, worker }: Pick<WaitingPull, 'target' | 'worker'>, body: PullRequestBody, nowMs: number): void {
     const expiresAtMs = body.expiresMs === 0 ? Infinity : nowMs + body.expiresMs;
     const heartbeatAtMs = body.heartbeatMs > 0 ? nowMs + body.heartbeatMs : Infinity;
     this.#insert({
       target,
+      worker,
       noWait: body.noWait,
       hasBudget: body.maxBytes > 0,
       heartbeatMs: body.heartbeatMs,
@@ -111,6 +114,18 @@ export class PullQueue {
     this.dueMs = Math.min(this.dueMs, expiresAtMs, heartbeatAtMs);
   }
 
+  /** Returns true if the next message must be a last attempt. Call it before `ready`. */
+  planLastAttempt(): boolean {
+    this.limits?.plan(this.#requests, this.#canReceive);
+    return this.limits?.servesLastAttempt === true;
+  }
+
+  readonly #canReceive = (request: WaitingPull): boolean =>
+    request.target.interested &&
+    request.expiresAtMs > this.#environment.nowMs() &&
+    this.#rule.allows(request) &&
+    !this.#isCongested(request);
+
   /**
    * Chooses the request that gets the next message. Requests that expired or name an old pin end here. A request
    * without a subscriber ends only if `messageWaits`: until then its client may reconnect and subscribe to the same
@@ -127,10 +142,12 @@ export class PullQueue {
         if (isUnwilling(request) || messageWaits()) this.#end(request, undefined);
         else at++;
       } else {
-        const verdict = this.#rule.judge(request);
+        const verdict = this.#judge(request);
         if (verdict === 'wait') return 'nobody';
         if (verdict === 'stale') {
           this.#end(request, wrongPinId(unfilled(request)));
+        } else if (verdict === 'full' && isUnwilling(request)) {
+          this.#end(request, NO_MESSAGES);
         } else if (verdict === 'serve' && !this.#isCongested(request)) {
           this.#choose(request, at);
           return 'ready';
@@ -143,6 +160,11 @@ export class PullQueue {
     }
     if (congested) return 'congested';
     return passedOver ? 'passedOver' : 'nobody';
+  }
+
+  #judge(request: WaitingPull): PriorityVerdict | WorkerVerdict {
+    const verdict = this.#rule.judge(request);
+    return verdict === 'serve' && this.limits !== undefined ? this.limits.judge(request) : verdict;
   }
 
   #isCongested(request: WaitingPull): boolean {

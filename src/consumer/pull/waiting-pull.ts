@@ -5,6 +5,8 @@ import { requestTimeout, type Unfilled } from './status-messages.ts';
 
 export interface WaitingPull {
   readonly target: DeliveryTarget;
+  /** See `workerOf`. */
+  readonly worker: string;
   readonly noWait: boolean;
   readonly hasBudget: boolean;
   readonly heartbeatMs: number;

@@ -56,7 +56,16 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
       digest.mix(sinceUs);
     },
     markDead: (seq, reason) => {
-      state.markDead(seq, reason);
+      if (stream.isLive(seq as Seq)) state.markDead(seq, reason);
+    },
+    explain: (seq, detail) => {
+      state.jobs?.dead.explain(seq, detail);
+    },
+    handOut: (seq, worker) => {
+      state.handOut(seq, worker);
+    },
+    giveBack: (seq, retryMs) => {
+      state.giveBack(seq, retryMs);
     },
     endDead: (seq) => {
       if (state.endDead(seq)) release(seq);

@@ -2,11 +2,54 @@
  * Owns the part of a consumer's progress that a backup keeps, and how a restored consumer continues from it. Plain
  * data, stored as JSON.
  */
-import type { ArchivedConsumerState, ArchivedDelivery, ArchivedJobs } from '../types.ts';
+import type { TimestampUs } from '../../base/brand.ts';
+import type { ArchivedConsumer, ArchivedConsumerState, ArchivedDelivery, ArchivedJobs } from '../types.ts';
 import type { JobState } from './job-state.ts';
+import type { RestoreOperation } from './operations.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 
-export function archiveState(state: ReplicatedConsumer): ArchivedConsumerState {
+const US_PER_MS = 1000;
+
+/** One moment on the replicated clock and on the wall clock. A backup has wall times, so that delays run on in it. */
+interface Now {
+  readonly nowMs: number;
+  readonly nowUs: TimestampUs;
+}
+
+export function archiveConsumer(state: ReplicatedConsumer, { nowMs, nowUs }: Now): ArchivedConsumer {
+  const { config, pending } = state;
+  const retries: [number, TimestampUs][] = [];
+  for (let at = pending.head; at < pending.tail; at++) {
+    if (pending.attemptsAt(at) === 0 || !state.isGivenBack(pending.seqAt(at))) continue;
+    retries.push([pending.seqAt(at), (nowUs + (state.dueMsAt(at) - nowMs) * US_PER_MS) as TimestampUs]);
+  }
+  const exhausted = config.jobs === undefined ? [] : [...state.exhausted];
+  return {
+    config,
+    state: archiveState(state),
+    ...(retries.length > 0 && { retries }),
+    ...(exhausted.length > 0 && { exhausted }),
+  };
+}
+
+/** `isLevel5`: all replicas know that apply level. Otherwise only the facts that version 0.1 knows are restored. */
+export function restoreOperation(
+  { config, state, retries, exhausted }: ArchivedConsumer,
+  { nowMs, nowUs }: Now,
+  isLevel5: boolean,
+): RestoreOperation {
+  if (!isLevel5) {
+    const jobs = state.jobs && {
+      ...state.jobs,
+      dead: state.jobs.dead.map(({ seq, deliveries, reason }) => ({ seq, deliveries, reason })),
+    };
+    return { op: 'restore', config, state: { ...state, jobs }, nowMs };
+  }
+  const inMs = (atUs: number): number => nowMs + Math.max(0, Math.ceil((atUs - nowUs) / US_PER_MS));
+  return { op: 'restore', config, state, nowMs, retries: retries?.map(([seq, atUs]) => [seq, inMs(atUs)]), exhausted };
+}
+
+function archiveState(state: ReplicatedConsumer): ArchivedConsumerState {
   const deliveries: ArchivedDelivery[] = [];
   const { pending } = state;
   for (let at = pending.head; at < pending.tail; at++) {
@@ -29,7 +72,8 @@ function archiveJobs({ highestDelivered, deferred, delayed, dead }: JobState): A
 }
 
 /** Continues from the archived progress. The ack waits of pending messages start at `nowMs`. */
-export function takeUpState(state: ReplicatedConsumer, archived: ArchivedConsumerState, nowMs: number): void {
+export function takeUpState(state: ReplicatedConsumer, operation: RestoreOperation): void {
+  const { state: archived, nowMs, retries = [], exhausted = [] } = operation;
   state.deliveredConsumerSeq = archived.deliveredConsumerSeq;
   state.deliveredStreamSeq = archived.deliveredStreamSeq;
   state.floorConsumerSeq = archived.floorConsumerSeq;
@@ -38,6 +82,8 @@ export function takeUpState(state: ReplicatedConsumer, archived: ArchivedConsume
   for (const { streamSeq, consumerSeq, attempts } of archived.pending) {
     state.pending.add(streamSeq, consumerSeq, nowMs, attempts);
   }
+  for (const [seq, atMs] of retries) state.giveBack(seq, atMs);
+  for (const [seq, attempts] of exhausted) state.exhausted.set(seq, attempts);
   if (archived.jobs !== undefined) takeUpJobs(state.withJobs(), archived.jobs);
 }
 

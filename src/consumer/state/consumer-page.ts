@@ -2,6 +2,7 @@
 import type { TimestampUs } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
 import { ByteReader, ByteWriter } from './compact-bytes.ts';
+import { Custody } from './custody.ts';
 import { JobState } from './job-state.ts';
 import { ReplicatedConsumer } from './replicated-state.ts';
 import type { ConsumerConfig } from '../types.ts';
@@ -9,6 +10,8 @@ import type { ConsumerConfig } from '../types.ts';
 const VERSION = 2;
 /** Only the page of a consumer with job state has this version, so that earlier versions can read all others. */
 const VERSION_WITH_JOBS = 3;
+/** Likewise for the facts of apply level 5: custody, and the details of dead messages. */
+const VERSION_WITH_CUSTODY = 4;
 /**
  * A page ends with texts: the times as clients wrote them, and one with this prefix for the last delivery and ack.
  * Earlier versions keep it among the others, where it has no effect.
@@ -21,7 +24,8 @@ export const LIST_PAGE_SEQS = 16_384;
 
 export function encodeConsumer(state: ReplicatedConsumer): Buffer {
   const writer = new ByteWriter();
-  writer.byte(state.jobs === undefined ? VERSION : VERSION_WITH_JOBS);
+  const version = versionFor(state);
+  writer.byte(version);
   writer.number(state.id);
   writer.number(state.createdUs);
   writer.text(JSON.stringify(state.config));
@@ -41,11 +45,36 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
     writer.number(attempts);
   }
   encodePending(writer, state);
-  state.jobs?.encode(writer);
+  if (version === VERSION_WITH_CUSTODY) encodeWithCustody(writer, state);
+  else state.jobs?.encode(writer);
   for (const text of state.sentTimes) writer.text(text);
   if (state.lastDeliveryUs + state.lastAckUs > 0) writer.text(`${ACTIVITY}${state.lastDeliveryUs} ${state.lastAckUs}`);
   if (state.reservedThrough > 0) writer.text(`${RESERVED}${state.reservedThrough}`);
   return writer.copy();
+}
+
+function versionFor({ custody, jobs }: ReplicatedConsumer): number {
+  if ((custody?.size ?? 0) + (jobs?.dead.details.size ?? 0) > 0) return VERSION_WITH_CUSTODY;
+  return jobs === undefined ? VERSION : VERSION_WITH_JOBS;
+}
+
+function encodeWithCustody(writer: ByteWriter, { custody = new Custody(), jobs }: ReplicatedConsumer): void {
+  custody.encode(writer);
+  writer.byte(jobs === undefined ? 0 : 1);
+  if (jobs === undefined) return;
+  jobs.encode(writer);
+  writer.number(jobs.dead.details.size);
+  for (const [seq, detail] of jobs.dead.details) {
+    writer.number(seq);
+    writer.text(detail);
+  }
+}
+
+function decodeWithCustody(reader: ByteReader, state: ReplicatedConsumer): void {
+  state.custody = Custody.decode(reader);
+  if (reader.byte() === 0) return;
+  state.jobs = JobState.decode(reader);
+  for (let left = reader.number(); left > 0; left--) state.jobs.dead.explain(reader.number(), reader.text());
 }
 
 function encodePending(writer: ByteWriter, { pending }: ReplicatedConsumer): void {
@@ -70,7 +99,7 @@ function encodePending(writer: ByteWriter, { pending }: ReplicatedConsumer): voi
 export function decodeConsumer(page: Buffer): { readonly state: ReplicatedConsumer; readonly initialLength: number } {
   const reader = new ByteReader(page);
   const version = reader.byte();
-  invariant(version === VERSION || version === VERSION_WITH_JOBS, `unknown version ${version} of a consumer page`);
+  invariant(version >= VERSION && version <= VERSION_WITH_CUSTODY, `unknown version ${version} of a consumer page`);
   const id = reader.number();
   const createdUs = reader.number() as TimestampUs;
   const config = JSON.parse(reader.text()) as ConsumerConfig;
@@ -86,6 +115,7 @@ export function decodeConsumer(page: Buffer): { readonly state: ReplicatedConsum
   for (let left = reader.number(); left > 0; left--) state.exhausted.set(reader.number(), reader.number());
   decodePending(reader, state);
   if (version === VERSION_WITH_JOBS) state.jobs = JobState.decode(reader);
+  if (version === VERSION_WITH_CUSTODY) decodeWithCustody(reader, state);
   decodeTexts(reader, state);
   return { state, initialLength };
 }

@@ -3,11 +3,12 @@ import type { DeadMessage, DeadReason } from '../types.ts';
 import { ExhaustedMessages } from './exhausted-messages.ts';
 
 /** The position of a reason is its number in log entries and checkpoints. */
-export const DEAD_REASONS: readonly DeadReason[] = ['max_deliver', 'term'];
+export const DEAD_REASONS: readonly DeadReason[] = ['max_deliver', 'term', 'expired'];
 
 export class DeadMessages {
   /** The value of a message holds both its deliveries and its reason. */
   readonly #marks = new ExhaustedMessages();
+  readonly #details = new Map<number, string>();
 
   get size(): number {
     return this.#marks.size;
@@ -18,8 +19,13 @@ export class DeadMessages {
     return this.#marks.lowest;
   }
 
+  /** The texts with which workers terminated messages, by stream sequence. */
+  get details(): ReadonlyMap<number, string> {
+    return this.#details;
+  }
+
   *[Symbol.iterator](): Generator<DeadMessage> {
-    for (const [seq, mark] of this.#marks) yield unpack(seq, mark);
+    for (const [seq, mark] of this.#marks) yield this.#unpack(seq, mark);
   }
 
   has(seq: number): boolean {
@@ -28,29 +34,40 @@ export class DeadMessages {
 
   get(seq: number): DeadMessage | undefined {
     const mark = this.#marks.get(seq);
-    return mark === undefined ? undefined : unpack(seq, mark);
+    return mark === undefined ? undefined : this.#unpack(seq, mark);
   }
 
-  add({ seq, deliveries, reason }: DeadMessage): void {
+  add({ seq, deliveries, reason, detail }: DeadMessage): void {
     this.#marks.set(seq, deliveries * DEAD_REASONS.length + DEAD_REASONS.indexOf(reason));
+    if (detail !== undefined) this.explain(seq, detail);
+  }
+
+  explain(seq: number, detail: string): void {
+    if (this.has(seq)) this.#details.set(seq, detail);
   }
 
   delete(seq: number): boolean {
+    this.#details.delete(seq);
     return this.#marks.delete(seq);
   }
 
   /** Removes all messages up to and including `through`, and calls `each` after each of them. */
   deleteThrough(through: number, each?: (seq: number) => void): void {
-    this.#marks.deleteThrough(through, each);
+    this.#marks.deleteThrough(through, (seq) => {
+      this.#details.delete(seq);
+      each?.(seq);
+    });
   }
 
   /** Messages up to and including `through`. */
   *through(through: number): Generator<DeadMessage> {
     for (const seq of this.#marks.through(through)) yield this.get(seq)!;
   }
-}
 
-function unpack(seq: number, mark: number): DeadMessage {
-  const { length } = DEAD_REASONS;
-  return { seq, deliveries: Math.floor(mark / length), reason: DEAD_REASONS[mark % length]! };
+  #unpack(seq: number, mark: number): DeadMessage {
+    const { length } = DEAD_REASONS;
+    const detail = this.#details.get(seq);
+    const message = { seq, deliveries: Math.floor(mark / length), reason: DEAD_REASONS[mark % length]! };
+    return detail === undefined ? message : { ...message, detail };
+  }
 }

@@ -12,7 +12,7 @@ export class JobState {
   readonly dead = new DeadMessages();
   /** Pending messages that wait for the end of a nak's delay. */
   readonly delayed = new Set<number>();
-  /** The worker that has the latest attempt of a pending message, if a receipt has named one. */
+  /** The worker that has the latest attempt of a pending message, if a receipt has named one (acks/worker-watch.ts). */
   readonly workers = new Map<number, string>();
   /** Messages below the consumer's position that were never delivered, mostly because their key was busy. */
   deferred = new AscendingSet();
@@ -23,7 +23,7 @@ export class JobState {
    * any message once deferred ones were delivered.
    */
   firstDeliveries = new AscendingSet();
-  /** Highest stream sequence that was delivered. The consumer's position also covers deferred messages. */
+  /** Highest stream sequence that was delivered. The consumer's position also covers deferred messages, and may be rewound. */
   highestDelivered = 0;
 
   /** The state of a consumer that has delivered in stream order so far. */
@@ -68,6 +68,13 @@ export class JobState {
     for (const cleared of this.cleared) if (cleared < seq) this.cleared.delete(cleared);
     this.dead.deleteThrough(seq - 1, each);
     this.deferred.deleteThrough(seq - 1, each);
+  }
+
+  /** Drops the deferred messages from `seq` on. */
+  undeferFrom(seq: number): void {
+    const deferred = this.deferred.toArray();
+    this.deferred = new AscendingSet();
+    for (const each of deferred) if (each < seq) this.deferred.add(each);
   }
 
   /** Message `seq`, first delivered as `firstDelivery`, is no longer pending. */

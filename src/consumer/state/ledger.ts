@@ -4,11 +4,12 @@
  * here as well, because they end together with their message.
  */
 import type { TimestampUs } from '../../base/brand.ts';
+import { ackWaitMs, limitsWorkers } from '../config/attempt-rules.ts';
 import { RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, type ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import { HeldDeliveries } from '../delivery/held-deliveries.ts';
-import { RedeliveryQueue } from '../delivery/redelivery.ts';
-import type { DeadReason } from '../types.ts';
+import { Redeliveries } from '../delivery/redelivery.ts';
+import type { ConsumerConfig, DeadReason } from '../types.ts';
 import { ProgressLog } from './progress-log.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 import { isConfirmedByFlow, UnconfirmedDeliveries } from './unconfirmed-deliveries.ts';
@@ -25,7 +26,7 @@ export class Ledger {
   /** The committed state. Only the log changes it. */
   readonly replicated: ReplicatedConsumer;
   readonly log = new ProgressLog();
-  readonly redelivery = new RedeliveryQueue();
+  readonly redelivery = new Redeliveries((seq) => this.#isNextLast(seq));
   readonly held = new HeldDeliveries();
   /** No pending message's ack wait ends before this time. */
   ackDueMs = Infinity;
@@ -38,13 +39,13 @@ export class Ledger {
   /** Deliveries and acks in `log`. */
   #steps = 0;
   readonly #unconfirmed: UnconfirmedDeliveries | undefined;
-  readonly #stream: CoreEnvironment['stream'];
+  readonly #environment: CoreEnvironment;
   readonly #effects: ConsumerEffects;
 
-  constructor(replicated: ReplicatedConsumer, stream: CoreEnvironment['stream'], effects: ConsumerEffects) {
+  constructor(replicated: ReplicatedConsumer, environment: CoreEnvironment, effects: ConsumerEffects) {
     this.replicated = replicated;
     this.state = replicated.clone();
-    this.#stream = stream;
+    this.#environment = environment;
     this.#effects = effects;
     const confirmed = this.#staysStored() && isConfirmedByFlow(replicated.config);
     this.#unconfirmed = confirmed ? new UnconfirmedDeliveries() : undefined;
@@ -69,11 +70,21 @@ export class Ledger {
     return maxDeliver > 0 && attempts >= maxDeliver;
   }
 
-  /** How long the client may take to ack after this many attempts; Infinity for no limit. */
-  ackWaitMs(attempts: number): number {
-    const { ackPolicy, backoffMs, ackWaitMs } = this.state.config;
-    if (ackPolicy === 'flow_control') return Infinity;
-    return backoffMs.length === 0 ? ackWaitMs : backoffMs[Math.min(attempts, backoffMs.length) - 1]!;
+  #isNextLast(seq: number): boolean {
+    const { config, pending } = this.state;
+    return limitsWorkers(config) && pending.attempts(seq) + 1 === config.maxDeliver;
+  }
+
+  /** Changes the configuration. Delays that the log has only as shifted ack waits are noted again, so they keep their end. */
+  configure(config: ConsumerConfig): void {
+    const { state, replicated } = this;
+    const waitsOf = ({ ackWaitMs: plainMs, backoffMs }: ConsumerConfig): string => `${plainMs} ${backoffMs.join()}`;
+    const delayed = waitsOf(config) === waitsOf(state.config) ? [] : [...(state.jobs?.delayed ?? [])];
+    const shifted = delayed.filter((seq) => replicated.custody?.retryMsOf(seq) === undefined);
+    const retries = shifted.map((seq) => [seq, state.dueMsAt(state.pending.find(seq))] as const);
+    state.config = config;
+    for (const [seq, retryMs] of retries) this.giveBack(seq, retryMs);
+    this.redelivery.sortAgain();
   }
 
   /** True if some deliveries wait for the answer to a flow-control request before they are recorded. */
@@ -106,10 +117,10 @@ export class Ledger {
     this.#noted();
   }
 
-  /** Notes a further attempt for `seq`, which must be at the head of the redelivery queue. */
+  /** Notes a further attempt for `seq`, which waits in the redelivery queue. */
   redeliver(seq: number, attempts: number, nowMs: number): void {
     const known = this.#countStep();
-    this.redelivery.take(seq);
+    this.redelivery.delete(seq);
     this.state.redeliver(seq, nowMs);
     this.log.redeliver(seq, nowMs);
     this.#delivered(attempts, nowMs, known);
@@ -122,7 +133,7 @@ export class Ledger {
     this.log.finish(seq);
     this.redelivery.delete(seq);
     if (!known) this.#notedPlainStep();
-    this.onEnded?.(seq);
+    this.#ended(seq);
     return true;
   }
 
@@ -146,16 +157,24 @@ export class Ledger {
     this.state.exhaust(seq);
     this.log.exhaust(seq);
     this.#noted();
-    this.onEnded?.(seq);
+    this.#ended(seq);
   }
 
-  /** Notes that message `seq` needs a dead letter, unless it is done or dead already. */
-  markDead(seq: number, reason: DeadReason): void {
-    if (!this.state.markDead(seq, reason)) return;
+  /** Notes that message `seq` needs a dead letter. Returns false if it is done or dead already. */
+  markDead(seq: number, reason: DeadReason, detail = ''): boolean {
+    const wasDeferred = this.state.jobs?.deferred.has(seq) === true;
+    if (!this.state.markDead(seq, reason)) return false;
     this.log.markDead(seq, reason);
+    if (detail !== '') {
+      this.state.jobs?.dead.explain(seq, detail);
+      if (this.#environment.knowsLevel5()) this.log.explain(seq, detail);
+    }
     this.redelivery.delete(seq);
     this.#noted();
+    if (wasDeferred) this.#ended(seq);
+    else this.#workerFreed();
     this.onDead?.(seq);
+    return true;
   }
 
   /** Notes that the dead message `seq` is done, unless it was before. */
@@ -163,14 +182,36 @@ export class Ledger {
     if (!this.state.endDead(seq)) return;
     this.log.endDead(seq);
     this.#noted();
-    this.onEnded?.(seq);
+    this.#ended(seq);
+  }
+
+  /** Notes that the pull request of `worker` got the pending message `seq`. Only limits need that in the log. */
+  handOut(seq: number, worker: string): void {
+    this.state.handOut(seq, worker);
+    if (limitsWorkers(this.state.config) && this.#environment.knowsLevel5()) this.log.handOut(seq, worker);
+  }
+
+  /** Queues the pending message `seq` for its next attempt, without a note: the next leader can tell that itself. */
+  retry(seq: number): void {
+    this.state.custody?.release(seq);
+    this.redelivery.push(seq);
+  }
+
+  /** Notes that no worker has the pending message `seq`, and that its next attempt is due at `retryMs`. */
+  giveBack(seq: number, retryMs: number): void {
+    const { state } = this;
+    state.giveBack(seq, retryMs);
+    if (this.#environment.knowsLevel5()) this.log.giveBack(seq, retryMs);
+    else this.log.touch(seq, retryMs - ackWaitMs(state.config, state.pending.attempts(seq)));
+    this.#noted();
+    this.#workerFreed();
   }
 
   /** Notes that the pending message `seq` is delivered again at `dueMs`, and not before. */
   delay(seq: number, dueMs: number): void {
     this.redelivery.delete(seq);
-    // Shifts the delivery time so that the ack wait ends when the delay does.
-    this.touch(seq, dueMs - this.ackWaitMs(this.state.pending.attempts(seq)));
+    this.giveBack(seq, dueMs);
+    this.#expectAck(dueMs);
     if (this.state.config.jobs === undefined) return;
     this.state.delay(seq);
     this.log.delay(seq);
@@ -202,7 +243,7 @@ export class Ledger {
     this.state.skip(seq);
     this.log.skip(seq);
     this.#noted();
-    this.onEnded?.(seq);
+    this.#ended(seq);
   }
 
   /** Restarts the message's ack wait at `deliveredMs`. */
@@ -213,7 +254,7 @@ export class Ledger {
     this.state.touch(seq, deliveredMs);
     this.log.touch(seq, deliveredMs);
     this.#noted();
-    this.#expectAck(deliveredMs + this.ackWaitMs(attempts));
+    this.#expectAck(deliveredMs + ackWaitMs(this.state.config, attempts));
   }
 
   pin(id: string, sinceUs: TimestampUs): void {
@@ -228,7 +269,7 @@ export class Ledger {
     if (at < 0) return;
     if (nowMs - this.state.pending.deliveredMsAt(at) > NOTED_HOLD_MS) this.touch(seq, nowMs);
     else this.state.touch(seq, nowMs);
-    this.#expectAck(nowMs + this.ackWaitMs(this.state.pending.attempts(seq)));
+    this.#expectAck(nowMs + ackWaitMs(this.state.config, this.state.pending.attempts(seq)));
   }
 
   /**
@@ -246,13 +287,14 @@ export class Ledger {
   removed(seq: number): void {
     this.state.remove(seq);
     this.redelivery.delete(seq);
-    this.onEnded?.(seq);
+    this.#ended(seq);
     this.followFloor();
   }
 
   removedBelow(seq: number, purge: boolean): void {
     this.redelivery.deleteThrough(seq - 1, this.state.pending);
     this.state.removeBelow(seq, this.onEnded);
+    this.#workerFreed();
     if (purge) this.state.passOver(seq);
     this.followFloor();
   }
@@ -267,10 +309,20 @@ export class Ledger {
     this.state.floorStreamSeq = Math.max(this.state.floorStreamSeq, floorStreamSeq);
   }
 
+  #ended(seq: number): void {
+    this.onEnded?.(seq);
+    this.#workerFreed();
+  }
+
+  /** A worker that was at its limit may get a message now. */
+  #workerFreed(): void {
+    if (this.state.custody !== undefined && limitsWorkers(this.state.config)) this.#effects.turn = true;
+  }
+
   /** `known`: earlier changes already wait to be recorded, and this one is recorded with them. */
   #delivered(attempts: number, nowMs: number, known: boolean): void {
     if (!known) this.#notedPlainStep();
-    if (this.state.config.ackPolicy !== 'none') this.#expectAck(nowMs + this.ackWaitMs(attempts));
+    if (this.state.config.ackPolicy !== 'none') this.#expectAck(nowMs + ackWaitMs(this.state.config, attempts));
   }
 
   /** A message must be acked before `deadlineMs`. */
@@ -302,6 +354,6 @@ export class Ledger {
 
   /** True if delivered messages stay in the stream. */
   #staysStored(): boolean {
-    return this.#stream.config.retention === 'limits';
+    return this.#environment.stream.config.retention === 'limits';
   }
 }

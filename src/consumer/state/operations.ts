@@ -1,7 +1,7 @@
 /** Owns the log form of operations on consumers: versioned JSON. */
 import type { TimestampUs } from '../../base/brand.ts';
 import { invariant } from '../../base/errors.ts';
-import type { ArchivedConsumerState, ConsumerConfig } from '../types.ts';
+import type { ArchivedConsumer, ArchivedConsumerState, ConsumerConfig } from '../types.ts';
 
 export type ConsumerAction = 'create' | 'update' | '';
 
@@ -10,6 +10,8 @@ export type ConsumerOperation =
       readonly op: 'create';
       readonly config: ConsumerConfig;
       readonly action: ConsumerAction;
+      /** With a new filter on a work queue: the first message that the former one skipped; 0 if there is none. */
+      readonly rewindTo?: number | undefined;
       readonly sentTimes?: readonly string[] | undefined;
     }
   /** Creates a consumer that continues from an archived one. */
@@ -19,6 +21,9 @@ export type ConsumerOperation =
       readonly state: ArchivedConsumerState;
       /** Replicated time in milliseconds, at which the ack waits of pending messages start. */
       readonly nowMs: number;
+      /** See `ArchivedConsumer`. Times are replicated ones. */
+      readonly retries?: readonly (readonly [seq: number, atMs: number])[] | undefined;
+      readonly exhausted?: ArchivedConsumer['exhausted'];
     }
   | {
       readonly op: 'pause';
@@ -30,6 +35,8 @@ export type ConsumerOperation =
   | { readonly op: 'reset'; readonly name: string; readonly seq: number }
   /** `id`: deletes the consumer only if it still has this id. */
   | { readonly op: 'delete'; readonly name: string; readonly id?: number };
+
+export type RestoreOperation = Extract<ConsumerOperation, { op: 'restore' }>;
 
 const VERSION = 1;
 

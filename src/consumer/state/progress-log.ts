@@ -39,6 +39,10 @@ const STEP = {
   revokeCleared: 17,
   reserve: 18,
   skipReserved: 19,
+  // A leader takes these steps only when all nodes know apply level 5.
+  handOut: 20,
+  giveBack: 21,
+  explain: 22,
 } as const;
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
@@ -62,6 +66,9 @@ export interface ProgressSteps {
   assign(seq: number, worker: string): void;
   reserve(through: number): void;
   skipReserved(count: number, lastSeq: number): void;
+  handOut(seq: number, worker: string): void;
+  giveBack(seq: number, retryMs: number): void;
+  explain(seq: number, detail: string): void;
 }
 
 type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finish | typeof STEP.defer;
@@ -183,6 +190,24 @@ export class ProgressLog {
     this.#step(STEP.skipReserved);
     this.#writer.number(count);
     this.#seq(lastSeq);
+  }
+
+  handOut(seq: number, worker: string): void {
+    this.#step(STEP.handOut);
+    this.#seq(seq);
+    this.#writer.text(worker);
+  }
+
+  giveBack(seq: number, retryMs: number): void {
+    this.#step(STEP.giveBack);
+    this.#seq(seq);
+    this.#ms(retryMs);
+  }
+
+  explain(seq: number, detail: string): void {
+    this.#step(STEP.explain);
+    this.#seq(seq);
+    this.#writer.text(detail);
   }
 
   /** Moves all steps into `entry`, with their length first, and empties the log. */
@@ -311,6 +336,15 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         break;
       case STEP.skipReserved:
         steps.skipReserved(reader.number(), (lastSeq += reader.signed()));
+        break;
+      case STEP.handOut:
+        steps.handOut((lastSeq += reader.signed()), reader.text());
+        break;
+      case STEP.giveBack:
+        steps.giveBack((lastSeq += reader.signed()), (lastMs += reader.signed()));
+        break;
+      case STEP.explain:
+        steps.explain((lastSeq += reader.signed()), reader.text());
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

@@ -4,12 +4,14 @@
  * they are committed.
  */
 import type { ConsumerConfig, DeadReason } from '../types.ts';
-import type { TimestampUs } from '../../base/brand.ts';
+import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { hasWildcards, isSubjectSubset } from '../../base/subjects.ts';
 import { parseGoTime } from '../../base/time/go-time.ts';
 import { AckPending } from '../acks/ack-pending.ts';
-import type { SeqList } from '../../stream/index.ts';
+import type { SeqList, StreamReader, SubjectFilter } from '../../stream/index.ts';
+import { ackWaitMs } from '../config/attempt-rules.ts';
 import { NO_LIST } from '../delivery/start-position.ts';
+import { Custody } from './custody.ts';
 import { ExhaustedMessages } from './exhausted-messages.ts';
 import { JobState } from './job-state.ts';
 
@@ -60,7 +62,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   pending = new AckPending();
   /** The pinned client; an empty id if none. */
   pin: { readonly id: string; readonly sinceUs: TimestampUs } = NO_PIN;
-  /** Messages that used up their delivery attempts, with the number of attempts. They are neither pending nor done. */
+  /** Messages that used up their delivery attempts, with the number of attempts. They are neither pending nor done. A message with 0 attempts expired beyond the position, and waits for its removal. */
   readonly exhausted = new ExhaustedMessages();
   /** Inboxes of waiting pull requests, which the next leader notifies of the change. */
   readonly waiting = new Set<string>();
@@ -68,6 +70,8 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   initial: SeqList = NO_LIST;
   /** Undefined until a job setting has had an effect on this state. */
   jobs: JobState | undefined;
+  /** Undefined until a message was handed to a known worker, or given back. */
+  custody: Custody | undefined;
 
   constructor(identity: ConsumerIdentity, config: ConsumerConfig, startSeq: number) {
     this.id = identity.id;
@@ -120,6 +124,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     const at = this.pending.find(seq);
     if (at >= 0) this.pending.redeliverAt(at, nowMs);
     this.jobs?.attemptEnded(seq);
+    this.custody?.end(seq);
     return ++this.deliveredConsumerSeq;
   }
 
@@ -135,7 +140,9 @@ export class ReplicatedConsumer implements ConsumerIdentity {
 
   /** Message `seq` left the stream. */
   remove(seq: number): void {
-    if (!this.finish(seq) && !this.endDead(seq)) this.skip(seq);
+    if (this.finish(seq)) return;
+    if (this.jobs?.dead.delete(seq) === true) this.#raiseFloor();
+    else this.skip(seq);
   }
 
   /**
@@ -176,15 +183,30 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     this.exhausted.set(seq, dead.deliveries);
   }
 
-  /** Message `seq` waits for its dead letter now. Returns false if it was neither pending nor out of attempts. */
+  /**
+   * Message `seq` waits for its dead letter now. Returns false if it was neither pending nor out of attempts, nor, for
+   * the reason `expired`, still to be delivered.
+   */
   markDead(seq: number, reason: DeadReason): boolean {
     const at = this.pending.find(seq);
-    const deliveries = at < 0 ? this.exhausted.get(seq) : this.pending.attemptsAt(at);
-    if (deliveries === undefined) return false;
-    if (at < 0) this.exhausted.delete(seq);
-    else this.#settle(at);
+    const deliveries = at < 0 ? (this.exhausted.get(seq) ?? 0) : this.pending.attemptsAt(at);
+    if (deliveries === 0 && !(reason === 'expired' && this.#isUndelivered(seq))) return false;
+    if (at >= 0) this.#settle(at);
+    else if (!this.exhausted.delete(seq)) this.jobs?.undefer(seq);
     this.withJobs().dead.add({ seq, deliveries, reason });
     return true;
+  }
+
+  #isUndelivered(seq: number): boolean {
+    return seq > this.deliveredStreamSeq ? !this.tracks(seq) : this.jobs?.deferred.has(seq) === true;
+  }
+
+  /** True if message `seq` is for this consumer, and has got neither an ack nor a dead letter. */
+  hasUnfinished(seq: number, filter: SubjectFilter | undefined, stream: Pick<StreamReader, 'subjectOf'>): boolean {
+    if (this.tracks(seq)) return this.exhausted.get(seq) !== 0;
+    if (seq <= this.deliveredStreamSeq) return false;
+    const subject = filter && stream.subjectOf(seq as Seq);
+    return subject === undefined || filter!.matches(subject, 0, subject.length);
   }
 
   isDead(seq: number): boolean {
@@ -193,7 +215,10 @@ export class ReplicatedConsumer implements ConsumerIdentity {
 
   /** The dead message `seq` is done. Returns false if it was not dead. */
   endDead(seq: number): boolean {
-    if (this.jobs?.dead.delete(seq) !== true) return false;
+    const dead = this.jobs?.dead.get(seq);
+    if (dead === undefined) return false;
+    this.jobs?.dead.delete(seq);
+    if (dead.reason === 'expired' && seq > this.deliveredStreamSeq) this.exhausted.set(seq, 0);
     this.#raiseFloor();
     return true;
   }
@@ -204,6 +229,33 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     const jobs = this.withJobs();
     jobs.attemptEnded(seq);
     jobs.delayed.add(seq);
+  }
+
+  /** The pull request of `worker` got the pending message `seq`. */
+  handOut(seq: number, worker: string): void {
+    if (this.pending.has(seq)) (this.custody ??= new Custody()).handOut(seq, worker);
+  }
+
+  /** No worker has the pending message `seq`, and it is delivered again from `retryMs` on. */
+  giveBack(seq: number, retryMs: number): void {
+    if (this.pending.has(seq)) (this.custody ??= new Custody()).giveBack(seq, retryMs);
+  }
+
+  /** True if the pending message `seq` waits after a nak. */
+  isGivenBack(seq: number): boolean {
+    return this.custody?.retryMsOf(seq) !== undefined || this.jobs?.delayed.has(seq) === true;
+  }
+
+  /**
+   * When the ack wait or the delay of the pending message at position `at` ends. Version 0.1 recorded a delay by
+   * shifting the start of the ack wait.
+   */
+  dueMsAt(at: number): number {
+    const { pending } = this;
+    return (
+      this.custody?.retryMsOf(pending.seqAt(at)) ??
+      pending.deliveredMsAt(at) + ackWaitMs(this.config, pending.attemptsAt(at))
+    );
   }
 
   /** `worker` has the latest attempt of the pending message `seq`. */
@@ -241,6 +293,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   touch(seq: number, deliveredMs: number): void {
     const at = this.pending.find(seq);
     if (at >= 0) this.pending.touchAt(at, deliveredMs);
+    this.custody?.cancelRetry(seq);
   }
 
   /** Every message below `seq` left the stream. Calls `each` for those that this state tracked. */
@@ -257,6 +310,29 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   passOver(seq: number): void {
     this.deliveredStreamSeq = Math.max(this.deliveredStreamSeq, seq - 1);
     this.floorStreamSeq = Math.max(this.floorStreamSeq, seq - 1);
+  }
+
+  /**
+   * Moves the position of a work queue's consumer back to before `seq`. Messages that were delivered keep their state,
+   * and the finished ones have left the stream, so only undelivered ones are found again.
+   */
+  rewind(seq: number): void {
+    if (seq > this.deliveredStreamSeq) return;
+    if (this.tracksAny) this.withJobs().undeferFrom(seq);
+    this.deliveredStreamSeq = seq - 1;
+    this.floorStreamSeq = Math.min(this.floorStreamSeq, seq - 1);
+    this.passedOverBelow = Math.min(this.passedOverBelow, seq);
+  }
+
+  /** Messages beyond the position that must not be delivered as new ones: after a rewind, or because they expired. */
+  *trackedAhead(): Generator<number> {
+    const { pending, exhausted, jobs, deliveredStreamSeq } = this;
+    if (jobs === undefined) return;
+    for (let at = pending.head; at < pending.tail; at++) {
+      if (pending.seqAt(at) > deliveredStreamSeq && pending.attemptsAt(at) > 0) yield pending.seqAt(at);
+    }
+    for (const [seq] of exhausted) if (seq > deliveredStreamSeq) yield seq;
+    for (const { seq } of jobs.dead) if (seq > deliveredStreamSeq) yield seq;
   }
 
   /** True if retention must keep message `seq` for this consumer, provided that its filter matches. */
@@ -323,12 +399,14 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     for (const inbox of this.waiting) copy.waiting.add(inbox);
     copy.pin = this.pin;
     copy.jobs = this.jobs?.clone();
+    copy.custody = this.custody?.clone();
     return copy;
   }
 
   /** The message at position `at` is no longer pending. */
   #settle(at: number): void {
     this.jobs?.settled(this.pending.seqAt(at), this.pending.firstDeliveryAt(at));
+    this.custody?.end(this.pending.seqAt(at));
     this.pending.removeAt(at);
   }
 
@@ -349,7 +427,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     let streamSeq = pending.size === 0 ? this.deliveredStreamSeq : pending.lowest - 1;
     if (jobs !== undefined) {
       consumerSeq = Math.min(consumerSeq, jobs.firstDeliveries.lowest - 1);
-      streamSeq = Math.min(streamSeq, jobs.deferred.lowest - 1);
+      streamSeq = Math.min(streamSeq, jobs.deferred.lowest - 1, this.deliveredStreamSeq);
     }
     this.floorConsumerSeq = Math.max(this.floorConsumerSeq, consumerSeq);
     this.floorStreamSeq = Math.max(this.floorStreamSeq, streamSeq);

@@ -190,8 +190,8 @@ export interface ApiBackend {
   isResponsive(node: NodeId): boolean;
   /** All known nodes, including this one. */
   nodes(): readonly Pick<NodeInfo, 'node' | 'up' | 'tags' | 'lastContactMs' | 'limits' | 'jetstream'>[];
-  /** True if every member of the cluster is known to apply the settings in the metadata of streams and consumers. */
-  knowsSettings(): boolean;
+  /** True if every member of the cluster is known to apply the settings in the metadata of streams and consumers. `level`: the apply level of later settings. */
+  knowsSettings(level?: number): boolean;
   /** See `ClusterNode.place`. */
   place(wish: PlacementWish): PlacementResult;
   /** See `ClusterNode.removeNode`. Also publishes an advisory. @throws {UnavailableError} */

@@ -19,6 +19,9 @@ export class ExpiryIndex {
   #nextUs = Infinity;
   /** Blocks with expired messages that may not be removed yet. */
   #taken: Block[] = [];
+  /** Their expired messages that stay for now, and when these are due again. */
+  readonly #postponed = new Set<number>();
+  #postponedUntilUs = 0;
 
   constructor(store: MessageStore, clock: AgeClock) {
     this.#store = store;
@@ -37,29 +40,40 @@ export class ExpiryIndex {
 
   /**
    * Adds expired live messages to `into`, until it contains `limit`. Returns true if there may be more. Call `putBack`
-   * once these messages are removed, or if their removal failed.
+   * once these messages are removed, or if their removal failed. A message for which `mustStay` is true is left out.
    */
-  takeDue(nowUs: number, limit: number, into: number[]): boolean {
+  takeDue(nowUs: number, limit: number, into: number[], mustStay?: (seq: number) => boolean): boolean {
     if (this.#nextUs > nowUs) return false;
     for (const block of this.#store.table.blocks) {
       if (block.dueUs > nowUs) continue;
-      if (into.length >= limit || this.#taken.length === MAX_BLOCKS) return true;
+      if (into.length + this.#postponed.size >= limit || this.#taken.length === MAX_BLOCKS) return true;
       this.#taken.push(block);
       for (let slot = 0; slot < block.slots && into.length < limit; slot++) {
-        if (this.#deadlineUs(block, slot) <= nowUs) into.push(block.seqAt(slot));
+        if (this.#deadlineUs(block, slot) > nowUs) continue;
+        if (mustStay?.(block.seqAt(slot)) === true) this.#postponed.add(block.seqAt(slot));
+        else into.push(block.seqAt(slot));
       }
     }
     return into.length >= limit;
+  }
+
+  /** The messages that `takeDue` has left out are due again at `atUs`. */
+  postponeUntil(atUs: number): void {
+    this.#postponedUntilUs = atUs;
   }
 
   putBack(): void {
     for (const block of this.#taken) {
       if (!block.isHeld) continue;
       let dueUs = Infinity;
-      for (let slot = 0; slot < block.slots; slot++) dueUs = Math.min(dueUs, this.#deadlineUs(block, slot));
+      for (let slot = 0; slot < block.slots; slot++) {
+        const isPostponed = this.#postponed.size > 0 && this.#postponed.has(block.seqAt(slot));
+        dueUs = Math.min(dueUs, isPostponed ? this.#postponedUntilUs : this.#deadlineUs(block, slot));
+      }
       block.dueUs = dueUs;
     }
     this.#taken = [];
+    this.#postponed.clear();
     if (this.#nextUs !== Infinity) this.rebuild();
   }
 

@@ -23,6 +23,7 @@ export class ExpiryKeeper {
   readonly #reader: MessageReader;
   readonly #execute: UpkeepContext['execute'];
   readonly #produce: UpkeepContext['produce'];
+  readonly #guard: UpkeepContext['expiryGuard'];
   readonly #finder: ExpiredMessageFinder;
   readonly #timer: WallTimer;
   #isBusy = false;
@@ -34,6 +35,7 @@ export class ExpiryKeeper {
     this.#reader = options.reader;
     this.#execute = options.execute;
     this.#produce = options.produce;
+    this.#guard = options.expiryGuard;
     this.#finder = new ExpiredMessageFinder(options.state, options.clock);
     this.#timer = new WallTimer(options.runtime, { minMs: MIN_INTERVAL_MS, maxMs: MAX_INTERVAL_MS }, () => {
       void this.#expire();
@@ -62,7 +64,7 @@ export class ExpiryKeeper {
 
   async #expire(): Promise<void> {
     this.#isBusy = true;
-    const { below, seqs, isPartial } = this.#finder.find();
+    const { below, seqs, isPartial } = this.#finder.find(this.#guard());
     let isDone = false;
     try {
       if (below > 0) await this.#execute({ op: 'expire', below });

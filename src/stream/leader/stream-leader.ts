@@ -123,6 +123,7 @@ export class StreamLeader {
       logger,
       clock,
       reader: new MessageReader(read, runtime),
+      expiryGuard: () => this.#dependencies.consumerMachine().expiryGuard?.(),
       execute: (operation) => this.#log(operation),
       produce: (batch) => this.proposer.execute(ENTRY_PRODUCED_BATCH, encodeProducedBatch(batch)),
       passTime: () => this.proposer.execute(ENTRY_BATCH, NO_MESSAGES),

@@ -13,6 +13,8 @@ export interface UpkeepContext {
   readonly clock: StreamClock;
   readonly logger: Logger;
   readonly reader: MessageReader;
+  /** See `ConsumerMachine.expiryGuard`. */
+  readonly expiryGuard: () => ((seq: number) => boolean) | undefined;
   /** `execute` and `produce` propose an entry, and resolve when it is applied. They reject once the term is over. */
   readonly execute: (operation: LoggedOperation) => Promise<unknown>;
   readonly produce: (batch: readonly ProducedMessage[]) => Promise<unknown>;

@@ -1,16 +1,21 @@
 /** Owns the form of a consumer in a backup: its configuration as in the API, and its progress. */
 import { decodeRequest, int64, list, mapOf, struct, text, uint64, type Decoded } from '../../../base/api-decoder.ts';
+import type { TimestampUs } from '../../../base/brand.ts';
 import { heldInBackup } from '../../../base/setting-keys.ts';
 import {
+  ackWaitMs,
   allowedReplicas,
   checkSharing,
+  DEAD_REASONS,
   jobSettingsOf,
   normaliseConsumerConfig,
+  termDetail,
   withJobSettings,
   type ArchivedConsumer,
   type ArchivedConsumerState,
   type ArchivedDelivery,
   type ArchivedJobs,
+  type ConsumerConfig,
   type DeadMessage,
 } from '../../../consumer/index.ts';
 import type { ApiBackend, ApiStream } from '../backend.ts';
@@ -24,7 +29,7 @@ const JOBS = struct('JobState', {
   highest_delivered: uint64,
   passed_over: list(uint64),
   delayed: list(uint64),
-  dead: list(struct('DeadMessage', { stream_seq: uint64, deliveries: uint64, reason: text })),
+  dead: list(struct('DeadMessage', { stream_seq: uint64, deliveries: uint64, reason: text, detail: text })),
 });
 const STATE = struct('ConsumerState', {
   delivered: SEQUENCES,
@@ -32,6 +37,7 @@ const STATE = struct('ConsumerState', {
   pending: mapOf(DELIVERY),
   redelivered: mapOf(uint64),
   _millrace: JOBS,
+  _millrace_exhausted: mapOf(uint64),
 });
 const ARCHIVED_CONSUMER = {
   rootType: 'ArchivedConsumer',
@@ -41,11 +47,17 @@ type StateJson = NonNullable<Decoded<(typeof ARCHIVED_CONSUMER)['fields']>['stat
 
 const MAX_PENDING = 1_000_000;
 const MAX_DELIVERIES = 2 ** 32 - 1;
+const NS_PER_US = 1000;
+const US_PER_MS = 1000;
 
-export function archivedConsumerJson({ config, state }: ArchivedConsumer): object {
+export function archivedConsumerJson({ config, state, retries, exhausted }: ArchivedConsumer): object {
   const redelivered = state.pending.filter(({ attempts }) => attempts > 1);
-  const pending = state.pending.map(({ streamSeq, consumerSeq }): [string, object] => {
-    return [String(streamSeq), { Sequence: consumerSeq, Timestamp: 0 }];
+  const retriesUs = new Map(retries);
+  const pending = state.pending.map(({ streamSeq, consumerSeq, attempts }): [string, object] => {
+    // The format has the start of the ack wait, and expresses a delay by shifting it.
+    const retryUs = retriesUs.get(streamSeq);
+    const startUs = retryUs === undefined ? 0 : Math.ceil(retryUs - ackWaitMs(config, attempts) * US_PER_MS);
+    return [String(streamSeq), { Sequence: consumerSeq, Timestamp: Math.max(0, startUs) * NS_PER_US }];
   });
   return {
     config: consumerConfigJson(config, shownMetadata(jobSettingsOf(config))),
@@ -58,6 +70,7 @@ export function archivedConsumerJson({ config, state }: ArchivedConsumer): objec
           ? Object.fromEntries(redelivered.map(({ streamSeq, attempts }) => [String(streamSeq), attempts - 1]))
           : undefined,
       _millrace: state.jobs && jobsJson(state.jobs),
+      _millrace_exhausted: exhausted && Object.fromEntries(exhausted),
     },
   };
 }
@@ -67,7 +80,7 @@ function jobsJson({ highestDelivered, deferred, delayed, dead }: ArchivedJobs): 
     highest_delivered: highestDelivered,
     passed_over: deferred,
     delayed,
-    dead: dead.map(({ seq, deliveries, reason }) => ({ stream_seq: seq, deliveries, reason })),
+    dead: dead.map(({ seq, ...facts }) => ({ stream_seq: seq, ...facts })),
   };
 }
 
@@ -93,14 +106,55 @@ export function readArchivedConsumer(
   const normalised = withJobSettings(plain.config, {
     stream: at.stream.config,
     held: heldInBackup(config.metadata),
-    rulesAreKnown: () => at.backend.knowsSettings(),
+    rulesAreKnown: (level) => at.backend.knowsSettings(level),
   });
   if (!normalised.ok) return { ok: false, problem: `consumer ${name}: ${normalised.error.description}` };
   const conflict = checkSharing(normalised.config, surroundings);
   if (conflict !== undefined) return { ok: false, problem: `consumer ${name}: ${conflict.description}` };
   const archived = readState(state ?? {});
-  if (archived === undefined) return { ok: false, problem: `consumer ${name}: its state makes no sense` };
-  return { ok: true, consumer: { config: normalised.config, state: archived } };
+  const exhausted = archived && readExhausted(state ?? {}, archived);
+  if (archived === undefined || exhausted === undefined)
+    return { ok: false, problem: `consumer ${name}: its state makes no sense` };
+  const retries = readRetries(state ?? {}, archived, normalised.config);
+  return {
+    ok: true,
+    consumer: {
+      config: normalised.config,
+      state: archived,
+      ...(retries.length > 0 && { retries }),
+      ...(exhausted.length > 0 && { exhausted }),
+    },
+  };
+}
+
+/** Returns when the pending messages with a time are due. For the others, the ack wait starts again. */
+function readRetries(
+  json: StateJson,
+  { pending }: ArchivedConsumerState,
+  config: ConsumerConfig,
+): [number, TimestampUs][] {
+  return pending.flatMap(({ streamSeq, attempts }): [number, TimestampUs][] => {
+    const startUs = (json.pending?.get(String(streamSeq))?.timestamp ?? 0) / NS_PER_US;
+    const dueUs = Math.round(startUs + ackWaitMs(config, attempts) * US_PER_MS);
+    return startUs > 0 && dueUs !== Infinity ? [[streamSeq, dueUs as TimestampUs]] : [];
+  });
+}
+
+/** Undefined: a message is in another state as well. */
+function readExhausted(json: StateJson, { pending, jobs }: ArchivedConsumerState): [number, number][] | undefined {
+  const exhausted = Array.from(json._millrace_exhausted ?? [], ([key, attempts]): [number, number] => [
+    Number(key),
+    attempts ?? 0,
+  ]);
+  if (exhausted.length === 0) return exhausted;
+  const others = new Set([
+    ...pending.map(({ streamSeq }) => streamSeq),
+    ...(jobs?.deferred ?? []),
+    ...(jobs?.dead ?? []).map(({ seq }) => seq),
+  ]);
+  const isSound = ([seq, attempts]: [number, number]): boolean =>
+    Number.isSafeInteger(seq) && seq > 0 && attempts <= MAX_DELIVERIES && !others.has(seq);
+  return exhausted.every(isSound) ? exhausted : undefined;
 }
 
 /** Reads the progress of a consumer. Undefined: the values contradict each other or exceed a limit. */
@@ -120,7 +174,7 @@ function readState(state: StateJson): ArchivedConsumerState | undefined {
     floorStreamSeq: floor.stream_seq ?? 0,
     pending: deliveries,
   };
-  if (!isConsistent(archived)) return undefined;
+  if (!isConsistent(archived, state._millrace?.highest_delivered ?? 0)) return undefined;
   if (state._millrace === undefined) return archived;
   const jobs = readJobs(state._millrace);
   return jobs !== undefined && fitsState(jobs, archived) ? { ...archived, jobs } : undefined;
@@ -129,9 +183,12 @@ function readState(state: StateJson): ArchivedConsumerState | undefined {
 /** Undefined: a dead message has an unknown reason. */
 function readJobs(json: NonNullable<StateJson['_millrace']>): ArchivedJobs | undefined {
   const dead: DeadMessage[] = [];
-  for (const { stream_seq: seq = 0, deliveries = 1, reason } of (json.dead ?? []).map((each) => each ?? {})) {
-    if (reason !== 'max_deliver' && reason !== 'term') return undefined;
-    dead.push({ seq, deliveries, reason });
+  for (const { stream_seq: seq = 0, deliveries = 1, reason: named, detail } of (json.dead ?? []).map(
+    (each) => each ?? {},
+  )) {
+    const reason = DEAD_REASONS.find((each) => each === named);
+    if (reason === undefined) return undefined;
+    dead.push({ seq, deliveries, reason, ...(detail !== undefined && { detail: termDetail(detail) }) });
   }
   return {
     highestDelivered: json.highest_delivered ?? 0,
@@ -144,18 +201,22 @@ function readJobs(json: NonNullable<StateJson['_millrace']>): ArchivedJobs | und
 /** True if each message is in one state only, and the consumer has come as far as each of them. */
 function fitsState({ highestDelivered, deferred, delayed, dead }: ArchivedJobs, state: ArchivedConsumerState): boolean {
   const pending = new Set(state.pending.map(({ streamSeq }) => streamSeq));
+  const reached = Math.max(highestDelivered, state.deliveredStreamSeq);
   const setAside = [...deferred, ...dead.map(({ seq }) => seq)];
   return (
-    highestDelivered <= state.deliveredStreamSeq &&
+    Number.isSafeInteger(highestDelivered) &&
     new Set(setAside).size === setAside.length &&
-    setAside.every((seq) => seq > 0 && seq <= state.deliveredStreamSeq && !pending.has(seq)) &&
-    deferred.every((seq) => seq > state.floorStreamSeq) &&
+    setAside.every((seq) => Number.isSafeInteger(seq) && seq > 0 && !pending.has(seq)) &&
+    deferred.every((seq) => seq > state.floorStreamSeq && seq <= state.deliveredStreamSeq) &&
     delayed.every((seq) => pending.has(seq)) &&
-    dead.every(({ deliveries }) => deliveries <= MAX_DELIVERIES)
+    dead.every(
+      ({ seq, deliveries, reason }) => deliveries <= MAX_DELIVERIES && (seq <= reached || reason === 'expired'),
+    )
   );
 }
 
-function isConsistent(state: ArchivedConsumerState): boolean {
+/** `highestDelivered` is above the position of a consumer that was rewound. */
+function isConsistent(state: ArchivedConsumerState, highestDelivered: number): boolean {
   const { deliveredConsumerSeq, deliveredStreamSeq, floorConsumerSeq, floorStreamSeq, pending } = state;
   const numbers = [deliveredConsumerSeq, deliveredStreamSeq, floorConsumerSeq, floorStreamSeq];
   if (!numbers.every(Number.isSafeInteger)) return false;
@@ -164,7 +225,7 @@ function isConsistent(state: ArchivedConsumerState): boolean {
     ({ streamSeq, consumerSeq, attempts }) =>
       Number.isSafeInteger(streamSeq) &&
       streamSeq > floorStreamSeq &&
-      streamSeq <= deliveredStreamSeq &&
+      streamSeq <= Math.max(deliveredStreamSeq, highestDelivered) &&
       consumerSeq <= deliveredConsumerSeq &&
       Number.isSafeInteger(attempts),
   );

@@ -146,7 +146,7 @@ async function create(call: StreamCall): Promise<Answer> {
   const normalised = withJobSettings(plain.config, {
     stream: call.stream.config,
     held: existing === undefined ? NOTHING_HELD : jobSettingsOf(existing.config),
-    rulesAreKnown: () => call.backend.knowsSettings(),
+    rulesAreKnown: (level) => call.backend.knowsSettings(level),
   });
   if (!normalised.ok) return failure(normalised.error);
 

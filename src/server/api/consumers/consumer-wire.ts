@@ -101,6 +101,7 @@ function jobsJson({ config, jobs, deadLetters }: ConsumerInfo): object | undefin
   if (jobs === undefined) return undefined;
   return {
     num_delayed: jobs.numDelayed,
+    num_timed_out_in_buffer: jobs.numTimedOutInBuffer || undefined,
     ...(config.jobs?.order && {
       num_passed_over: jobs.numPassedOver,
       num_blocked_keys: jobs.numBlockedKeys,

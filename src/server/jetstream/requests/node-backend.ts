@@ -176,8 +176,8 @@ export class NodeBackend implements ApiBackend {
     return this.#cluster.nodes();
   }
 
-  knowsSettings(): boolean {
-    return !this.clustered || newestRulesAreKnown(this.catalogue.nodes(), this.#cluster.nodes(), LEVEL_3);
+  knowsSettings(level = LEVEL_3): boolean {
+    return !this.clustered || newestRulesAreKnown(this.catalogue.nodes(), this.#cluster.nodes(), level);
   }
 
   place(wish: PlacementWish): PlacementResult {

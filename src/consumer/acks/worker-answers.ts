@@ -1,0 +1,52 @@
+/**
+ * Owns what a leader learns from the answers of workers, and from their absence: which workers let messages time out,
+ * and whether these had to wait in the client's buffer.
+ */
+import type { ReplicatedConsumer } from '../state/replicated-state.ts';
+
+/** Workers come and go, so each of the two records below keeps only the latest ones. */
+const MAX_WORKERS = 4096;
+
+export class WorkerAnswers {
+  /** Messages that timed out while their worker was still answering earlier ones. */
+  timedOutInBuffer = 0;
+  readonly #state: ReplicatedConsumer;
+  /** Workers that have let a message time out, and answered none since. */
+  readonly #silent = new Set<string>();
+  /** The latest answer of each worker that had further messages then. */
+  readonly #latest = new Map<string, { consumerSeq: number; atMs: number }>();
+
+  constructor(state: ReplicatedConsumer) {
+    this.#state = state;
+  }
+
+  isSilent(worker: string): boolean {
+    return this.#silent.has(worker);
+  }
+
+  /** The worker of message `seq` has ended its attempt. Call it before that changes the state. */
+  answered(seq: number, consumerSeq: number, nowMs: () => number): void {
+    const { custody } = this.#state;
+    const worker = custody?.holderOf(seq);
+    if (worker === undefined) return;
+    this.#silent.delete(worker);
+    if (custody?.heldBy(worker).size === 1) this.#latest.delete(worker);
+    else trim(this.#latest.set(worker, { consumerSeq, atMs: nowMs() }));
+  }
+
+  /** The ack wait of the pending message at position `at` has ended. Call it before that changes the state. */
+  timedOut(at: number): void {
+    const { custody, pending } = this.#state;
+    const worker = custody?.holderOf(pending.seqAt(at));
+    if (worker === undefined) return;
+    trim(this.#silent.add(worker));
+    const latest = this.#latest.get(worker);
+    if (latest === undefined || pending.attemptsAt(at) > 1) return;
+    if (latest.consumerSeq < pending.firstDeliveryAt(at) && latest.atMs > pending.deliveredMsAt(at))
+      this.timedOutInBuffer++;
+  }
+}
+
+function trim(workers: Set<string> | Map<string, unknown>): void {
+  if (workers.size > MAX_WORKERS) workers.delete(workers.keys().next().value!);
+}

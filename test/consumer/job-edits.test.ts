@@ -1,0 +1,80 @@
+/** Tests that edits, restores and a cluster with version 0.1 keep what a job queue has promised. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ConsumerConfig, JobSettings } from '../../src/consumer/index.ts';
+import { LEVEL_4 } from '../../src/stream/index.ts';
+import { consumerConfig } from './configs.ts';
+import { FakeGroup } from './fake-group.ts';
+import { attempts, groupWith, MS_NS } from './scenario.ts';
+
+const HOUR_MS = 3_600_000;
+const JOBS: JobSettings = {
+  nakDelaysMs: [HOUR_MS],
+  maxDelayed: 0,
+  releaseAfterDisconnectMs: 0,
+  deadLetter: { prefix: 'dead', onMaxDeliver: true, onTerm: true },
+};
+
+test('a wider filter on a work queue delivers the skipped jobs, and leaves running, delayed and dead ones alone', async () => {
+  const group = new FakeGroup({ replicas: 3, stream: { retention: 'workqueue' } });
+  const config = (filter: string): ConsumerConfig =>
+    consumerConfig({ ackWaitMs: HOUR_MS, filterSubjects: [filter], jobs: JOBS });
+  await group.create(config('eu.*'));
+  group.store('us.new', 'eu.running', 'eu.delayed', 'eu.terminated', 'us.later');
+  group.pull({ batch: 3 });
+  const [running, delayed, terminated] = (await group.run(10)).filter(({ kind }) => kind === 'message');
+  group.ack(delayed!.reply, '-NAK');
+  group.ack(terminated!.reply, '+TERM');
+  assert.equal((await group.create(config('*.*'))).numPending, 2);
+  await group.restart(1);
+  group.failOver({ lose: false });
+  assert.equal(group.info().numPending, 2);
+  group.ack(running!.reply);
+  group.pull({ batch: 9 });
+  assert.deepEqual(attempts(await group.run(20_000)), ['1#1', '5#1']);
+  assert.equal(group.leader.stream.state().messages, 4);
+});
+
+for (const jobs of [JOBS, undefined]) {
+  test(`a delay runs on in a backup, ${jobs === undefined ? 'without' : 'with'} job settings`, async () => {
+    const group = await groupWith({ ackWaitMs: 100, jobs }, 1);
+    group.pull();
+    group.ack((await group.run(10))[0]!.reply, `-NAK {"delay":${5000 * MS_NS}}`);
+    await group.run(1000);
+    const archived = group.consumers.archived('C')!;
+    await group.settle(group.consumers.delete('C'));
+    await group.run(1000);
+    await group.settle(group.consumers.restoreArchived(archived));
+    group.pull();
+    assert.deepEqual(attempts(await group.run(2950)), []);
+    assert.deepEqual(attempts(await group.run(100)), ['1#2']);
+  });
+}
+
+test('beside version 0.1, checkpoints keep their form, and naks still outlast a change of leader', async () => {
+  const group = await groupWith({ maxDeliver: 5, jobs: { ...JOBS, nakDelaysMs: [] } }, 3, { replicas: 3 });
+  for (const { stream } of group.replicas) stream.knownLevel = LEVEL_4;
+  group.pull({ batch: 3 });
+  const [plain, delayed, terminated] = await group.run(10);
+  group.ack(plain!.reply, '-NAK');
+  group.ack(delayed!.reply, `-NAK {"delay":${60_000 * MS_NS}}`);
+  group.ack(terminated!.reply, '+TERM why');
+  await group.run(10);
+  const versions: number[] = [];
+  group.consumers.beginCheckpoint();
+  group.consumers.writePages({ put: (_, page) => versions.push(page[0]!), delete: () => undefined }, Infinity);
+  assert.deepEqual(versions, [1, 3]);
+  group.failOver({ lose: false });
+  group.pull({ batch: 3 });
+  const [again] = await group.run(10);
+  assert.deepEqual(attempts([again!]), ['1#2']);
+  group.ack(again!.reply);
+  // After the upgrade, an edit no longer moves the delay that the log has as a shifted ack wait.
+  for (const { stream } of group.replicas) stream.knownLevel = Infinity;
+  await group.create({ ...group.info().config, ackWaitMs: 1000 });
+  await group.run(10);
+  group.failOver({ lose: false });
+  group.pull();
+  assert.deepEqual(attempts(await group.run(59_000)), []);
+  assert.deepEqual(attempts(await group.run(1000)), ['2#2']);
+});
