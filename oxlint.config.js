@@ -3,7 +3,7 @@ import { BEYOND_BORDER, BORDER_IMPORTS, BORDER_RULES } from './scripts/machine-b
 
 /**
  * Which folders of src/ a folder may import. `server` may import all of them, and nobody imports `server`. `tool`, the
- * commands for people, is a client: of the others it knows only the form of backups, and how dead letters go back.
+ * commands for people, is a client: of the others it knows only the form of backups.
  */
 const MAY_IMPORT = {
   base: [],
@@ -93,7 +93,7 @@ const IMPORT_RULES = [
     `raft/${folder}`,
     [...importDirection('raft', MAY_IMPORT.raft), ...importDirectionInRaft(folder)],
   ]),
-  ['tool', importDirection('tool', ['base', 'archive', 'redrive'])],
+  ['tool', importDirection('tool', ['base', 'archive'])],
   ['server', FROM_SERVER],
   ...Object.entries(SERVER_MAY_IMPORT).map(([folder, allowed]) => [
     `server/${folder}`,

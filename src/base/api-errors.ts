@@ -14,6 +14,9 @@ export function apiError(code: number, errCode: number, description: string): Ap
 // Sorted by err_code. Errors with variable parts are functions.
 export const ACCOUNT_RESOURCES_EXCEEDED = apiError(400, 10002, 'resource limits exceeded for account');
 export const BAD_REQUEST = apiError(400, 10003, 'bad request');
+export const redriveRefused = (text: string): ApiError => apiError(400, 10003, text);
+export const redriveNotPermitted = (subject: string): ApiError =>
+  apiError(403, 10003, `the user may not publish to ${subject}`);
 export const noSuitablePeers = (text: string): ApiError => apiError(400, 10005, text);
 export const JETSTREAM_UNAVAILABLE = apiError(503, 10008, 'JetStream system temporarily unavailable');
 export const CLUSTER_REQUIRED = apiError(503, 10010, 'JetStream clustering support required');

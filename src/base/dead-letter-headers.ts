@@ -1,4 +1,4 @@
-/** Owns the names of a dead letter's headers, which the server writes and the command line reads. */
+/** Owns the names of a dead letter's headers, and the message id with which it goes back. */
 
 export const DEAD_PREFIX = 'Millrace-Dead-';
 export const DEAD_STREAM = `${DEAD_PREFIX}Stream`;
@@ -16,6 +16,9 @@ export const DEAD_DROPPED_HEADERS = `${DEAD_PREFIX}Dropped-Headers`;
 
 /** Put before the name of a header of the original message that must have no effect on the dead letter. */
 export const ORIGINAL_PREFIX = 'Millrace-Original-';
+
+/** Begins the message id of a job that a redrive has sent back. */
+export const REDRIVE_ID_PREFIX = 'redrive.';
 
 /** True for the headers above, also if they were renamed because the dead letter itself died. */
 export function isDeadLetterHeader(name: string): boolean {

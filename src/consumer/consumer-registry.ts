@@ -41,6 +41,7 @@ import {
   type RestoreOperation,
 } from './state/operations.ts';
 import { PROGRESS_VERSION, SWEEP_ID, replaySteps } from './state/progress-log.ts';
+import { RedriveRecord } from './state/redrive-record.ts';
 import type { ReplicatedClock } from './state/replicated-clock.ts';
 import { ReplicatedConsumer } from './state/replicated-state.ts';
 import { RunningDigest } from './state/running-digest.ts';
@@ -73,6 +74,7 @@ export class ConsumerRegistry {
   readonly #members = new Map<string, Member>();
   readonly #byId = new Map<number, Member>();
   readonly index = new MemberIndex();
+  readonly redrives = new RedriveRecord();
   /** Contains all consumers that track messages, such as pending ones. Removals concern no others. */
   readonly #tracking = new Set<Member>();
   /** Undefined after a consumer was added or deleted. */
@@ -165,6 +167,10 @@ export class ConsumerRegistry {
         return this.#applyPause(operation);
       case 'reset':
         return this.#applyReset(operation.name, operation.seq);
+      case 'redrive':
+        this.redrives.announce(operation.ids);
+        this.#pages.redrivesChanged(this.redrives);
+        return done(undefined, undefined);
       case 'delete':
         return this.#applyDelete(operation, level);
     }
@@ -393,6 +399,11 @@ export class ConsumerRegistry {
     if (member.replicated.config.sourcing) this.#sourcing++;
   }
 
+  /** See `ConsumerMachine.redriveArrived`. */
+  redriveArrived(id: string, isStored: boolean): void {
+    if (this.redrives.arrived(id, isStored)) this.#pages.redrivesChanged(this.redrives);
+  }
+
   // ---- progress ------------------------------------------------------------------------------------------------
 
   applyProgress(body: Buffer, { timestampUs, ownProposal }: ApplyContext): void {
@@ -504,12 +515,16 @@ export class ConsumerRegistry {
     this.#digest.value = 0;
     this.#sweep.next = 0;
     this.#sweep.through = 0;
+    this.redrives.restore(Buffer.alloc(0));
     const lists = new Map<number, Float64Array>();
     for (const [key, value] of pages) {
       const page = parsePageKey(key);
       switch (page.kind) {
         case 'globals':
           this.#decodeGlobals(value);
+          break;
+        case 'redrives':
+          this.redrives.restore(value);
           break;
         case 'consumer': {
           const { state, initialLength } = decodeConsumer(value);

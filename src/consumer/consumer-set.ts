@@ -26,8 +26,9 @@ import { ConsumerRegistry } from './consumer-registry.ts';
 import { MessageSource } from './delivery/message-source.ts';
 import { LeaderTerm, type TermServices } from './leader/leader-term.ts';
 import type { Member } from './member.ts';
-import { archiveConsumer, restoreOperation } from './state/archived-state.ts';
+import { archiveConsumer, restoreOperation, withoutMissing } from './state/archived-state.ts';
 import { encodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
+import type { RedriveState } from './state/redrive-record.ts';
 import { ReplicatedClock } from './state/replicated-clock.ts';
 import { TurnsByName } from './turns-by-name.ts';
 import type {
@@ -172,8 +173,17 @@ class StreamConsumers implements ConsumerSet {
   }
 
   async restoreArchived(consumer: ArchivedConsumer): Promise<ConsumerResult<string>> {
-    const operation = restoreOperation(consumer, this.#now(), this.#host.rulesAreKnown(LEVEL_5));
+    const present = withoutMissing(consumer, (seq) => this.#host.isLive(seq as Seq));
+    const operation = restoreOperation(present, this.#now(), this.#host.rulesAreKnown(LEVEL_5));
     return (await this.#propose(operation)) as ConsumerResult<string>;
+  }
+
+  async announceRedrive(ids: readonly string[]): Promise<void> {
+    await this.#propose({ op: 'redrive', ids });
+  }
+
+  redriveState(id: string): RedriveState | undefined {
+    return this.#registry.redrives.stateOf(id);
   }
 
   archived(name: string): ArchivedConsumer | undefined {
@@ -314,6 +324,10 @@ class StreamConsumers implements ConsumerSet {
   messagesRemovedBelow(seq: Seq, purge = false): void {
     this.#registry.removedBelow(seq, purge);
     this.#term?.messagesRemovedBelow(seq, purge);
+  }
+
+  redriveArrived(id: string, isStored: boolean): void {
+    this.#registry.redriveArrived(id, isStored);
   }
 
   expiryGuard(): ((seq: number) => boolean) | undefined {

@@ -6,6 +6,7 @@ export type * from './types.ts';
 export * from './config/index.ts';
 export { createConsumers } from './consumer-set.ts';
 export { DeadLetterIntake } from './dead/dead-letter-intake.ts';
+export { RedriveIntake } from './dead/redrive-intake.ts';
 export { ackKind, termDetail } from './acks/ack-payload.ts';
 export { replySubjects } from './acks/reply-subjects.ts';
 export { parsePullRequest, type PullRequestBody } from './pull/pull-request.ts';

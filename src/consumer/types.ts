@@ -4,6 +4,7 @@ import type { ApiError } from '../base/api-errors.ts';
 import type { CONSUMER_MEMBERS } from '../base/config/consumer-members.ts';
 import type { ConfigOf } from '../base/config/member.ts';
 import type { StoredMessage, ConsumerMachine } from '../stream/index.ts';
+import type { RedriveState } from './state/redrive-record.ts';
 
 /** A consumer's configuration with defaults filled in. A duration of 0 means off. */
 export interface ConsumerConfig extends Omit<ConfigOf<typeof CONSUMER_MEMBERS>, 'filterSubject'> {
@@ -315,6 +316,9 @@ export interface ConsumerSet extends ConsumerMachine {
   archived(name: string): ArchivedConsumer | undefined;
   /** Creates a consumer that continues from an archived one. @throws {UnavailableError} */
   restoreArchived(consumer: ArchivedConsumer): Promise<ConsumerResult<string>>;
+  /** Records the message ids of jobs that a redrive is about to store. Needs apply level 5. @throws {UnavailableError} */
+  announceRedrive(ids: readonly string[]): Promise<void>;
+  redriveState(id: string): RedriveState | undefined;
   /** Configurations of all consumers except `name` and direct ones. */
   othersThan(name: string): ConsumerConfig[];
   /** Names of all consumers except direct ones, sorted bytewise. */

@@ -1,3 +1,4 @@
-/** Public interface of redrive/: sending dead letters back to their stream, for the command line and the console. */
+/** Public interface of redrive/: sending dead letters back to the stream in which their jobs died. */
 export { StoredDeadLetter, type StreamMessage } from './dead-letter.ts';
-export { RedriveError, Redriver, type RedriveClient } from './redriver.ts';
+export { redrive } from './redrive.ts';
+export type * from './types.ts';

@@ -42,7 +42,7 @@ export interface Submission {
   /** `count` messages in stored form (message-format.ts). Must not change before `settle` is called. */
   readonly messages: Buffer;
   readonly count: number;
-  /** True for messages from a source. They already have their stored form, except for the values of counters. */
+  /** True for messages from a source or a redrive. They already have their stored form, except for the values of counters. */
   readonly isSourced?: boolean;
   /** Reply subjects of messages in fast batches, in order of `ordinal`. Usually absent. */
   readonly batchReplies?: readonly BatchReply[] | undefined;
@@ -184,6 +184,8 @@ export type StreamOperation =
       readonly keep: number | undefined;
     }
   | { readonly op: 'deleteMessage'; readonly seq: number; readonly erase: boolean }
+  /** Removes single messages without erasing them: `first, last` of each run of sequences. */
+  | { readonly op: 'expireMessages'; readonly runs: readonly number[] }
   /**
    * Sets the identity that distinguishes this stream from earlier ones of the same name (`life`), or that of the stream
    * which a mirror copies (`origin`). `life` is set only once. Earlier versions ignore this operation.
@@ -320,6 +322,8 @@ export interface ConsumerMachine {
    * the message must stay for now, because it needs a dead letter. Undefined: all may go.
    */
   expiryGuard?(): ((seq: number) => boolean) | undefined;
+  /** A message with the id of a redriven job has got a sequence. `isStored`: retention has kept it. */
+  redriveArrived?(id: string, isStored: boolean): void;
   /** The stream was emptied and its sequences start again, so all consumers start again, too. */
   startedAgain(): void;
   /** Returns whether any consumer still needs a message with this subject (interest retention). */

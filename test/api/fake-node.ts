@@ -178,6 +178,10 @@ export class FakeNode implements ApiBackend, ApiReplicas {
     return true;
   }
 
+  redriveStreams(): never {
+    throw new Error('redrives are tested with real streams');
+  }
+
   knowsSettings(): boolean {
     return true;
   }

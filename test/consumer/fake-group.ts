@@ -208,6 +208,8 @@ export class FakeGroup {
     const outlet = new FakeOutlet();
     const stream = new FakeStream(config, { propose: (entry) => this.#proposeAt(at, entry) });
     const consumers = createConsumers(stream, { runtime, outlet, deadLetters, logger: silentLogger });
+    // The sender of dead letters takes its timers from the stream.
+    if (deadLetters !== undefined) stream.runtime = runtime;
     stream.consumerMachine = consumers;
     return { stream, consumers, outlet, runtime };
   }

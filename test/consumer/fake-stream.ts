@@ -4,7 +4,7 @@
  */
 import type { NodeId, Seq, TimestampUs } from '../../src/base/brand.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
-import { SystemRuntime } from '../../src/base/runtime.ts';
+import { SystemRuntime, type Runtime } from '../../src/base/runtime.ts';
 import { SubjectMatcher } from '../../src/base/subjects.ts';
 import type { GroupStatus, LogIndex, Term } from '../../src/raft/index.ts';
 import {
@@ -76,7 +76,7 @@ export class FakeStream implements ConsumerHost {
   readonly account = 'A';
   readonly createdUs = 0 as TimestampUs;
   /** Only lists of tens of thousands of messages use it. */
-  readonly runtime = new SystemRuntime();
+  runtime: Runtime = new SystemRuntime();
   config: StreamConfig;
   status: GroupStatus = STATUS_FOLLOWER;
   consumerMachine!: ConsumerMachine;

@@ -1,7 +1,7 @@
 /** Tests that edits, restores and a cluster with version 0.1 keep what a job queue has promised. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ConsumerConfig, JobSettings } from '../../src/consumer/index.ts';
+import type { ConsumerConfig, DeadLetterBatch, DeadLetterResult, JobSettings } from '../../src/consumer/index.ts';
 import { LEVEL_4 } from '../../src/stream/index.ts';
 import { consumerConfig } from './configs.ts';
 import { FakeGroup } from './fake-group.ts';
@@ -77,4 +77,38 @@ test('beside version 0.1, checkpoints keep their form, and naks still outlast a 
   group.pull();
   assert.deepEqual(attempts(await group.run(59_000)), []);
   assert.deepEqual(attempts(await group.run(1000)), ['2#2']);
+});
+
+test('a stream remembers its redriven jobs through a checkpoint, and only those that a redrive announced', async () => {
+  const group = await groupWith({}, 0, { replicas: 3 });
+  await group.settle(group.consumers.announceRedrive(['redrive.a', 'redrive.b']));
+  await group.restart(1);
+  for (const { consumers } of group.replicas)
+    for (const id of ['redrive.a', 'redrive.c']) consumers.redriveArrived?.(id, true);
+  await group.restart(1);
+  group.failOver({ lose: false });
+  await group.settle(group.consumers.announceRedrive(['redrive.a']));
+  assert.deepEqual(
+    ['a', 'b', 'c'].map((name) => group.consumers.redriveState(`redrive.${name}`)),
+    ['stored', 'announced', undefined],
+  );
+});
+
+test('a dead letter is retried in the next round, however many before it can never be stored', async () => {
+  let [isMended, stored] = [false, 0];
+  const store = ({ letters }: DeadLetterBatch): Promise<DeadLetterResult[]> =>
+    Promise.resolve(
+      letters.map(({ seq }) =>
+        isMended && seq === 1000 ? (stored++, { kind: 'stored' }) : { kind: 'refused', problem: 'no' },
+      ),
+    );
+  const group = new FakeGroup({ deadLetters: { store } });
+  group.storeMany(1000);
+  await group.create(consumerConfig({ jobs: JOBS }));
+  group.pull({ batch: 1000 });
+  for (const { kind, reply } of await group.run(10)) if (kind === 'message') group.ack(reply, '+TERM');
+  await group.run(7000);
+  isMended = true;
+  await group.run(5100);
+  assert.equal(stored, 1);
 });

@@ -15,7 +15,7 @@ import type { Sent } from './fake-outlet.ts';
 import { JobPromises, type Attempt } from './job-promises.ts';
 import { MS_NS, place } from './scenario.ts';
 
-const RUNS = Number(process.env['SIM_SEEDS'] ?? 8);
+const RUNS = Number(process.env['SIM_SEEDS'] ?? 10);
 const ACTIONS = 120;
 const SETTLING_ROUNDS = 1000;
 const WORKERS = ['w1', 'w2', 'w3'];

@@ -248,7 +248,7 @@ async function getStuck(connection: NatsConnection): Promise<readonly string[]> 
   const replies = new Map([
     ['first', ['+TERM']],
     ['second', ['+TERM']],
-    [POISON, ['-NAK', `-NAK {"delay":${HOUR_NS}}`]],
+    [POISON, ['-NAK', `-NAK {"delay":${HOUR_NS}}`, '+WPI']],
   ]);
   const received: string[] = [];
   connection.subscribe('_INBOX.worker', {
@@ -260,8 +260,34 @@ async function getStuck(connection: NatsConnection): Promise<readonly string[]> 
   });
   connection.publish('$JS.API.CONSUMER.MSG.NEXT.JOBS.mailer', '{"batch":100}', { reply: '_INBOX.worker' });
   await waitFor('two dead letters', async () => (await jsm.streams.info('DEAD')).state.messages === 2);
-  await waitFor('the second refusal', () => replies.get(POISON)?.length === 0);
+  await waitFor('the second refusal', () => replies.get(POISON)?.length === 1);
   return received;
+}
+
+/** Continues on the page of the stuck consumer. */
+async function endJobAndQueue(page: Page, received: readonly string[]): Promise<void> {
+  await page.reload();
+  await button(page, 'Log out').waitFor();
+  await button(page, 'Retry …').click();
+  await answer(page, 'Retry');
+  await page.getByText('Message 3 was delivered 3 times').waitFor();
+  await button(page, 'Terminate …').click();
+  await answer(page, 'Terminate', { Reason: 'bad address' });
+  await waitFor('the jobs behind it', () => received.length === 5);
+  await page.locator('details', { hasText: /jobs.eu.*term/ }).waitFor();
+
+  await button(page, 'Pause …').focus();
+  await page.keyboard.press('Enter');
+  await answer(page, 'Pause');
+  await page.locator('button:focus', { hasText: 'Resume' }).waitFor();
+
+  await button(page, 'Delete …').first().click();
+  await answer(page, 'Delete consumer');
+  await page.getByText('There is no such consumer').waitFor();
+  await follow(page, 'JOBS');
+  await button(page, 'Delete …').click();
+  await answer(page, 'Delete stream', { 'Name of the stream': 'JOBS' });
+  await page.getByText('There is no such stream.').waitFor();
 }
 
 test(
@@ -300,5 +326,7 @@ test(
 
       await follow(page, HOSTILE);
       await page.getByRole('row', { name: /_INBOX\.worker/ }).waitFor();
+      await page.goBack();
+      await endJobAndQueue(page, received);
     }),
 );

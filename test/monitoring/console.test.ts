@@ -1,4 +1,5 @@
 /** The web console over HTTP: its page and data without a browser, and the actions of logged-in users. */
+import type { StreamRow, View } from '../../src/server/monitoring/console/shapes.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '../../src/base/logger.ts';
@@ -197,6 +198,33 @@ test('the server searches, sorts and limits lists', async () => {
   );
 });
 
+test('stopped streams come before those that lack a replica, and lists have pages, states and their counts', async () => {
+  const followers = [{ name: 'n2', isOffline: true, keepsUp: false, lag: 0 }];
+  const lacking = Array.from({ length: 60 }, (_, i) =>
+    streamLoad(`A${10 + i}`, { replica: replicaLoad({ followers }) }),
+  );
+  const streams = [
+    ...lacking,
+    streamLoad('FINE', {}),
+    streamLoad('STOPPED', { leader: undefined, replica: undefined }),
+  ];
+  await withConsole(
+    { from: sources({ loads: loads({ streams: () => streams, nodes: () => [] }) }) },
+    async ({ get }) => {
+      const list = async (query: string) =>
+        (await (await get(`/console/data/streams?${query}`)).json()) as View<StreamRow>;
+      const { rows, counts } = await list('limit=2');
+      assert.deepEqual(
+        rows.map(({ name, conditions }) => `${name} ${conditions![0]!.severity}`),
+        ['STOPPED bad', 'A10 warn'],
+      );
+      assert.deepEqual(counts, { stopped: 1, trouble: 60, healthy: 1 });
+      const last = await list('state=trouble&offset=58');
+      assert.deepEqual([last.total, ...last.rows.map(({ name }) => name)], [60, 'A68', 'A69']);
+    },
+  );
+});
+
 test('each server reports the streams that it leads, and the asked one fills in for servers that do not answer', async () => {
   const led = (leader: string | undefined, name: string) =>
     streamLoad(name, { leader, replica: replicaLoad({ role: leader === 'n1' ? 'leader' : 'follower' }) });
@@ -245,7 +273,18 @@ test('reading messages needs a login, and changes their own permission', () =>
     const wrong = await act('login', {}, { Authorization: `Basic ${Buffer.from('ops:no').toString('base64')}` });
     assert.deepEqual([wrong.status, refused()], [401, 1]);
     assert.equal((await act('login', {}, { Authorization: '' })).status, 401);
-    for (const name of ['stepDownStream', 'publish', 'putKey', 'redrive', 'saveStream', 'saveConsumer']) {
+    for (const name of [
+      'stepDownStream',
+      'publish',
+      'putKey',
+      'redrive',
+      'saveStream',
+      'saveConsumer',
+      'deleteStream',
+      'deleteConsumer',
+      'retryJob',
+      'terminateJob',
+    ]) {
       assert.equal((await act(name, { stream: 'S' })).status, 403, name);
     }
   }));

@@ -84,8 +84,9 @@ export class ReferenceConsumers {
       case 'delete':
         this.#delete(operation.name, operation.id);
         return;
+      case 'redrive':
       case 'restore':
-        this.#complain('the log restores a consumer, and no client asked for that');
+        this.#complain(`the log has the operation ${operation.op}, and no client asked for that`);
     }
   }
 

@@ -1,7 +1,7 @@
 /** Dead letters from end to end: the options that set them up, the copies that the server makes, and `redrive`. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { connect, type NatsConnection, type StoredMsg } from 'nats';
+import { connect, headers, type Msg, type NatsConnection, type StoredMsg } from 'nats';
 import { PATIENT } from '../harness/patience.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -77,10 +77,10 @@ test('a dead letter has the payload, the headers and the facts of its message, a
   const original = await millrace.json(['stream', 'get', 'COPY', '1']);
   await run('consumer next COPY c --nak --count 2');
   const letter = await message('COPY_DEAD', 1);
-  const { 'Nats-Msg-Id': id, ...headers } = headersOf(letter);
+  const { 'Nats-Msg-Id': id, ...others } = headersOf(letter);
   assert.deepEqual([letter.subject, letter.string()], ['dead.COPY.a', 'one']);
   assert.match(id!, /^COPY\.\w{8}\.c\.1$/);
-  assert.deepEqual(headers, {
+  assert.deepEqual(others, {
     'Millrace-Dead-Stream': 'COPY',
     'Millrace-Dead-Consumer': 'c',
     'Millrace-Dead-Sequence': '1',
@@ -185,7 +185,84 @@ test('redrive publishes on no subject outside the stream, whatever a dead letter
   await run(
     'pub dead.OUT.a x -J -H Millrace-Dead-Stream:OUT -H Millrace-Dead-Consumer:c -H Millrace-Dead-Subject:other',
   );
-  await assert.rejects(run('consumer redrive OUT c'), /OUT does not have the subject other/);
+  await assert.rejects(run('consumer redrive OUT c'), /message 1 of OUT_DEAD: OUT does not have the subject other/);
   await run('consumer redrive OUT c --to OUT.a');
   assert.equal((await message('OUT', 1)).subject, 'OUT.a');
+});
+
+test('redrive passes over a dead letter that is refused, and applies no subject transform twice', async () => {
+  await addQueue('PART', '--transform-source PART.* --transform-destination PART.v1.$1 --max-msg-size 300');
+  await run(`pub PART.large ${'x'.repeat(290)} -J`);
+  await run('pub PART.small x -J');
+  await run('consumer next PART c --term --count 2');
+  await holding('PART', 0);
+  await assert.rejects(run('consumer redrive PART c'), /message 1 of PART_DEAD: message size/);
+  assert.equal((await message('PART', 3)).subject, 'PART.v1.small');
+  await holding('PART_DEAD', 1);
+});
+
+test('a dead letter stays until an interest stream has a consumer for its job', async () => {
+  await addQueue('WANT', '--retention interest');
+  await run('pub WANT.a job -J');
+  await run('consumer next WANT c --term');
+  await holding('WANT', 0);
+  await run('consumer rm WANT c --force');
+  await assert.rejects(run('consumer redrive WANT c --from WANT_DEAD'), /none wants this one/);
+  await run('consumer add WANT other');
+  assert.match(await run('consumer redrive WANT c --from WANT_DEAD'), /^Sent 1 /);
+  await holding('WANT', 1);
+});
+
+test('a dead letter has the text of its term, and no header of a publisher keeps it from being stored', async () => {
+  await addQueue('WHY');
+  const forged = headers();
+  for (let hop = 0; hop < 5; hop++) forged.append('Millrace-Dead-Stream', 'X');
+  forged.set('Long', 'x'.repeat(65_200));
+  const nats = await client();
+  await nats.jetstream(PATIENT).publish('WHY.a', 'job', { headers: forged });
+  (await nats.request('$JS.API.CONSUMER.MSG.NEXT.WHY.c', '', { ...PATIENT, noMux: true })).respond(
+    '+TERM no such\r\nNats-Rollup: café',
+  );
+  const { header } = await message('WHY_DEAD', 1);
+  assert.deepEqual(
+    ['Detail', 'Dropped-Headers'].map((name) => header.get(`Millrace-Dead-${name}`)),
+    ['no such Nats-Rollup: café', '1'],
+  );
+});
+
+test('jobs that reach their age or time to live unprocessed become dead letters, and the others just expire', async () => {
+  await run('stream add AGE --subjects AGE.> --max-age 1500ms --allow-msg-ttl');
+  await run('consumer add AGE c --filter AGE.job.* --dead-letter dead --dead-letter-on expired');
+  const nats = await client();
+  const timed = headers();
+  timed.set('Nats-TTL', '1s');
+  for (const name of ['job.done', 'job.running', 'job.waiting', 'other']) nats.publish(`AGE.${name}`);
+  await nats.jetstream(PATIENT).publish('AGE.job.timed', '', { headers: timed });
+  const next = (): Promise<Msg> => nats.request('$JS.API.CONSUMER.MSG.NEXT.AGE.c', '', { ...PATIENT, noMux: true });
+  (await next()).respond();
+  await next();
+  await holding('AGE', 3);
+  await run('stream add AGE_DEAD --subjects dead.AGE.> --accept-dead-letters');
+  await holding('AGE', 0);
+  const letters = await Promise.all([1, 2, 3].map((seq) => message('AGE_DEAD', seq)));
+  const facts = letters.map(({ subject, header }) =>
+    [subject, header.get('Millrace-Dead-Reason'), header.get('Millrace-Dead-Deliveries')].join(' '),
+  );
+  assert.deepEqual(facts.sort(), [
+    'dead.AGE.job.running expired 1',
+    'dead.AGE.job.timed expired 0',
+    'dead.AGE.job.waiting expired 0',
+  ]);
+  assert.equal((await info('stream info AGE_DEAD')).state.messages, 3);
+});
+
+test('the command line warns of prefetching, unlimited attempts and a missing dead-letter stream', async () => {
+  await run('stream add WARN --subjects WARN.>');
+  const warnings = async (line: string): Promise<string> => (await millrace.run(shellWords(line))).stderr;
+  assert.match(
+    await warnings('consumer add WARN c --dead-letter warned'),
+    /--max-per-worker[^]*unlimited[^]*no stream/,
+  );
+  await run('stream add WARN_DEAD --subjects warned.> --accept-dead-letters');
+  assert.equal(await warnings('consumer edit WARN c --max-per-worker 2 --max-deliver 3 --rate 30/m --force'), '');
 });

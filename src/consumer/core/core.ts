@@ -309,7 +309,7 @@ export class ConsumerCore {
     if (rewoundTo !== undefined) {
       state.rewind(rewoundTo);
       // The replicated state still has the messages whose acks are not recorded yet, and so has the stream.
-      this.#source.rewind(rewoundTo, ledger.replicated.trackedAhead());
+      this.#source.rewind(rewoundTo, [...ledger.replicated.trackedAhead(), ...state.trackedAhead()]);
     }
     if (before.filterSubjects.join(' ') !== config.filterSubjects.join(' ')) {
       this.#source.setFilter(subjectFilter(config.filterSubjects));

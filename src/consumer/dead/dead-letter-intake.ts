@@ -9,6 +9,7 @@ import { waitAtMost, yieldToEventLoop } from '../../base/runtime.ts';
 import type { StreamInstance, SubmissionException, SubmissionOutcome } from '../../stream/index.ts';
 import type { DeadLetter, DeadLetterBatch, DeadLetterResult } from '../types.ts';
 import { DeadLetterMatcher } from './dead-letter.ts';
+import { refusalIn } from './submission-results.ts';
 
 /** The sender's clock may be so far ahead of the target's. */
 const CLOCK_SKEW_US = 30_000_000;
@@ -18,12 +19,6 @@ const MAX_SEARCHED_BYTES = 64 * 1024 * 1024;
 const SEARCHED_PER_TURN = 2048;
 const LOAD_PATIENCE_MS = 1000;
 const STORED: DeadLetterResult = { kind: 'stored' };
-
-/** The reply to a publish that was not simply stored. */
-interface Reply {
-  readonly duplicate?: boolean;
-  readonly error?: { readonly description: string };
-}
 
 export class DeadLetterIntake {
   /** Origins with a batch in progress. A search would miss the copies of that batch, so the next one has to wait. */
@@ -103,8 +98,7 @@ function submit(target: StreamInstance, letters: readonly DeadLetter[]): Promise
   });
 }
 
-function resultOf({ stored, reply }: SubmissionException, target: string): DeadLetterResult {
-  const answer = JSON.parse(reply || '{}') as Reply;
-  if (stored || answer.duplicate === true) return STORED;
-  return { kind: 'refused', problem: `stream ${target}: ${answer.error?.description ?? 'not stored'}` };
+function resultOf(exception: SubmissionException, target: string): DeadLetterResult {
+  const refusal = refusalIn(exception);
+  return refusal === undefined ? STORED : { kind: 'refused', problem: `stream ${target}: ${refusal}` };
 }

@@ -32,6 +32,26 @@ export function archiveConsumer(state: ReplicatedConsumer, { nowMs, nowUs }: Now
   };
 }
 
+/**
+ * Leaves out the messages that the stream doesn't have. A backup takes a consumer's state and the messages at different
+ * moments, and such a message would wait forever.
+ */
+export function withoutMissing(consumer: ArchivedConsumer, isLive: (seq: number) => boolean): ArchivedConsumer {
+  const { state, exhausted } = consumer;
+  const pending = state.pending.filter(({ streamSeq }) => isLive(streamSeq));
+  const jobs = state.jobs && {
+    ...state.jobs,
+    deferred: state.jobs.deferred.filter(isLive),
+    delayed: state.jobs.delayed.filter(isLive),
+    dead: state.jobs.dead.filter(({ seq }) => isLive(seq)),
+  };
+  return {
+    ...consumer,
+    state: { ...state, pending, jobs },
+    ...(exhausted && { exhausted: exhausted.filter(([seq]) => isLive(seq)) }),
+  };
+}
+
 /** `isLevel5`: all replicas know that apply level. Otherwise only the facts that version 0.1 knows are restored. */
 export function restoreOperation(
   { config, state, retries, exhausted }: ArchivedConsumer,

@@ -6,12 +6,15 @@ import type { PageSink } from '../../raft/index.ts';
 import type { SeqList } from '../../stream/index.ts';
 import { NO_LIST } from '../delivery/start-position.ts';
 import { LIST_PAGE_SEQS, encodeConsumer, encodeList } from './consumer-page.ts';
+import type { RedriveRecord } from './redrive-record.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 
-const PAGE = { globals: 0, consumer: 1, list: 2 } as const;
+const PAGE = { globals: 0, consumer: 1, list: 2, redrives: 3 } as const;
 const ID_BYTES = 4;
 
 export const GLOBALS_KEY = Buffer.from([PAGE.globals]);
+/** This page exists only after a redrive, which needs apply level 5 on all nodes. */
+const REDRIVES_KEY = Buffer.from([PAGE.redrives]);
 
 export function consumerKey(id: number): Buffer {
   const key = Buffer.alloc(1 + ID_BYTES);
@@ -30,12 +33,13 @@ function listKey(id: number, chunk: number): Buffer {
 
 /** The content of a page, which its key names. */
 export type PageKey =
-  | { readonly kind: 'globals' }
+  | { readonly kind: 'globals' | 'redrives' }
   | { readonly kind: 'consumer'; readonly id: number }
   | { readonly kind: 'list'; readonly id: number; readonly chunk: number };
 
 export function parsePageKey(key: Buffer): PageKey {
   if (key[0] === PAGE.globals) return { kind: 'globals' };
+  if (key[0] === PAGE.redrives) return { kind: 'redrives' };
   const id = key.readUInt32BE(1);
   if (key[0] === PAGE.consumer) return { kind: 'consumer', id };
   return { kind: 'list', id, chunk: key.readUInt32BE(1 + ID_BYTES) };
@@ -46,6 +50,9 @@ type PendingPage = { readonly key: Buffer; readonly value: Buffer | undefined };
 
 export class CheckpointPages {
   readonly #encodeGlobals: () => Buffer;
+  /** The record of redrives, if it has changed since the last checkpoint began, and if that one has it. */
+  #redrives: RedriveRecord | undefined;
+  #frozenRedrives: RedriveRecord | undefined;
   #changed = new Set<ReplicatedConsumer>();
   /** Consumers whose initial list was never part of a checkpoint. */
   #newLists = new Set<ReplicatedConsumer>();
@@ -79,6 +86,10 @@ export class CheckpointPages {
     this.#deleteList(consumer);
   }
 
+  redrivesChanged(record: RedriveRecord): void {
+    this.#redrives = record;
+  }
+
   /** Frees the initial list of a consumer that has no more use for it. */
   dropList(consumer: ReplicatedConsumer): void {
     this.willChange(consumer);
@@ -94,6 +105,9 @@ export class CheckpointPages {
     this.#toEncode.clear();
     for (const consumer of this.#frozen.changed) this.#toEncode.add(consumer);
     this.#encoded = [{ key: GLOBALS_KEY, value: this.#encodeGlobals() }];
+    if (this.#redrives !== undefined) this.#encoded.push({ key: REDRIVES_KEY, value: this.#redrives.encode() });
+    this.#frozenRedrives = this.#redrives;
+    this.#redrives = undefined;
     for (const key of this.#frozen.deleted) this.#encoded.push({ key, value: undefined });
     this.#lists = Array.from(this.#frozen.newLists, ({ id, initial }) => ({ id, list: initial, chunk: 0 }));
   }
@@ -125,6 +139,7 @@ export class CheckpointPages {
     this.#encoded = [];
     this.#lists = [];
     if (durable || frozen === undefined) return;
+    this.#redrives ??= this.#frozenRedrives;
     const gone = new Set(this.#deleted.map((key) => key.toString('hex')));
     for (const consumer of frozen.changed) {
       if (!gone.has(consumerKey(consumer.id).toString('hex'))) this.#changed.add(consumer);
@@ -137,6 +152,7 @@ export class CheckpointPages {
 
   /** All consumers were replaced by those of a checkpoint, so earlier changes no longer matter. */
   restored(): void {
+    this.#redrives = undefined;
     this.#frozen = undefined;
     this.#changed = new Set();
     this.#newLists = new Set();

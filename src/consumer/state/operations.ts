@@ -33,6 +33,8 @@ export type ConsumerOperation =
     }
   /** `seq`: where delivery restarts; 0 for the message after the ack floor. */
   | { readonly op: 'reset'; readonly name: string; readonly seq: number }
+  /** Announces the message ids of jobs that a redrive is about to store. */
+  | { readonly op: 'redrive'; readonly ids: readonly string[] }
   /** `id`: deletes the consumer only if it still has this id. */
   | { readonly op: 'delete'; readonly name: string; readonly id?: number };
 

@@ -72,6 +72,7 @@ export class Api {
     const backend = this.#backend;
     const found = findEndpoint(subject);
     if (found === undefined) return undefined;
+    if (found.endpoint.place === 'callersNode') return backend.node;
     if (found.endpoint.place === 'metaLeader') return backend.metaLeader();
     const assignment = backend.catalogue.stream(account, found.args[0]!);
     if (found.endpoint.place === 'anyReplica') return this.#directGetNode(account, found.args[0]!, assignment);

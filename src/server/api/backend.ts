@@ -17,6 +17,7 @@ import type {
 } from '../../cluster/index.ts';
 import type { ConsumerSet } from '../../consumer/index.ts';
 import type { GroupId, LogIndex, Term } from '../../raft/index.ts';
+import type { RedrivePorts } from '../../redrive/index.ts';
 import type { OriginInfo } from '../../sourcing/index.ts';
 import type { StreamInstance } from '../../stream/index.ts';
 import type { AccountJetStreamOptions } from '../config/index.ts';
@@ -34,6 +35,8 @@ export interface ApiRequest {
    * answers.
    */
   readonly notBefore?: LogIndex;
+  /** Tells whether the caller may publish to a subject. Undefined on other nodes, and if its permissions are unknown. */
+  readonly mayPublish?: ((subject: string) => boolean) | undefined;
 }
 
 /** How far the stream's log was applied on the node that answered a call. */
@@ -165,6 +168,15 @@ export interface ApiReplicas {
   directMirrorsOf(account: string, name: string): readonly StreamAssignment[];
 }
 
+/** The streams of one account, as a redrive uses them. */
+export interface RedriveStreams extends RedrivePorts {
+  /** Resolves with the prefix of a consumer's dead letters. */
+  prefixOf(
+    stream: string,
+    consumer: string,
+  ): Promise<{ readonly exists: boolean; readonly prefix?: string } | undefined>;
+}
+
 export interface ApiBackend {
   readonly replicas: ApiReplicas;
   readonly runtime: Runtime;
@@ -214,6 +226,8 @@ export interface ApiBackend {
    * as `restoring`, and is deleted if the restore fails. Only for the leader of the meta group.
    */
   receiveArchive(assignment: StreamAssignment, restore: RestoreRequest): string;
+
+  redriveStreams(account: string): RedriveStreams;
 
   /** This node leads the stream in `term`, and steps down on request. The load of nodes must not undo that. */
   operatorChoosesLeader(assignment: StreamAssignment, term: Term): void;

@@ -14,6 +14,7 @@ import { CONSUMER_PAUSE } from './consumers/consumer-pause.ts';
 import { CONSUMER_LIST } from './consumers/consumer-list.ts';
 import { CONSUMER_NAMES } from './consumers/consumer-names.ts';
 import { CONSUMER_UNPIN } from './consumers/consumer-unpin.ts';
+import { CONSUMER_REDRIVE } from './consumers/consumer-redrive.ts';
 import { CONSUMER_RESET } from './consumers/consumer-reset.ts';
 import { DIRECT_GET, DIRECT_GET_LAST } from './messages/direct-get.ts';
 import { MESSAGE_DELETE } from './messages/message-delete.ts';
@@ -66,6 +67,7 @@ const ENDPOINTS: readonly Endpoint[] = [
   CONSUMER_NAMES,
   CONSUMER_LIST,
   CONSUMER_DELETE,
+  CONSUMER_REDRIVE,
   CONSUMER_RESET,
   CONSUMER_UNPIN,
   CONSUMER_LEADER_STEPDOWN,

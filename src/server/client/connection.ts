@@ -30,6 +30,7 @@ import { clientLabel } from './trace/client-label.ts';
 import { ClientTrace } from './trace/client-trace.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
 import { TracedOperations } from './trace/traced-operations.ts';
+import { mayPublish } from './rights/permissions.ts';
 import type { Publisher } from '../router/types.ts';
 import type { Flushable, QueueGroup, StandIn, Subscription } from '../router/index.ts';
 
@@ -247,6 +248,10 @@ export class ClientConnection implements SessionConnection, Flushable {
 
   get takesInfo(): boolean {
     return this.#session.takesInfo && !this.closed;
+  }
+
+  mayPublish(subject: string): boolean {
+    return mayPublish(this.#session.identity, Buffer.from(subject));
   }
 
   get description(): Publisher['description'] {

@@ -3,6 +3,7 @@
  * one of the other server.
  */
 import type { TimestampUs } from '../../base/brand.ts';
+import { byteString } from '../../base/byte-string.ts';
 import { parseObject } from '../../base/json-fields.ts';
 import { AllowedAnswers } from '../client/rights/allowed-answers.ts';
 import { classifySubject, type Message, NO_BYTES, publishViolation } from '../protocol/index.ts';
@@ -155,6 +156,10 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
 
   get pendingBytes(): number {
     return this.connection.writer.pendingBytes;
+  }
+
+  mayPublish(subject: string): boolean {
+    return this.terms.identity?.permissions?.mayPublish(byteString(subject)) !== false;
   }
 
   get description(): LinkDescription {

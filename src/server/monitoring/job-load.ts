@@ -11,6 +11,7 @@ export function jobLoad({ config, jobs, deadLetters }: ConsumerInfo): JobLoad | 
   const window = config.jobs?.order?.window;
   return {
     delayed: jobs.numDelayed,
+    timedOutInBuffer: jobs.numTimedOutInBuffer,
     order: window === undefined ? undefined : orderLoad(jobs, window),
     deadLetters: deadLetters && {
       waiting: jobs.numDead,

@@ -154,6 +154,8 @@ export interface ConsumerLoad {
 export interface JobLoad {
   /** Messages that wait after a nak with a delay. */
   readonly delayed: number;
+  /** Messages that timed out while their worker was busy with earlier ones, since this server leads the consumer. */
+  readonly timedOutInBuffer?: number;
   /** Undefined: the consumer keeps no order by key. */
   readonly order: OrderLoad | undefined;
   /** Undefined: the consumer sends no dead letters. */

@@ -234,7 +234,9 @@ export class SubjectRouter implements Router {
   publishAsClient(
     ...[account, given, isAllowed]: Parameters<Router['publishAsClient']>
   ): ReturnType<Router['publishAsClient']> {
-    const source = new Source('client', this.account(account));
+    const subjects = this.account(account);
+    const publisher = { ...subjects.ownPublisher, mayPublish: (subject: string) => isAllowed(Buffer.from(subject)) };
+    const source = new Source('client', subjects, publisher);
     const message = this.path.map(source, messageOf(given), false);
     if (!isAllowed(message.buffer.subarray(message.subjectStart, message.subjectEnd))) return 'refused';
     return this.path.deliver(source, source.match(message), message) ? 'taken' : 'unheard';

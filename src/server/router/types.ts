@@ -22,6 +22,8 @@ export interface Publisher extends Stallable {
   /** Stops reading from the publisher until `resume` was called as often as `pause`. */
   pause(): void;
   resume(): void;
+  /** True if the publisher's permissions allow this subject. Undefined: it has none in this account. */
+  mayPublish?(subject: string): boolean;
   /** Output that waits for the publisher, if it is a client. */
   readonly outputBytes?: number | undefined;
   /** The linked server, if the publisher is a leaf link. */

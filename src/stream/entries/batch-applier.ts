@@ -1,6 +1,8 @@
 /** Owns the application of message batches: which messages are stored, and which ones the limits then remove. */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { BAD_REQUEST, type ApiError } from '../../base/api-errors.ts';
+import { startsWith } from '../../base/bytes/starts-with.ts';
+import { REDRIVE_ID_PREFIX } from '../../base/dead-letter-headers.ts';
 import { invariant } from '../../base/errors.ts';
 import type { Entry } from '../../raft/index.ts';
 import { LEVEL_3 } from '../apply-level.ts';
@@ -20,6 +22,7 @@ import { parseProvenance } from '../source-positions.ts';
 import type { StoredWatcher, ConsumerMachine, SubmissionException } from '../types.ts';
 
 const NO_BUFFER = Buffer.alloc(0);
+const REDRIVE_ID = Buffer.from(REDRIVE_ID_PREFIX);
 const MAX_TRIMMED_BESIDE_SWEEP = 64;
 
 export class BatchApplier {
@@ -229,7 +232,7 @@ export class BatchApplier {
     const { ttl } = this.#checks;
     const seq = needed ? store.add(view.buffer, view.subjectStart, view.headersStart, size, ttl) : store.skip();
     watcher?.stored(view, { seq: seq as Seq, timestampUs: store.lastTimestampUs, previousSeq: previousSeq as Seq });
-    this.#rememberId(seq, timestampUs);
+    this.#rememberId(seq, timestampUs, needed);
     if (needed && this.#checks.isSchedule) schedules.stored(seq);
     if (this.#checks.headers.has(STREAM_SOURCE)) this.#rememberSource();
     if (this.#checks.rollup !== 'none') this.#rollUp(seq, needed);
@@ -280,7 +283,7 @@ export class BatchApplier {
     return this.#state.messageBytes(headersStart - subjectStart, payloadStart - headersStart, end - payloadStart);
   }
 
-  #rememberId(seq: number, timestampUs: TimestampUs): void {
+  #rememberId(seq: number, timestampUs: TimestampUs, isStored: boolean): void {
     const { headers } = this.#checks;
     const state = this.#state;
     if (!headers.has(MSG_ID)) {
@@ -290,6 +293,9 @@ export class BatchApplier {
     const start = headers.start(MSG_ID);
     const end = headers.end(MSG_ID);
     state.setLastMsgId(headers.buffer, start, end);
+    if (startsWith(headers.buffer, start, end, REDRIVE_ID)) {
+      this.#consumerMachine().redriveArrived?.(headers.buffer.toString('latin1', start, end), isStored);
+    }
     const { duplicateWindowMs, mirror } = state.config;
     const inWindow = timestampUs > state.clockUs - duplicateWindowMs * 1000;
     if (!inWindow) return;

@@ -14,23 +14,13 @@ export interface ExpireOperation {
   readonly below: number;
 }
 
-/** Removes single expired messages: `first, last` of each run of sequences. Proposed by the stream's leader. */
-export interface ExpireMessagesOperation {
-  readonly op: 'expireMessages';
-  readonly runs: readonly number[];
-}
-
 /** Removes the next messages that a changed configuration no longer allows. */
 export interface SweepOperation {
   readonly op: 'sweep';
 }
 
 export type LoggedOperation =
-  | Exclude<StreamOperation, { readonly op: 'purge' }>
-  | PurgeStep
-  | ExpireOperation
-  | ExpireMessagesOperation
-  | SweepOperation;
+  Exclude<StreamOperation, { readonly op: 'purge' }> | PurgeStep | ExpireOperation | SweepOperation;
 type DeleteMessage = Extract<StreamOperation, { readonly op: 'deleteMessage' }>;
 
 export class OperationApplier {

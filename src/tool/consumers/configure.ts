@@ -9,6 +9,7 @@ import { FORCE, NAME as STREAM } from '../streams/configure.ts';
 import { changedConfig, type ConsumerDocument } from './consumer-config.ts';
 import { CONSUMER_CONFIG_OPTIONS } from './consumer-options.ts';
 import { consumerText } from './info-text.ts';
+import { warnAboutJobs } from './job-warnings.ts';
 
 export { FORCE, STREAM };
 export const NAME = nameArgument('CONSUMER', 'Name of the consumer');
@@ -33,6 +34,7 @@ export const ADD = command({
   examples: [
     'consumer add ORDERS worker',
     'consumer add ORDERS eu --filter "orders.eu.>" --deliver new --ack-wait 1m --max-deliver 5',
+    'consumer add JOBS mailer --max-per-worker 1 --max-deliver 5 --dead-letter failed',
     'consumer add ORDERS mail --target orders.mail --target-group mailers --heartbeat 30s',
   ],
   run: async (input, context) => {
@@ -58,6 +60,7 @@ async function create(context: Context, stream: string, config: ConsumerDocument
   const body = { stream_name: stream, config, action: 'create', ...(pedantic && { pedantic: true }) };
   const info = await (await context.api()).request<ConsumerInfo>(call, body);
   await context.output.document(info, () => `Created.\n\n${consumerText(info, context.output)}`);
+  await warnAboutJobs(context, info);
 }
 
 export const COPY = command({
@@ -102,6 +105,7 @@ export const EDIT = command({
     const body = { stream_name: stream, config, action: 'update', ...(input.pedantic && { pedantic: true }) };
     const info = await api.request<ConsumerInfo>(`CONSUMER.CREATE.${stream}.${consumer}`, body);
     await context.output.document(info, () => consumerText(info, context.output));
+    await warnAboutJobs(context, info);
   },
 });
 

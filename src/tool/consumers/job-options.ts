@@ -1,4 +1,4 @@
-/** Owns the options and facts of a consumer as a job queue: dead letters, retries and order by key. */
+/** Owns the options and facts of a consumer as a job queue: limits, dead letters, retries and order by key. */
 import type { ConsumerInfo } from '@nats-io/jetstream';
 import { DEFAULT_ORDER_WINDOW } from '../../base/setting-keys.ts';
 import type { Fact } from '../output/index.ts';
@@ -7,6 +7,11 @@ import { OFF, settingInForce, type SettingChanges } from '../streams/settings.ts
 import { formatCount } from '../units.ts';
 
 export const JOB_OPTIONS = {
+  maxPerWorker: text('Most unacknowledged messages that one connection holds, whatever it pulls; or none', {
+    placeholder: 'N',
+  }),
+  maxPerKey: text('So many messages of a key run at once, and keys take turns; or none', { placeholder: 'N' }),
+  rate: text('Most deliveries to all workers together, such as 100/s or 30/m; or none', { placeholder: 'RATE' }),
   orderBy: text('Deliver one message of each key at a time, in order: subject, tokens:2,3, header:NAME, or none', {
     placeholder: 'KEY',
   }),
@@ -14,7 +19,9 @@ export const JOB_OPTIONS = {
   deadLetter: text('Copy failed messages to PREFIX.<subject>, in a stream with --accept-dead-letters; or none', {
     placeholder: 'PREFIX',
   }),
-  deadLetterOn: list('When a message has failed: max_deliver, term (default: both)', { placeholder: 'REASON' }),
+  deadLetterOn: list('When a message has failed: max_deliver, term, expired (default: max_deliver,term)', {
+    placeholder: 'REASON',
+  }),
   nakDelay: list('Delays of a nak by attempt, such as 1s,10s,1m; the last one repeats; or none', {
     placeholder: 'DURATION',
   }),
@@ -29,6 +36,9 @@ export function jobSettings(input: Input<typeof JOB_OPTIONS>): SettingChanges {
   return {
     order_by: input.orderBy,
     order_window: input.orderBy === OFF ? OFF : input.orderWindow,
+    max_per_key: input.orderBy === OFF ? OFF : input.maxPerKey,
+    max_per_worker: input.maxPerWorker,
+    rate: input.rate,
     dead_letter: input.deadLetter,
     dead_letter_on: input.deadLetter === OFF ? OFF : input.deadLetterOn?.join(','),
     nak_delay: input.nakDelay?.join(','),
@@ -41,8 +51,11 @@ export function jobFacts({ metadata }: ConsumerInfo['config']): readonly Fact[] 
   const order = settingInForce(metadata, 'order_by');
   const prefix = settingInForce(metadata, 'dead_letter');
   return [
+    ['Most per worker', settingInForce(metadata, 'max_per_worker')],
+    ['Rate', settingInForce(metadata, 'rate')],
     ['Ordered by', order],
     ['Order window', order && formatCount(Number(metadata?.['millrace.order_window'] ?? DEFAULT_ORDER_WINDOW))],
+    ['Most per key', order && metadata?.['millrace.max_per_key']],
     ['Dead letters to', prefix && `${prefix}.>`],
     ['Dead letters on', prefix && (metadata?.['millrace.dead_letter_on'] ?? 'max_deliver,term')],
     ['Nak delay', settingInForce(metadata, 'nak_delay')],
@@ -51,9 +64,12 @@ export function jobFacts({ metadata }: ConsumerInfo['config']): readonly Fact[] 
   ];
 }
 
+const BUFFER_ADVICE = 'workers prefetch more than they finish within --ack-wait: set or lower --max-per-worker';
+
 /** The member `millrace` of a consumer's info. Each feature adds its own counts. */
 interface JobState {
   readonly num_delayed?: number;
+  readonly num_timed_out_in_buffer?: number;
   readonly num_passed_over?: number;
   readonly num_blocked_keys?: number;
   readonly fullest_key?: { readonly key: string; readonly count: number };
@@ -68,9 +84,10 @@ export function jobStateFacts(info: Omit<ConsumerInfo, 'config'>): readonly Fact
   const { millrace: state = {} } = info as { readonly millrace?: JobState };
   const count = (value: number | undefined): string | undefined =>
     value === undefined ? undefined : formatCount(value);
-  const { fullest_key: fullest } = state;
+  const { fullest_key: fullest, num_timed_out_in_buffer: buffered } = state;
   return [
     ['Delayed', count(state.num_delayed)],
+    ['Timed out in a buffer', buffered === undefined ? undefined : `${formatCount(buffered)}; ${BUFFER_ADVICE}`],
     ['Waiting for their key', count(state.num_passed_over)],
     ['Blocked keys', count(state.num_blocked_keys)],
     ['Fullest key', fullest && `${fullest.key} with ${formatCount(fullest.count)}`],

@@ -144,7 +144,7 @@ function readRetries(
 function readExhausted(json: StateJson, { pending, jobs }: ArchivedConsumerState): [number, number][] | undefined {
   const exhausted = Array.from(json._millrace_exhausted ?? [], ([key, attempts]): [number, number] => [
     Number(key),
-    attempts ?? 0,
+    attempts,
   ]);
   if (exhausted.length === 0) return exhausted;
   const others = new Set([

@@ -112,6 +112,7 @@ export class ApiGateway implements ServiceHandler {
       account: publisher.account,
       subject,
       ...(notBefore !== undefined && { notBefore }),
+      mayPublish: publisher.mayPublish?.bind(publisher),
       headers: Buffer.from(buffer.subarray(publication.headersStart, publication.headersEnd)),
       body: Buffer.from(buffer.subarray(publication.payloadStart, publication.payloadEnd)),
     };

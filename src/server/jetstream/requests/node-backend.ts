@@ -22,6 +22,7 @@ import {
   type ApiResponse,
   type JsonResponse,
   type ApiStream,
+  type RedriveStreams,
   type RestoreRequest,
   type ServerLimits,
   type SnapshotRequest,
@@ -45,6 +46,7 @@ import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import { newestRulesAreKnown } from '../apply-rules.ts';
 import type { LocalStreams } from '../local-streams.ts';
+import { RedriveRoute } from '../redrives/redrive-route.ts';
 import type { LeaderBalancer } from '../upkeep/leader-balancer.ts';
 import { ReadableReplicas } from './readable-replicas.ts';
 import type { SeenIndexes } from './seen-indexes.ts';
@@ -97,6 +99,7 @@ export class NodeBackend implements ApiBackend {
   /** The API on this backend. It also answers the requests that other nodes forward. */
   readonly api: Api;
   readonly #archives: ArchiveService;
+  readonly #redrives: RedriveRoute;
   readonly #accounts: ReadonlyMap<string, AccountLimits | undefined>;
   readonly #cluster: ClusterNode;
   readonly #route: LeaderRoute;
@@ -125,6 +128,7 @@ export class NodeBackend implements ApiBackend {
     this.catalogue = new VisibleCatalogue(options.cluster.catalogue);
     this.replicas = new ReadableReplicas({ ...options, catalogue: this.catalogue });
     this.#archives = new ArchiveService({ ...options, backend: this });
+    this.#redrives = new RedriveRoute(options);
     this.api = new Api(this, options.logger);
     this.#cluster.serve(API_SERVICE, (from, body) => this.#answerPeer(from, body));
   }
@@ -174,6 +178,10 @@ export class NodeBackend implements ApiBackend {
 
   nodes(): readonly NodeInfo[] {
     return this.#cluster.nodes();
+  }
+
+  redriveStreams(account: string): RedriveStreams {
+    return this.#redrives.streamsOf(account);
   }
 
   knowsSettings(level = LEVEL_3): boolean {

@@ -3,10 +3,15 @@
  * first view after a start is sorted as well as any later one.
  */
 import type { ConsumerLoad, StreamLoad } from '../loads.ts';
-import type { Condition, Severity } from './shapes.ts';
+import type { Condition, RowState, Severity } from './shapes.ts';
 
 /** Added to the rank of a row, so that trouble comes before the busiest rows. */
-export const RANKS: Readonly<Record<Severity, number>> = { good: 0, warn: 1e12, bad: 2e12 };
+export const RANKS: Readonly<Record<Severity | 'stopped', number>> = { good: 0, warn: 1e12, bad: 2e12, stopped: 3e12 };
+
+export function stateOf({ rank }: { readonly rank?: unknown }): RowState {
+  if (typeof rank !== 'number' || rank < RANKS.warn) return 'healthy';
+  return rank < RANKS.stopped ? 'trouble' : 'stopped';
+}
 
 /** Busy workers leave shorter gaps between their requests and acks. */
 const SLOW_AFTER_S = 10;
@@ -15,10 +20,10 @@ const NEARLY_FULL = 0.9;
 
 /** Returns at least one condition. */
 export function streamConditions({ leader, replica }: StreamLoad): Condition[] {
-  if (leader === undefined) return [{ severity: 'bad', label: 'no leader' }];
+  if (leader === undefined) return [{ severity: 'bad', ...NO_LEADER }];
   const conditions: Condition[] = [];
   for (const { name, isOffline, keepsUp, lag } of replica?.followers ?? []) {
-    if (isOffline) conditions.push({ severity: 'bad', label: `${name} offline` });
+    if (isOffline) conditions.push({ severity: 'warn', label: `${name} offline` });
     else if (!keepsUp) conditions.push({ severity: 'warn', label: `${name} behind by ${lag}` });
   }
   for (const { kind, name, error } of replica?.origins ?? []) {
@@ -52,6 +57,7 @@ export function consumerCondition(load: ConsumerLoad, stuckSeconds: number): Con
   if (load.isPaused) return { severity: 'warn', ...PAUSED };
   if (jobs?.deadLetters?.isFailing === true) return { severity: 'bad', ...DEAD_LETTERS_FAIL };
   if ((jobs?.order?.windowShare ?? 0) >= 1) return { severity: 'bad', ...WINDOW_FULL };
+  if (load.redelivered > 0 && (jobs?.timedOutInBuffer ?? 0) > 0) return { severity, ...BUFFERED };
   if (load.isAtAckLimit && pending > 0) return { severity: isSlow ? 'bad' : 'warn', ...ACK_LIMIT };
   if (!hasWorker && pending + ackPending > 0 && (isSlow || load.deliveries === 0)) return { severity, ...NO_WORKER };
   if ((jobs?.order?.blockedKeys ?? 0) > 0 && (isRetrying || isSlow)) return { severity, ...KEYS_BLOCKED };
@@ -60,6 +66,15 @@ export function consumerCondition(load: ConsumerLoad, stuckSeconds: number): Con
   return { severity: 'good', label: pending + ackPending > 0 ? 'working' : 'up to date' };
 }
 
+const NO_LEADER = {
+  label: 'no leader',
+  advice: 'The stream has stopped: it stores and delivers nothing until a majority of its replicas is back.',
+};
+const BUFFERED = {
+  label: 'timing out in buffers',
+  advice:
+    'Workers prefetch more jobs than they finish within ack_wait, so jobs run twice. Set or lower millrace.max_per_worker.',
+};
 const PAUSED = { label: 'paused', advice: 'The consumer delivers nothing until its pause ends.' };
 const DEAD_LETTERS_FAIL = {
   label: 'dead letters fail',

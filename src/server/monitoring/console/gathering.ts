@@ -1,5 +1,6 @@
 /** Owns views of the whole cluster: each server is asked for its part, and the parts are combined. */
 import { RANKS } from './conditions.ts';
+import type { RowState } from './shapes.ts';
 import type { Row, ViewPart, ViewRequest } from './view-request.ts';
 import { firstRows, viewRequest } from './view-request.ts';
 import type { Views } from './views.ts';
@@ -69,9 +70,11 @@ export class Gathering {
       request.view === 'servers'
         ? silent.map(({ name, version, isUp }) => ({ name, version, isUp, reasons: [], rank: RANKS.bad }))
         : [];
+    const countOf = (state: RowState): number => parts.reduce((sum, { counts }) => sum + (counts?.[state] ?? 0), 0);
     return {
-      rows: firstRows([...parts.flatMap(({ rows }) => rows), ...absent], request),
+      rows: firstRows([...parts.flatMap(({ rows }) => rows), ...absent], request).slice(request.offset),
       total: parts.reduce((sum, { total }) => sum + total, absent.length),
+      counts: { stopped: countOf('stopped'), trouble: countOf('trouble'), healthy: countOf('healthy') },
       silent: silent.map(({ name }) => name),
     };
   }

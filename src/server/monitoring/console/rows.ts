@@ -83,7 +83,7 @@ export function streamRow(stream: StreamLoad, rate: number): Row {
       refusesWhenFull: replica.refusesWhenFull,
     }),
     atMs: Date.now(),
-    rank: Math.max(...conditions.map(({ severity }) => RANKS[severity])) + rate,
+    rank: leader === undefined ? RANKS.stopped : Math.max(...conditions.map(({ severity }) => RANKS[severity])) + rate,
   } satisfies StreamRow;
 }
 

@@ -21,9 +21,14 @@ export interface ViewRows {
 
 export type ViewName = keyof ViewRows;
 
+/** `stopped`: a stream without a leader. */
+export type RowState = 'stopped' | 'trouble' | 'healthy';
+
 export interface View<Row> {
   readonly rows: readonly Row[];
   readonly total: number;
+  /** Rows in each state, before the filter by state. Servers of an earlier version are not counted. */
+  readonly counts: Readonly<Record<RowState, number>>;
   /** Servers that did not answer. */
   readonly silent: readonly string[];
   readonly clusterName?: string;
@@ -42,13 +47,23 @@ export interface Answers {
   readonly blockedKeys: { readonly keys: readonly BlockedKeyRow[] };
   readonly deadLetterStreams: { readonly names: readonly string[] };
   readonly deadLetters: MessagePage;
-  /** `next` and `upTo` continue the run. */
-  readonly redrive: { readonly redriven: number; readonly next?: number; readonly upTo: number };
+  /** `next` and `upTo` continue the run. `problem`: why the first of the `skipped` dead letters can't go back. */
+  readonly redrive: {
+    readonly redriven: number;
+    readonly skipped: number;
+    readonly problem?: string;
+    readonly next?: number;
+    readonly upTo?: number;
+  };
   /** `seq` is missing if the stream sends no acknowledgements. */
   readonly publish: { readonly seq?: number; readonly isDuplicate?: boolean };
   readonly putKey: { readonly seq: number };
   readonly saveStream: object;
   readonly saveConsumer: object;
+  readonly deleteStream: object;
+  readonly deleteConsumer: object;
+  readonly retryJob: object;
+  readonly terminateJob: object;
   readonly deleteMessage: object;
   readonly purgeStream: object;
   readonly stepDownStream: object;
@@ -188,8 +203,6 @@ export interface StreamInfo {
     readonly name: string;
     readonly subjects?: readonly string[];
     readonly no_ack?: boolean;
-    readonly deny_delete?: boolean;
-    readonly duplicate_window?: number;
   };
   readonly state: { readonly last_seq: number; readonly last_ts: string; readonly num_subjects?: number };
 }
@@ -197,11 +210,17 @@ export interface StreamInfo {
 /** The members of `CONSUMER.INFO` that the console reads. */
 export interface ConsumerInfoJson {
   readonly created: string;
-  readonly config: Config & { readonly deliver_subject?: string; readonly metadata?: Readonly<Record<string, string>> };
-  readonly delivered: { readonly last_active?: string };
+  readonly config: Config & {
+    readonly ack_policy?: string;
+    readonly max_deliver?: number;
+    readonly deliver_subject?: string;
+    readonly metadata?: Readonly<Record<string, string>>;
+  };
+  readonly delivered: { readonly consumer_seq: number; readonly last_active?: string };
   readonly ack_floor: { readonly last_active?: string };
   readonly millrace?: {
     readonly num_delayed?: number;
+    readonly num_timed_out_in_buffer?: number;
     readonly num_blocked_keys?: number;
     readonly num_passed_over?: number;
     /** Missing without dead letters. */

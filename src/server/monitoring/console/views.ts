@@ -8,7 +8,7 @@ import type { MonitoringSources } from '../sources.ts';
 import { Watch } from '../watch.ts';
 import { connectionRow, consumerRow, serverRow, streamRow } from './rows.ts';
 import type { ConnectionDetails, HistoryRow, OutstandingMessage } from './shapes.ts';
-import { firstRows, type Row, type ViewPart, type ViewRequest } from './view-request.ts';
+import { partOf, type Row, type ViewPart, type ViewRequest } from './view-request.ts';
 
 /** Length of the lists of a consumer's messages, pull requests and keys. */
 const INSPECTED = 20;
@@ -38,8 +38,7 @@ export class Views {
    * this one leads.
    */
   async collect(request: ViewRequest, covered?: Covered): Promise<ViewPart> {
-    const rows = await this.#rows(request, covered);
-    return { rows: firstRows(rows, request), total: rows.length };
+    return partOf(await this.#rows(request, covered), request);
   }
 
   async #rows(request: ViewRequest, covered: Covered | undefined): Promise<readonly Row[]> {

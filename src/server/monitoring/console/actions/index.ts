@@ -6,6 +6,7 @@ import type { UserSession } from '../user-session.ts';
 import { viewRequest } from '../view-request.ts';
 import { findDeadLetterStreams, readDeadLetters, redrive } from './dead-letters.ts';
 import { name, object, sequence, text, type ActionInput } from './input.ts';
+import { retryJob, terminateJob } from './jobs.ts';
 import { publish, putKey } from './publishing.ts';
 import { readKeys, readLatestMessages, readMessages, readPayloads, readSubjects } from './reading.ts';
 
@@ -50,6 +51,12 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   putKey: changing(putKey),
   saveStream: changing(saveStream),
   saveConsumer: changing(saveConsumer),
+  deleteStream: changing((session, input) => session.ask(`STREAM.DELETE.${name(input, 'stream')}`)),
+  deleteConsumer: changing((session, input) =>
+    session.ask(`CONSUMER.DELETE.${name(input, 'stream')}.${name(input, 'consumer')}`),
+  ),
+  retryJob: changing(retryJob),
+  terminateJob: changing(terminateJob),
   deleteMessage: changing((session, input) =>
     session.ask(`STREAM.MSG.DELETE.${name(input, 'stream')}`, { seq: sequence(input, 'seq') }),
   ),

@@ -110,6 +110,8 @@ function pauseAfter(tookMs: number): number {
 addEventListener('hashchange', () => {
   open();
   scrollTo(0, 0);
+  // The link that was followed has left the page.
+  byId('main').focus({ preventScroll: true });
 });
 // A new page shows nothing that the former user has read.
 addEventListener(LOGGED_OUT, open);

@@ -24,7 +24,7 @@ const REPLICA_STATES: Readonly<Record<ReplicaRow['state'], readonly [text: strin
   leader: ['leader', 'good'],
   current: ['current', 'faint'],
   behind: ['behind', 'warn'],
-  offline: ['offline', 'bad'],
+  offline: ['offline', 'warn'],
   unknown: ['replica', 'faint'],
 };
 
@@ -86,9 +86,14 @@ function summary(
   streams: View<StreamRow>,
   consumers: View<ConsumerRow>,
 ): HTMLElement[] {
+  const { stopped, trouble } = streams.counts;
+  const isBad = streams.rows.some(
+    (row) => row.leader !== undefined && conditionsOf(row).some(({ severity }) => severity === 'bad'),
+  );
   const chips = [
+    stopped > 0 ? chip(`${countOf(stopped, 'stream')} stopped`, 'bad') : undefined,
     troubleChip('server', servers, (server) => ('atMs' in server && isHealthy(server) ? [] : ['bad'])),
-    troubleChip('stream', streams, (stream) => conditionsOf(stream).map(({ severity }) => severity)),
+    trouble > 0 ? chip(`${countOf(trouble, 'stream')} in trouble`, isBad ? 'bad' : 'warn') : undefined,
     troubleChip('consumer', consumers, ({ condition }) => [condition?.severity ?? 'good']),
   ].filter((each) => each !== undefined);
   return chips.length > 0 ? chips : [chip('healthy', 'good')];
@@ -96,13 +101,12 @@ function summary(
 
 function troubleChip<Row>(
   noun: string,
-  { rows, total }: View<Row>,
+  { rows, counts }: View<Row>,
   severitiesOf: (row: Row) => readonly Severity[],
 ): HTMLElement | undefined {
   const troubled = rows.map(severitiesOf).filter((severities) => severities.some((each) => each !== 'good'));
   if (troubled.length === 0) return undefined;
-  const mayBeMore = troubled.length === rows.length && total > rows.length;
-  const text = `${mayBeMore ? 'at least ' : ''}${countOf(troubled.length, noun)} in trouble`;
+  const text = `${countOf(Math.max(troubled.length, counts.trouble), noun)} in trouble`;
   return chip(text, troubled.flat().includes('bad') ? 'bad' : 'warn');
 }
 

@@ -8,6 +8,7 @@ import { messageBody } from '../parts/message-view.ts';
 import { request, view } from '../parts/server.ts';
 import { Table } from '../parts/table.ts';
 import { connectionKey, connectionLink } from './connections.ts';
+import { jobButtons } from './job-buttons.ts';
 
 const SHOWN_ROWS = 10;
 /** To find the workers, each server examines the subscriptions of the account. */
@@ -49,7 +50,7 @@ export function oldestMessagePart({ account, stream }: ConsumerName): ConsumerPa
 }
 
 export function outstandingPart(name: ConsumerName): ConsumerPart {
-  const table = new Table<OutstandingMessage>({
+  const table = new Table<OutstandingMessage & Pick<ConsumerDetails, 'info'>>({
     keyOf: ({ seq }) => seq,
     columns: [
       { title: 'Message', kind: 'name', cell: ({ seq }) => link(messagesAddress(name, seq), String(seq)) },
@@ -60,14 +61,22 @@ export function outstandingPart(name: ConsumerName): ConsumerPart {
         kind: 'number',
         cell: ({ dueInMs }) => (dueInMs === undefined ? 'never' : duration(dueInMs / 1000)),
       },
+      {
+        title: '',
+        kind: 'action',
+        cell: ({ seq, deliveries, info }) => jobButtons({ ...name, seq, deliveries }, info.config),
+      },
     ],
   });
   const part = section('Outstanding acks', table.element);
   return {
     element: part,
-    show({ outstanding }) {
+    show({ outstanding, info }) {
       part.hidden = outstanding.length === 0;
-      table.show(outstanding.slice(0, SHOWN_ROWS), 'Oldest first');
+      table.show(
+        outstanding.slice(0, SHOWN_ROWS).map((message) => ({ ...message, info })),
+        'Oldest first',
+      );
     },
   };
 }

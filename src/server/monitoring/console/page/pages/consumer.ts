@@ -17,7 +17,7 @@ import {
   type Page,
 } from '../parts/elements.ts';
 import { exact, time } from '../parts/format.ts';
-import { may, request, view } from '../parts/server.ts';
+import { askAndAct, may, request, view } from '../parts/server.ts';
 import { CONSUMER_SETTINGS } from '../parts/settings.ts';
 import { blockedKeysPart, oldestMessagePart, outstandingPart, workersPart } from './consumer-parts.ts';
 import { pauseButton } from './consumers.ts';
@@ -70,7 +70,12 @@ export function consumerPage(name: ConsumerName): Page {
       }
       const conditions = row.condition === undefined ? [] : [row.condition];
       update(state, conditionChips(conditions));
-      update(buttons, may().actions && info && button('Edit …', edit), pauseButton(row));
+      update(
+        buttons,
+        may().actions && info && button('Edit …', edit),
+        pauseButton(row),
+        may().actions && button('Delete …', () => deleteConsumer(name), 'danger'),
+      );
       update(advice, ...adviceBoxes(conditions));
       update(facts, ...factItems(factsOf(row, info)));
       update(config, ...(info === undefined ? ['The leader does not report it.'] : configItems(info.config)));
@@ -84,7 +89,11 @@ export function consumerPage(name: ConsumerName): Page {
 }
 
 function factsOf(row: ConsumerRow, info: ConsumerInfoJson | undefined): ShownFact[] {
-  const { num_delayed: delayed = 0, num_blocked_keys: blockedKeys } = info?.millrace ?? {};
+  const {
+    num_delayed: delayed = 0,
+    num_blocked_keys: blockedKeys,
+    num_timed_out_in_buffer: buffered,
+  } = info?.millrace ?? {};
   const when = (moment: string | undefined): string => (moment === undefined ? 'never' : time(moment));
   return [
     ['Unprocessed', exact(row.pending)],
@@ -92,6 +101,7 @@ function factsOf(row: ConsumerRow, info: ConsumerInfoJson | undefined): ShownFac
     ['Redelivered', exact(row.redelivered)],
     ['Waiting pulls', !row.isPush && exact(row.waiting)],
     ['Delayed', delayed > 0 && exact(delayed)],
+    ['Timed out in a buffer', buffered !== undefined && exact(buffered)],
     ['Blocked keys', blockedKeys !== undefined && exact(blockedKeys)],
     ['Ack floor', String(row.ackFloorSeq)],
     ['Last delivery', info && when(info.delivered.last_active)],
@@ -108,6 +118,19 @@ function editConsumer(name: ConsumerName, config: Config): Promise<void> {
     save: async (edited) => {
       await request('saveConsumer', { ...name, config: edited });
       return `${name.consumer} is changed`;
+    },
+  });
+}
+
+function deleteConsumer(name: ConsumerName): Promise<void> {
+  return askAndAct({
+    title: `Delete ${name.consumer} of ${name.stream} in ${name.account}`,
+    text: 'Its position is lost, and its workers get no more messages.',
+    confirm: 'Delete consumer',
+    isDangerous: true,
+    submit: async () => {
+      await request('deleteConsumer', name);
+      return `${name.consumer} is deleted`;
     },
   });
 }

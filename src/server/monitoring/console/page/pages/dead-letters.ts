@@ -92,18 +92,23 @@ class Holder {
       text: `Each becomes a new message, which all consumers of its subject get, and is then deleted from ${this.#holder}.`,
       confirm: 'Send back',
       submit: async () => {
-        let total = 0;
+        let [total, left] = [0, 0];
+        let firstProblem: string | undefined;
         for (let rest: object | undefined = range; rest !== undefined;) {
-          const { redriven, next, upTo }: Answers['redrive'] = await request('redrive', {
+          const { redriven, skipped, problem, next, upTo }: Answers['redrive'] = await request('redrive', {
             ...this.#name,
             holder: this.#holder,
             ...rest,
           });
           total += redriven;
+          left += skipped;
+          firstProblem ??= problem;
           rest = next === undefined ? undefined : { from: next, upTo };
           if (rest !== undefined) notify(`Sent ${countOf(total, 'dead letter')} so far …`);
         }
         this.#list.reset();
+        if (firstProblem !== undefined)
+          throw new Error(`Sent ${total} back, and ${left} can't go back, such as ${firstProblem}`);
         return `Sent ${countOf(total, 'dead letter')} back to ${stream}`;
       },
     });

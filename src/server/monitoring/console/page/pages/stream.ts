@@ -112,6 +112,7 @@ function buttonsOf(name: StreamName, { replicas }: StreamRow, edit: (() => unkno
     edit && button('Edit …', edit),
     replicas.length > 1 && button('Move leader', () => moveLeader(name)),
     button('Purge …', () => purge(name), 'danger'),
+    button('Delete …', () => deleteStream(name), 'danger'),
   ];
 }
 
@@ -192,6 +193,22 @@ function purge(name: StreamName): Promise<void> {
       if (confirmed.value !== name.stream) throw new Error(`The name of the stream is ${name.stream}`);
       await request('purgeStream', { ...name, subject: subject.value.trim() });
       return 'Messages are deleted';
+    },
+  });
+}
+
+function deleteStream(name: StreamName): Promise<void> {
+  const confirmed = input({ name: 'confirmed', required: true });
+  return askAndAct({
+    title: `Delete ${name.stream} in ${name.account}`,
+    text: 'Its messages and consumers are deleted with it. Write the name of the stream to confirm.',
+    fields: [labelled('Name of the stream', confirmed)],
+    confirm: 'Delete stream',
+    isDangerous: true,
+    submit: async () => {
+      if (confirmed.value !== name.stream) throw new Error(`The name of the stream is ${name.stream}`);
+      await request('deleteStream', name);
+      return `${name.stream} is deleted`;
     },
   });
 }

@@ -35,6 +35,8 @@ export function ask({
       problem.textContent = messageOf(error);
     }
     confirming.disabled = false;
+    // A button loses the focus when it is disabled.
+    if (dialog.open && !dialog.contains(document.activeElement)) confirming.focus();
   };
   const cancel = button('Cancel', () => {
     dialog.close();

@@ -1,5 +1,6 @@
 /** Owns creating DOM elements. Names and content from users are always inserted as text, never as markup. */
 import type { Condition } from '../../shapes.ts';
+import { keepingFocus } from './focus.ts';
 
 export interface Page {
   readonly element: HTMLElement;
@@ -36,12 +37,14 @@ export function element<Tag extends keyof HTMLElementTagNameMap>(
  */
 export function update(parent: Element, ...children: readonly Child[]): void {
   const wanted = present(children).map((child) => (typeof child === 'string' ? document.createTextNode(child) : child));
-  for (const [at, node] of wanted.entries()) {
-    const former = parent.childNodes[at];
-    if (former === undefined) parent.append(node);
-    else if (!former.isEqualNode(node)) former.replaceWith(node);
-  }
-  while (parent.childNodes.length > wanted.length) parent.lastChild?.remove();
+  keepingFocus(parent, () => {
+    for (const [at, node] of wanted.entries()) {
+      const former = parent.childNodes[at];
+      if (former === undefined) parent.append(node);
+      else if (!former.isEqualNode(node)) former.replaceWith(node);
+    }
+    while (parent.childNodes.length > wanted.length) parent.lastChild?.remove();
+  });
 }
 
 function present(children: readonly Child[]): (Node | string)[] {

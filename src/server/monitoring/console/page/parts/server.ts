@@ -14,8 +14,15 @@ const UNAUTHORIZED = 401;
 
 export type QueryParameters = Readonly<Record<string, string | number>>;
 
-/** The credentials are kept only in the memory of the open page. */
-let login: { readonly authorization: string; readonly user: string; readonly account: string } | undefined;
+interface Login {
+  readonly authorization: string;
+  readonly user: string;
+  readonly account: string;
+}
+
+/** The credentials stay in the storage of this tab, so they outlast a reload, but neither the tab nor a logout. */
+const LOGIN_KEY = 'millrace-login';
+let login = storedLogin();
 let allowed = { messages: false, actions: false };
 
 /** Returns the features that the configuration allows, as the latest view has told. */
@@ -100,17 +107,35 @@ export function logIn(): Promise<boolean> {
       const authorization =
         token.value === '' ? `Basic ${encode(`${user.value}:${password.value}`)}` : `Bearer ${encode(token.value)}`;
       const { account } = await request('login', {}, authorization);
-      login = { authorization, user: user.value || 'token', account };
-      showUser();
+      setLogin({ authorization, user: user.value || 'token', account });
       dispatchEvent(new Event(CHANGED));
     },
   });
 }
 
 function logOut(): void {
-  login = undefined;
-  showUser();
+  setLogin(undefined);
   dispatchEvent(new Event(LOGGED_OUT));
+}
+
+function setLogin(next: Login | undefined): void {
+  login = next;
+  showUser();
+  try {
+    if (next === undefined) sessionStorage.removeItem(LOGIN_KEY);
+    else sessionStorage.setItem(LOGIN_KEY, JSON.stringify(next));
+  } catch {
+    // The browser forbids storage, so the login lasts as long as the page.
+  }
+}
+
+function storedLogin(): Login | undefined {
+  try {
+    return (JSON.parse(sessionStorage.getItem(LOGIN_KEY) ?? 'null') as Login | null) ?? undefined;
+  } catch {
+    // The browser forbids storage.
+    return undefined;
+  }
 }
 
 function showUser(): void {

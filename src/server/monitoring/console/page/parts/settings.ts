@@ -41,7 +41,10 @@ export const CONSUMER_SETTINGS: readonly Setting[] = [
   { title: 'Ack wait', key: 'ack_wait', kind: 'duration', hint: '30s' },
   { title: 'Maximum deliveries', key: 'max_deliver', kind: 'number', hint: 'unlimited' },
   { title: 'Max ack pending', key: 'max_ack_pending', kind: 'number', hint: '1000' },
+  { title: 'Maximum per worker', key: 'millrace.max_per_worker', hint: 'unlimited, or 1' },
+  { title: 'Rate', key: 'millrace.rate', hint: 'unlimited, or 100/s' },
   { title: 'Order by', key: 'millrace.order_by', hint: 'subject, tokens:2 or header:Key' },
+  { title: 'Maximum per key', key: 'millrace.max_per_key', hint: '1, in stream order' },
   { title: 'Nak delays', key: 'millrace.nak_delay', hint: 'none, or 1s,10s,1m' },
   { title: 'Dead-letter prefix', key: 'millrace.dead_letter', hint: 'none, or dead' },
 ];

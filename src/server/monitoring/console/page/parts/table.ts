@@ -1,5 +1,6 @@
 /** Owns tables that update in place: rows keep their elements, so that the keyboard focus is not lost. */
 import { button, element, update, type Child } from './elements.ts';
+import { keepingFocus } from './focus.ts';
 
 export interface SortableColumn<Row> {
   readonly title: string;
@@ -46,13 +47,20 @@ export class Table<Row> {
   }
 
   show(rows: readonly Row[], caption: string, sort = ''): void {
-    const { columns, keyOf } = this.#terms;
+    const { columns } = this.#terms;
     update(this.#caption, caption);
     this.#head.hidden = rows.length === 0;
     for (const [i, column] of columns.entries()) {
       const order = column.kind === 'number' ? 'descending' : 'ascending';
       this.#titles[i]!.ariaSort = column.sort === sort ? order : null;
     }
+    keepingFocus(this.element, () => {
+      this.#showLines(rows);
+    });
+  }
+
+  #showLines(rows: readonly Row[]): void {
+    const { columns, keyOf } = this.#terms;
     const before = this.#lines;
     this.#lines = new Map(rows.map((row) => [keyOf(row), before.get(keyOf(row)) ?? this.#newLine()]));
     for (const [key, line] of before) if (!this.#lines.has(key)) line.remove();

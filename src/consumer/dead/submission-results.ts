@@ -1,0 +1,14 @@
+/** Owns reading what a stream has answered to a message that the server itself submitted. */
+import type { SubmissionException } from '../../stream/index.ts';
+
+/** The reply to a publish that was not simply stored. */
+interface Reply {
+  readonly duplicate?: boolean;
+  readonly error?: { readonly description: string };
+}
+
+/** Returns why the message was refused. Undefined: it is stored, now or as a duplicate before. */
+export function refusalIn({ stored, reply }: SubmissionException): string | undefined {
+  const answer = JSON.parse(reply || '{}') as Reply;
+  return stored || answer.duplicate === true ? undefined : (answer.error?.description ?? 'not stored');
+}
