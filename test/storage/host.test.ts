@@ -156,6 +156,26 @@ test('if the leader of an idle group fails, the others notice that its node is d
   assert.ok(cluster.time.nowMs - killedAt < 1500, `it took ${cluster.time.nowMs - killedAt} ms`);
 });
 
+test('a node that was cut off for a while is not slow to replace the next leader that fails', async () => {
+  const cluster = await HostCluster.started({ nodes: 3 });
+  await cluster.publish('a');
+  const cutOff = await cluster.untilLeader();
+  cluster.network.partition(
+    [cutOff.id],
+    cluster.voters.filter((node) => node !== cutOff.id),
+  );
+  await cluster.time.run(3000);
+  cluster.network.heal();
+  await cluster.publish('b');
+  await cluster.time.run(1000);
+  const leader = await cluster.untilLeader();
+  cluster.network.partition(
+    [leader.id],
+    cluster.voters.filter((node) => node !== leader.id),
+  );
+  await cluster.until('another node leads', () => (cluster.leader() ?? leader) !== leader, 1500);
+});
+
 test('the leader of an idle group steps down when its followers are gone', async () => {
   const cluster = await HostCluster.started({ nodes: 3 });
   await cluster.publish('a');

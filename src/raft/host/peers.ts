@@ -17,6 +17,9 @@ import type { NodeStorage } from '../storage/node-storage.ts';
 import type { Timing } from '../timing.ts';
 import type { Beat } from '../wire/node-frame.ts';
 
+/** A silence of so many election timeouts is an outage, not a delay. */
+const OUTAGE_TIMEOUTS = 2;
+
 /** How reliably this node can receive messages at the moment. */
 export interface Listening {
   /** A clock that stops while this node is suspended or blocked, and so can't receive anything. */
@@ -50,6 +53,8 @@ export class Peers {
   readonly #listening: () => Listening;
   readonly #startCounter: number;
   readonly #peers = new Map<NodeId, Peer>();
+  /** When a frame last arrived from any peer, on the `listenedMs` clock. */
+  #heardAtMs = 0;
 
   constructor(
     storage: NodeStorage,
@@ -79,6 +84,17 @@ export class Peers {
     const peer = this.#peer(node);
     peer.lastContactMs = this.#runtime.monotonicMs();
     peer.heardAtMs = this.#listening().listenedMs;
+    if (peer.heardAtMs - this.#heardAtMs > OUTAGE_TIMEOUTS * this.#timing.electionTimeoutMinMs) this.#forgetOutage();
+    this.#heardAtMs = peer.heardAtMs;
+  }
+
+  /**
+   * If several peers were silent together, this node was cut off. That says nothing about how late their beats usually
+   * are, and must not make this node slow to replace the next leader that fails.
+   */
+  #forgetOutage(): void {
+    const beating = [...this.#peers.values()].filter(({ beatAtMs }) => beatAtMs !== undefined);
+    if (beating.length > 1) for (const peer of beating) peer.beatAtMs = undefined;
   }
 
   /**
