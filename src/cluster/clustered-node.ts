@@ -4,11 +4,13 @@ import type { NodeId } from '../base/brand.ts';
 import { UnavailableError, StorageError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import { resolveAll } from '../base/platform/listen-host.ts';
+import type { Runtime } from '../base/runtime.ts';
 import { META_GROUP } from '../raft/index.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
 import { parseAddress, parseRoute, tellableHost } from './addresses.ts';
 import { GROWN, INVITATION } from './cluster-identity.ts';
 import { FirstContact } from './first-contact.ts';
+import { FrameBacklog, type FrameHandlers } from './frame-backlog.ts';
 import { randomBase62 } from './catalogue/group-name.ts';
 import { InterestTable } from './interest.ts';
 import { LeaderTable } from './leader-table.ts';
@@ -70,6 +72,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   readonly #traffic: (TrafficListener | undefined)[] = [];
   readonly #nodesListeners: (() => void)[] = [];
   readonly #stallListeners: ((node: NodeId, isStalled: boolean) => void)[] = [];
+  readonly #backlogs = new Map<NodeId, FrameBacklog>();
+  readonly #runtime: Runtime;
   readonly #up = new Set<NodeId>();
   /** The nodes that are up, and those whose link is stalled. */
   readonly #linked = new Set<NodeId>();
@@ -84,6 +88,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#peers = peers;
     this.#links = peers.links;
     this.#logger = logger;
+    this.#runtime = runtime;
     const peersUp = (): Iterable<NodeId> => this.#linked;
     this.#requests = new Requests(node, (to, kind, body) => this.#sendTraffic(to, kind, body), runtime);
     this.#leaders = new LeaderTable(node, this.#links, runtime, peersUp);
@@ -408,6 +413,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
 
   down(node: NodeId): void {
     this.#linked.delete(node);
+    this.#backlogs.get(node)?.close();
+    this.#backlogs.delete(node);
     this.#interest.lost(node);
     this.#leaders.lost(node);
     this.#unreached(node);
@@ -430,12 +437,24 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   }
 
   frame(from: NodeId, kind: number, body: Buffer): boolean {
+    let backlog = this.#backlogs.get(from);
+    if (backlog === undefined)
+      this.#backlogs.set(from, (backlog = new FrameBacklog(from, this.#frameHandlers, this.#runtime)));
+    return backlog.receive(kind, body);
+  }
+
+  readonly #frameHandlers: FrameHandlers = {
+    interest: (from, interest) => {
+      this.#interest.receive(from, interest);
+    },
+    frame: (from, kind, body) => this.#handleFrame(from, kind, body),
+  };
+
+  #handleFrame(from: NodeId, kind: number, body: Buffer): boolean {
     switch (kind) {
       case FRAME.raft:
         this.host.receive(from, body);
         return true;
-      case FRAME.interest:
-        return this.#interest.receive(from, body);
       case FRAME.request:
         return this.#requests.received(from, body);
       case FRAME.reply:

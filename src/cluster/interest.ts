@@ -6,7 +6,7 @@ import type { NodeId } from '../base/brand.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { FRAME, type Links } from './links.ts';
 import type { InterestNotice } from './types.ts';
-import { decodeInterests, encodeInterests } from './wire.ts';
+import { encodeInterests } from './wire.ts';
 
 /** Interests per frame of the full table: some hundred KiB. */
 const INTERESTS_PER_FRAME = 4096;
@@ -19,8 +19,6 @@ export class InterestTable {
   /** The latest state of interests that changed in this turn, by the same key. */
   readonly #changed = new Map<string, InterestNotice>();
   #flushDue = false;
-  /** Nodes whose interest was passed to listeners since their link last broke. */
-  readonly #told = new Set<NodeId>();
   readonly #onInterest: ((node: NodeId, interest: InterestNotice) => void)[] = [];
   readonly #onLost: ((node: NodeId) => void)[] = [];
   readonly #onDue: (() => void)[] = [];
@@ -65,17 +63,11 @@ export class InterestTable {
     if (part.length > 0) this.#links.send(node, 'traffic', FRAME.interest, encodeInterests(part));
   }
 
-  /** Returns false if the frame is malformed. */
-  receive(from: NodeId, frame: Buffer): boolean {
-    const interests = decodeInterests(frame);
-    if (interests === undefined) return false;
-    this.#told.add(from);
-    for (const interest of interests) for (const listener of this.#onInterest) listener(from, interest);
-    return true;
+  receive(from: NodeId, interest: InterestNotice): void {
+    for (const listener of this.#onInterest) listener(from, interest);
   }
 
   lost(node: NodeId): void {
-    this.#told.delete(node);
     for (const listener of this.#onLost) listener(node);
   }
 

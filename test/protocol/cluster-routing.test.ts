@@ -316,6 +316,23 @@ test('no responders is decided cluster-wide, and follows withdrawn interest and 
   await stop(fabric);
 });
 
+test('the many subscriptions of a lost node are void at once, and their slow removal spares those of its next link', async () => {
+  const { router } = startServer({ traffic: { send: () => true, pendingTraffic: () => 0 } }).frontEnd;
+  const node = 'n1' as NodeId;
+  const announce = (subject: string, queue?: string): void => {
+    router.remoteInterest(node, { account: '$G', subject, queue, members: 1 });
+  };
+  const reaches = (subject: string): boolean => router.publish('$G', { subject, payload: Buffer.alloc(0) });
+  for (let at = 0; at < 2_000; at++) announce(`s.${at}`, at % 2 === 0 ? undefined : 'q');
+  assert.ok(reaches('s.1998') && reaches('s.1999'));
+  router.remoteInterestLost(node);
+  announce('s.1996');
+  assert.deepEqual([reaches('s.1998'), reaches('s.1999')], [false, false]);
+  assert.notEqual(router.account('$G').exact('s.1999'), undefined);
+  await until('all are removed', () => router.account('$G').exact('s.1999') === undefined);
+  assert.ok(reaches('s.1996'));
+});
+
 test('a message from a peer goes to no other node, and to no service or capture', async () => {
   const fabric = startCluster(3);
   const [a, b] = await Promise.all(fabric.servers.map((server) => TestClient.connected(server)));

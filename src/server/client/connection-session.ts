@@ -257,6 +257,11 @@ export class ClientSession implements OperationHandler {
       }
       this.subscriptions.add({ subject, queue, sid });
       this.#context.router.lateReplies?.interestChanged();
+      // When thousands of clients come back from another node, Raft and other clients must get their turns.
+      if (this.#account.hasManyChanges) {
+        this.#connection.pause();
+        this.#connection.resume();
+      }
     }
     if (this.#options.verbose) this.#connection.sendOk();
   }

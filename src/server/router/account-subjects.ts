@@ -17,6 +17,7 @@ import type { AnnouncedInterest, Publisher } from './types.ts';
 /** Tells other nodes how many subscribers this node has. */
 export type Announce = (interest: AnnouncedInterest) => void;
 
+const CHANGES_PER_TURN = 512;
 const MAPPING: Handler = { kind: 'mapping', pendingBytes: 0, take: () => false };
 const NO_CLIENT = { name: '', user: '', host: '', lang: '', version: '' };
 
@@ -87,6 +88,11 @@ export class AccountSubjects implements Flushable {
   /** Number of subscriptions of local clients. */
   get subscriptions(): number {
     return this.#subscriptions;
+  }
+
+  /** True if so much interest has changed in this turn that further subscriptions should wait for the next one. */
+  get hasManyChanges(): boolean {
+    return this.#changed.size >= CHANGES_PER_TURN;
   }
 
   get cachedMatches(): number {
@@ -167,14 +173,23 @@ export class AccountSubjects implements Flushable {
     this.subscribe(subscription);
   }
 
-  /** Removes all interest of a node that has disconnected, or of a link that has closed. */
+  /** Removes all interest of a link that has closed. */
   dropPeer(peer: Peer): void {
     for (const subscription of this.#byPeer.get(peer)?.values() ?? []) this.unsubscribe(subscription);
     this.#byPeer.delete(peer);
   }
 
-  /** Call it when `peer.isStalled` has changed. */
-  stallChanged(peer: Peer): void {
+  /** Like `dropPeer`, one subscription for each step. */
+  *dropPeerStepwise(peer: Peer): Generator<void> {
+    for (const subscription of this.#byPeer.get(peer)?.values() ?? []) {
+      this.unsubscribe(subscription);
+      yield;
+    }
+    this.#byPeer.delete(peer);
+  }
+
+  /** Call it when the node's `isStalled` or `isLost` has changed. */
+  peerChanged(peer: Peer): void {
     if (!this.#byPeer.has(peer)) return;
     this.#generation++;
     this.routes.allChanged();

@@ -19,6 +19,7 @@ export function mayReach(to: Subscription<Peer>, origin: Origin, spokeCluster: s
 }
 
 const NONE: readonly never[] = [];
+const NO_MEMBERS: ToldMembers = { members: 0 };
 
 /**
  * The subscriptions with the same filter and queue name, or without a queue name, by the place of their receivers.
@@ -72,6 +73,7 @@ export class Members {
   /** Returns what to tell other nodes: the receivers that a message from them would reach here. */
   forNodes(): ToldMembers {
     if (this.local.length > 0) return { members: this.local.length };
+    if (this.far.every(isNode)) return NO_MEMBERS;
     const spokes = this.far.filter((to) => mayReach(to, ORIGINS.node, ''));
     const clusters = new Set(spokes.map(spokeClusterOf));
     return { members: membersOf(spokes), leafs: clusters.size > 1 ? '' : [...clusters][0] };
@@ -148,6 +150,10 @@ export class Interest extends Members {
 /** Whether `to` stands for clients of another node, and not for receivers beyond a link. */
 export function isInCluster(to: Subscription<Peer>): boolean {
   return to.subscriber.kind === 'node' && to.leafs === undefined;
+}
+
+function isNode({ subscriber }: Subscription<Peer>): boolean {
+  return subscriber.kind === 'node';
 }
 
 function membersOf(subscriptions: readonly Subscription<Peer>[]): number {

@@ -6,6 +6,7 @@ import { readUint32 } from '../../base/bytes/big-endian.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { REPLY_PREFIX_BYTES } from '../../base/reply-run.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { runInSlices, type Sliced } from '../../base/slices.ts';
 import { Message, NO_BYTES, noRespondersStatus } from '../protocol/index.ts';
 import { AccountSubjects, type Announce } from './account-subjects.ts';
 import { ImportedPublisher, type ServerNames } from './imports/request-info.ts';
@@ -38,6 +39,8 @@ import type {
 } from './types.ts';
 import { Workers } from './workers.ts';
 
+/** Subscriptions of a lost node that are removed in one turn. */
+const DROPPED_PER_SLICE = 512;
 const NO_NAMES: ServerNames = { server: '', cluster: '' };
 
 /** One import of an account. `account` is the exporting one. */
@@ -341,16 +344,18 @@ export class SubjectRouter implements Router {
   remoteInterestLost(node: NodeId): void {
     const peer = this.#peers.get(node);
     if (peer === undefined) return;
-    for (const account of this.accounts()) account.dropPeer(peer);
-    this.#workers.presence.dropPeer(peer);
+    this.#peers.set(node, new RoutePeer(node, this.#options, peer));
     peer.lost();
+    const accounts = [...this.accounts(), this.#workers.presence];
+    for (const account of accounts) account.peerChanged(peer);
+    void runInSlices(dropInterest(peer, accounts), this.#options.runtime);
   }
 
   remoteStalled(node: NodeId, isStalled: boolean): void {
     const peer = this.#peer(node);
     peer.isStalled = isStalled;
-    for (const account of this.accounts()) account.stallChanged(peer);
-    this.#workers.presence.stallChanged(peer);
+    for (const account of this.accounts()) account.peerChanged(peer);
+    this.#workers.presence.peerChanged(peer);
   }
 
   remoteMessages(node: NodeId, frame: Buffer): void {
@@ -428,4 +433,12 @@ function messageOf(given: Parameters<Router['publish']>[1]): Message {
   message.setReply(whole, subject.length, headersStart);
   message.setBody(whole, headersStart, headersStart + headers.length, whole.length);
   return message;
+}
+
+function* dropInterest(peer: RoutePeer, accounts: readonly AccountSubjects[]): Sliced<void> {
+  let dropped = 0;
+  for (const account of accounts) {
+    const steps = account.dropPeerStepwise(peer);
+    while (steps.next().done !== true) if (++dropped % DROPPED_PER_SLICE === 0) yield;
+  }
 }

@@ -65,6 +65,8 @@ export interface NodePeer {
   readonly node: NodeId;
   /** True while the node is silent. Messages wait for it, unless they can go elsewhere or stay in a stream. */
   readonly isStalled: boolean;
+  /** True once the link has broken: the node counts as stalled, and its remaining subscriptions get no messages. */
+  readonly isLost: boolean;
   readonly pendingBytes: number;
   send(message: Message, from: Sender, groups: Buffer[], plain: boolean): boolean;
   ask(message: Message, from: Sender, groups: Buffer[], plain: boolean): void;
@@ -87,6 +89,10 @@ export type Peer = NodePeer | LinkPeer;
 
 export function isStalled(peer: Peer): boolean {
   return peer.kind === 'node' && peer.isStalled;
+}
+
+export function isLost(peer: Peer): boolean {
+  return peer.kind === 'node' && peer.isLost;
 }
 
 export type Receiver = Subscriber | Handler | Peer;

@@ -3,6 +3,7 @@ import { type Interest, isInCluster, type QueueGroup } from '../interest.ts';
 import {
   type Handler,
   type Hop,
+  isLost,
   isStalled,
   type LinkPeer,
   type NodePeer,
@@ -48,7 +49,9 @@ export class MatchResult {
 
   constructor(interests: readonly Interest[], generation: number) {
     const hops = new Hops();
-    for (const { far } of interests) for (const subscription of far) hops.to(subscription).plain.push(subscription);
+    for (const { far } of interests) {
+      for (const subscription of far) if (isLinked(subscription)) hops.to(subscription).plain.push(subscription);
+    }
     this.handlers = interests.some(({ handlers }) => handlers.length > 0) ? handlersOf(interests) : NONE;
     this.plain = interests.flatMap(({ local }) => local);
     this.queues = interests.some(({ queues }) => queues.size > 0) ? mergedGroups(interests, hops) : NONE;
@@ -125,6 +128,10 @@ class Hops {
   }
 }
 
+function isLinked({ subscriber }: Subscription<Peer>): boolean {
+  return !isLost(subscriber);
+}
+
 function isReachable({ subscriber }: Subscription<Peer>): boolean {
   return !isStalled(subscriber);
 }
@@ -139,7 +146,7 @@ function mergedGroups(interests: readonly Interest[], hops: Hops): MatchedGroup[
     const { name, nameBytes, local } = groups[0]!;
     const hasOthers = groups.some((group) => group.local.length > 0 || group.far.some(isReachable));
     const far = groups.flatMap((group) =>
-      (hasOthers ? group.far.filter(isReachable) : group.far).map((subscription) => {
+      group.far.filter(hasOthers ? isReachable : isLinked).map((subscription) => {
         const hop = hops.to(subscription);
         return { subscription, hop, key: hop.peer.kind === 'node' ? group.key : nameBytes };
       }),

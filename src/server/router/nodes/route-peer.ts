@@ -46,10 +46,11 @@ interface RoutePeerOptions {
 export class RoutePeer implements NodePeer, Flushable {
   readonly kind = 'node';
   readonly node: NodeId;
-  readonly statistics: PeerStatistics = { outMessages: 0, outBytes: 0, inMessages: 0, inBytes: 0, dropped: 0 };
+  readonly statistics: PeerStatistics;
   readonly slowReaders: SlowReaderSearch;
   readonly slowFilters: SlowFilters;
   isStalled = false;
+  isLost = false;
   readonly #traffic: RoutedTraffic;
   readonly #runtime: Runtime;
   readonly #turnEnd: TurnEnd;
@@ -61,7 +62,9 @@ export class RoutePeer implements NodePeer, Flushable {
   #spoke = { cluster: '', key: spokeKey('') };
   readonly #held = new Set<Publisher>();
 
-  constructor(node: NodeId, options: RoutePeerOptions) {
+  /** `former`: the peer for the node's previous link, whose statistics continue. */
+  constructor(node: NodeId, options: RoutePeerOptions, former?: RoutePeer) {
+    this.statistics = former?.statistics ?? { outMessages: 0, outBytes: 0, inMessages: 0, inBytes: 0, dropped: 0 };
     const { least, most, shareOfMemory } = CONGESTED_BYTES;
     this.#congestedBytes = Math.min(most, Math.max(least, (options.memoryLimitBytes ?? Infinity) * shareOfMemory));
     this.node = node;
@@ -140,7 +143,7 @@ export class RoutePeer implements NodePeer, Flushable {
 
   /** Call this when the node has disconnected. Its pending messages are lost, and paused publishers continue. */
   lost(): void {
-    this.isStalled = false;
+    this.isStalled = this.isLost = true;
     if (this.#account !== undefined) this.#builder.take();
     this.#account = undefined;
     this.#releaseHeld();
