@@ -89,7 +89,9 @@ export class FailoverClients {
           this.#acks.note(sentMs);
           this.#acked.add(seq);
         },
-        () => void this.#failed++,
+        () => {
+          this.#failed++;
+        },
       )
       .finally(() => this.#publishing.delete(settled));
     this.#publishing.add(settled);
