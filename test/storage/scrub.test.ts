@@ -1,6 +1,6 @@
 /** Tests that the files of a real store lose what was erased. */
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
@@ -41,6 +41,17 @@ class Store {
     await this.storage.commit(batch);
   }
 
+  /** Flips a bit in the header of the batch that has `text` among its values. */
+  async damageBatchWith(text: string): Promise<void> {
+    const path = join(
+      this.directory,
+      (await this.filesWith(text)).find((file) => file.startsWith('log/'))!,
+    );
+    const content = await readFile(path);
+    content[content.lastIndexOf(entryKey(GROUP, 1 as LogIndex), content.indexOf(text))]! ^= 1;
+    await writeFile(path, content);
+  }
+
   async filesWith(text: string): Promise<string[]> {
     const found: string[] = [];
     for (const folder of ['db', 'log']) {
@@ -78,3 +89,41 @@ for (const restarts of [0, 1, 2]) {
     }
   });
 }
+
+test('a damaged batch loses its erased value as well, and its other values stay', async () => {
+  const store = new Store(await mkdtemp(join(fastTemporaryFolder(), 'millrace-scrub-')));
+  try {
+    await store.open();
+    await store.write({ 1: KEPT, 3: LARGE });
+    await store.write({ 3: undefined, 5: KEPT });
+    await store.storage.close();
+    await store.damageBatchWith('secret');
+    await store.open();
+    await store.storage.disk.scrub!(GROUP, IndexRanges.from([[3, 3]]));
+    assert.deepEqual(await store.filesWith('secret'), []);
+    const values = [1, 5].map((index) => store.storage.disk.get(entryKey(GROUP, index as LogIndex)));
+    assert.deepEqual(await Promise.all(values), [KEPT, KEPT]);
+  } finally {
+    await store.storage.close();
+    await rm(store.directory, { recursive: true });
+  }
+});
+
+test('a segment that was cut off in a value that is still in use loses its erased value as well', async () => {
+  const store = new Store(await mkdtemp(join(fastTemporaryFolder(), 'millrace-scrub-')));
+  try {
+    await store.open();
+    await store.write({ 3: LARGE });
+    await store.write({ 3: undefined, 5: KEPT });
+    await store.storage.close();
+    await store.open();
+    const path = join(store.directory, (await store.filesWith('secret'))[0]!);
+    await truncate(path, (await readFile(path)).indexOf(KEPT) + 100);
+    await store.storage.disk.scrub!(GROUP, IndexRanges.from([[3, 3]]));
+    assert.deepEqual(await store.filesWith('secret'), []);
+    assert.notDeepEqual(await store.storage.disk.get(entryKey(GROUP, 5 as LogIndex)), KEPT);
+  } finally {
+    await store.storage.close();
+    await rm(store.directory, { recursive: true });
+  }
+});

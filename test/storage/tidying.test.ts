@@ -149,6 +149,30 @@ test('a damaged pack is fetched from other replicas when it is read, and packed 
   assert.deepEqual(check.damaged, []);
 });
 
+test('an erasure in a damaged pack is finished only when the pack was repaired and replaced', async () => {
+  const cluster = await started(3);
+  await cluster.fill(300);
+  await cluster.rest();
+  const node = await followerOf(cluster);
+  const stored = node.disk.visible();
+  const pack = recordsOn(node).packs.find((key) => stored.get(key.toString('hex'))!.includes('message 50 '))!;
+  cluster.crash(node);
+  node.disk.damage(pack, flipped);
+  const scrubs: boolean[] = [];
+  const scrub = (): Promise<void> => {
+    scrubs.push([...node.disk.visible().values()].some((value) => value.includes('message 50 ')));
+    return Promise.resolve();
+  };
+  const mount = node.disk.mount.bind(node.disk);
+  node.disk.mount = () => Object.assign(mount(), { scrub });
+  await cluster.start(node);
+  await cluster.rest();
+  await cluster.remove({ op: 'deleteMessage', seq: 50, erase: true }, (seq) => seq === 50);
+  await cluster.rest();
+  assert.equal(scrubs.at(-1), false, 'the disk removes old copies after the last live one has gone');
+  await assertWhole(cluster, node);
+});
+
 test('a pack that a replica has lost is found missing after a start, without a read', async () => {
   const cluster = await started(3);
   await cluster.fill(300);

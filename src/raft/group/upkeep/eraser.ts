@@ -12,8 +12,13 @@ import type { RecordTidier } from './record-tidier.ts';
 
 /** A round waits this long for further erasures. */
 const GATHERING_MS = 100;
+/** A round that met a damaged record is repeated after a pause, which doubles each time. */
+const FIRST_REPAIR_PAUSE_MS = 1_000;
+const MAX_REPAIR_PAUSE_MS = 600_000;
 
 export interface ErasingGroup extends KeptGroup {
+  /** False if there is no other replica from which damage could be repaired. */
+  readonly hasPeers: boolean;
   /** Resolves with true when a durable checkpoint covers the entry at `at`, and the log starts after `last`. */
   cool(erasure: Pick<Erasure, 'at' | 'last'>): Promise<boolean>;
 }
@@ -25,6 +30,8 @@ export class Eraser {
   /** All erasures up to this entry are finished; undefined until that was read. */
   #finishedThrough: LogIndex | undefined;
   #isRunning = false;
+  /** Set while the erasures up to `at` wait for the repair of a record. */
+  #repair: { readonly at: LogIndex; readonly pauseMs: number; readonly untilMs: number } | undefined;
 
   constructor(group: ErasingGroup, tidier: RecordTidier, runtime: Runtime) {
     this.#runtime = runtime;
@@ -39,7 +46,7 @@ export class Eraser {
 
   /** Starts a round if one is due. Call it regularly. */
   review(): void {
-    if (this.#isRunning || !this.isBehind) return;
+    if (this.#isRunning || !this.isBehind || this.#awaitsRepair) return;
     this.#isRunning = true;
     this.#runtime.after(GATHERING_MS, () => {
       this.#round()
@@ -53,6 +60,19 @@ export class Eraser {
   /** The group's state is being replaced. A memory group may then use the same indexes again. */
   startAgain(): void {
     this.#finishedThrough = undefined;
+    this.#repair = undefined;
+  }
+
+  /** A later erasure doesn't wait. */
+  get #awaitsRepair(): boolean {
+    const repair = this.#repair;
+    if (repair === undefined || this.#runtime.monotonicMs() >= repair.untilMs) return false;
+    return this.#group.machine.records?.erasures.at(-1)?.at === repair.at;
+  }
+
+  #awaitRepair(at: LogIndex): void {
+    const pauseMs = Math.min(MAX_REPAIR_PAUSE_MS, 2 * (this.#repair?.pauseMs ?? 0) || FIRST_REPAIR_PAUSE_MS);
+    this.#repair = { at, pauseMs, untilMs: this.#runtime.monotonicMs() + pauseMs };
   }
 
   async #round(): Promise<void> {
@@ -65,8 +85,15 @@ export class Eraser {
     if (at === undefined) return;
     const entries = IndexRanges.from(due.map(({ first, last }) => [first, last]));
     const last = Math.max(...due.map((erasure) => erasure.last)) as LogIndex;
-    if (!(await group.cool({ at, last })) || !(await this.#tidier.purify(entries))) return;
+    const purity = (await group.cool({ at, last })) ? await this.#tidier.purify(entries) : 'interrupted';
+    if (purity === 'interrupted') return;
     await storage.scrub(entries);
+    // The damaged record still has the erased message. Once a peer has repaired it, another round removes that.
+    if (purity === 'damaged' && group.hasPeers) {
+      this.#awaitRepair(at);
+      return;
+    }
+    this.#repair = undefined;
     if (this.#finishedThrough !== finished) return;
     await group.write((batch) => {
       storage.putErasedThrough(batch, at);

@@ -21,6 +21,9 @@ const REPAIR_PAUSE_MS = 1000;
  */
 const PACING = { pauseMs: 40, maxBacklog: 4096 };
 
+/** `damaged`: a record or pack can't be rewritten before it is repaired. `interrupted`: the group allows no tidying now. */
+export type Purity = 'pure' | 'damaged' | 'interrupted';
+
 export class RecordTidier {
   readonly #node: NodeView;
   readonly #group: KeptGroup;
@@ -39,6 +42,8 @@ export class RecordTidier {
   #listableThrough = 0;
   #isRunning = false;
   #isInStep = false;
+  /** True if the latest `purify` has left a record as it was, because it is damaged. */
+  #metDamage = false;
   #hasFailed = false;
   readonly #afterStep: (() => void)[] = [];
 
@@ -61,16 +66,22 @@ export class RecordTidier {
     this.run();
   }
 
-  /** Removes all garbage from the given entries. Resolves with false if the group couldn't do that now. */
-  async purify(entries: IndexRanges): Promise<boolean> {
+  /** Removes all garbage from the given entries, as far as that is possible now. */
+  async purify(entries: IndexRanges): Promise<Purity> {
     const life = this.#life;
+    this.#metDamage = false;
     this.#strict.addAll(entries);
     const isDone = (): boolean => this.#strict.isEmpty && !this.#isInStep;
     while (!isDone() && this.#mayWork() && life === this.#life) {
       this.run();
       await new Promise<void>((resolve) => this.#afterStep.push(resolve));
     }
-    return isDone() && life === this.#life;
+    if (!isDone() || life !== this.#life) return 'interrupted';
+    return this.#purity();
+  }
+
+  #purity(): Purity {
+    return this.#metDamage ? 'damaged' : 'pure';
   }
 
   /** Starts to work, if there is anything to do and the group allows it. */
@@ -164,6 +175,7 @@ export class RecordTidier {
       next = Math.max(from, result.through) + 1;
       this.#waitingFrom = Math.min(this.#waitingFrom, result.waitingFrom ?? Infinity);
       if (result.unreadable.length === 0) return this.#mayPause(result) ? PACING.pauseMs : 0;
+      if (queue === this.#strict) this.#metDamage = true;
       group.fetchRecords(result.unreadable);
       return REPAIR_PAUSE_MS;
     } finally {

@@ -221,7 +221,7 @@ export class LogUpkeep {
       const mayHaveCopies = await this.#contents.mayHave(segment, isErased);
       if (!mayHaveCopies || !(await this.#hasStaleCopy(segment, isErased))) continue;
       await this.#closed([segment]);
-      await this.cleaner.clean(segment);
+      await this.cleaner.clean(segment, { mustGo: true });
       await this.settle();
       await this.cleaner.removeCleaned();
     }

@@ -21,6 +21,12 @@ const BYTES_PER_BATCH = 1024 * 1024;
 /** Converts a value to another form; undefined if it already has that form. */
 export type Recode = (key: Buffer, value: Buffer) => Buffer | undefined;
 
+interface Moving {
+  readonly recode?: Recode;
+  /** The segment has erased data. A value that was cut off is replaced by zeros, which readers take for damage as well. */
+  readonly mustGo?: boolean;
+}
+
 type Candidate = readonly [key: Buffer, place: Place];
 
 export class SegmentCleaner {
@@ -65,14 +71,14 @@ export class SegmentCleaner {
   }
 
   /** Moves the live data out of a closed segment, before the position up to which the index is settled. */
-  async clean(segment: number): Promise<void> {
-    if (await this.#moveLiving(segment)) this.#cleaned.push(segment);
+  async clean(segment: number, how: Pick<Moving, 'mustGo'> = {}): Promise<void> {
+    if (await this.#moveLiving(segment, how)) this.#cleaned.push(segment);
     else this.#stuck.add(segment);
   }
 
   /** Writes the live data of `segment` again in another form. Nothing else may be written meanwhile. */
   async recode(segment: number, recode: Recode): Promise<void> {
-    if (await this.#moveLiving(segment, recode)) this.#cleaned.push(segment);
+    if (await this.#moveLiving(segment, { recode })) this.#cleaned.push(segment);
   }
 
   /** Deletes the segments that `clean` and `recode` emptied. The index must have been settled since. */
@@ -80,6 +86,7 @@ export class SegmentCleaner {
     for (const segment of this.#cleaned) {
       await this.#log.remove(segment);
       await this.#index.forget(segment);
+      this.#stuck.delete(segment);
     }
     this.#cleaned = [];
   }
@@ -100,35 +107,35 @@ export class SegmentCleaner {
   }
 
   /** Returns true if no key refers to the segment any more. */
-  async #moveLiving(segment: number, recode?: Recode): Promise<boolean> {
-    if (!(await this.#moveAll(this.#listedInLog(segment), recode))) return false;
+  async #moveLiving(segment: number, how: Moving): Promise<boolean> {
+    if (!(await this.#moveAll(this.#listedInLog(segment), how))) return false;
     // Either a batch with a damaged header could not list its values, or a power cut has left the count too high.
-    return this.#index.liveBytesOf(segment) === 0 || this.#moveAll(this.#index.keysIn(segment), recode);
+    return this.#index.liveBytesOf(segment) === 0 || this.#moveAll(this.#index.keysIn(segment), how);
   }
 
   async *#listedInLog(segment: number): AsyncIterable<Candidate> {
     for await (const { key, place } of this.#log.valuesOf(segment)) yield [Buffer.from(key, 'latin1'), place];
   }
 
-  async #moveAll(all: AsyncIterable<Candidate>, recode?: Recode): Promise<boolean> {
+  async #moveAll(all: AsyncIterable<Candidate>, how: Moving): Promise<boolean> {
     let candidates: Candidate[] = [];
     for await (const candidate of all) {
       if (candidates.push(candidate) < MOVES_PER_BATCH) continue;
-      if (!(await this.#move(candidates, recode))) return false;
+      if (!(await this.#move(candidates, how))) return false;
       candidates = [];
     }
-    return this.#move(candidates, recode);
+    return this.#move(candidates, how);
   }
 
   /** Writes the values that their keys still refer to again. Returns false if one of them is unreadable. */
-  async #move(candidates: readonly Candidate[], recode?: Recode): Promise<boolean> {
+  async #move(candidates: readonly Candidate[], { recode, mustGo = false }: Moving): Promise<boolean> {
     const places = await this.#index.places(candidates.map(([key]) => key));
     let changes: Change[] = [];
     let bytes = 0;
     for (const [at, [key, place]] of candidates.entries()) {
       const found = places[at];
       if (found === undefined || !isSamePlace(found, place)) continue;
-      const value = await this.#log.read(place);
+      const value = (await this.#log.read(place)) ?? (mustGo ? Buffer.alloc(place.bytes) : undefined);
       if (value === undefined) return false;
       if (recode === undefined) changes.push({ kind: 'move', key, value, from: place });
       else changes.push({ kind: 'bulk', key, value: recode(key, value) ?? value });
