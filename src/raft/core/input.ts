@@ -144,6 +144,8 @@ export interface CoreLimits {
   /** Limits per follower of what was sent and is not yet acknowledged. */
   readonly maxInflightBytes: number;
   readonly maxInflightMessages: number;
+  /** False while the node has too much in flight from all groups together. Heartbeats then carry no entries. */
+  readonly hasRoom: (node: NodeId) => boolean;
   /** Bytes of entries kept in memory after they were stored. */
   readonly windowBytes: number;
   /** A learner that lacks at most this many entries may become a voter. */
@@ -156,6 +158,7 @@ export const DEFAULT_LIMITS: CoreLimits = {
   maxAppendBytes: 1024 * 1024,
   maxInflightBytes: 8 * 1024 * 1024,
   maxInflightMessages: 64,
+  hasRoom: () => true,
   windowBytes: 8 * 1024 * 1024,
   catchUpEntries: 64,
   maxHeldBytes: 512 * 1024,

@@ -2,7 +2,8 @@
  * Owns what a leader knows about one other member: how far its log is known to match, what is in flight to it, and how
  * fast to send.
  *
- * - `probe`: the leader guesses where the logs match, and sends one message at a time to find out.
+ * - `probe`: the leader guesses where the logs match, and sends one message at a time to find out. Its entries are sent
+ *   once: heartbeats ask the same question, and on a slow link repeated entries would only delay the answer.
  * - `replicate`: the logs match; messages are sent ahead of their acknowledgements, within limits (thesis §10.2.1).
  * - `snapshot`: the member needs entries that the log no longer holds; nothing is sent until it has received a
  *   checkpoint.
@@ -79,6 +80,15 @@ export class Progress {
     return this.#state;
   }
 
+  get bytesInFlight(): number {
+    return this.#bytesInFlight;
+  }
+
+  /** The last entry in flight; `matchIndex` if there is none. */
+  get sentThrough(): LogIndex {
+    return (this.#inflightEnds.at(-1) ?? this.#matchIndex) as LogIndex;
+  }
+
   /** True if only heartbeats may be sent. */
   get paused(): boolean {
     switch (this.#state.kind) {
@@ -94,25 +104,18 @@ export class Progress {
     }
   }
 
-  /** Allows another probe: the last one or its answer may be lost. */
+  /** Allows another probe, unless entries of the last one are in flight. */
   resume(): void {
-    if (this.#state.kind === 'probe') this.#state.paused = false;
+    if (this.#state.kind === 'probe' && this.#inflightEnds.length === 0) this.#state.paused = false;
   }
 
   sent(lastIndex: LogIndex, bytes: number): void {
-    switch (this.#state.kind) {
-      case 'probe':
-        this.#state.paused = true;
-        return;
-      case 'replicate':
-        this.#inflightEnds.push(lastIndex);
-        this.#inflightBytes.push(bytes);
-        this.#bytesInFlight += bytes;
-        this.#nextIndex = (lastIndex + 1) as LogIndex;
-        return;
-      case 'snapshot':
-        invariant(false, 'entries sent to a member that waits for a snapshot');
-    }
+    invariant(this.#state.kind !== 'snapshot', 'entries sent to a member that waits for a snapshot');
+    this.#inflightEnds.push(lastIndex);
+    this.#inflightBytes.push(bytes);
+    this.#bytesInFlight += bytes;
+    if (this.#state.kind === 'probe') this.#state.paused = true;
+    else this.#nextIndex = (lastIndex + 1) as LogIndex;
   }
 
   /** The member's log matches up to `index`, and is on disk there. */
@@ -122,6 +125,12 @@ export class Progress {
     this.#landed(index);
     if (this.#state.kind === 'snapshot' && this.#matchIndex < this.#state.index) return;
     if (this.#state.kind === 'replicate') return;
+    if (this.#inflightEnds.length > 0 && this.#nextIndex === this.#matchIndex + 1) {
+      // The probe's entries follow the match, so the member will accept them. If they were lost, it refuses the next message.
+      this.#state = { kind: 'replicate' };
+      this.#nextIndex = (this.sentThrough + 1) as LogIndex;
+      return;
+    }
     this.#become({ kind: 'replicate' }, (this.#matchIndex + 1) as LogIndex);
   }
 

@@ -97,6 +97,7 @@ export class Replicator {
         effects.snapshots.push({ to: node, index: log.snapshotIndex });
         break;
       }
+      if (!limits.hasRoom(node)) break;
       const entries = log.slice(progress.nextIndex, log.lastIndex, limits.maxAppendBytes);
       if (entries === undefined) {
         this.#load(node, progress, effects);

@@ -8,6 +8,7 @@ import { isCorruption } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Action, Actions } from './actions.ts';
 import { Applier } from './applier.ts';
+import { FollowerFeed } from './catch-up/follower-feed.ts';
 import { GroupCheckpoints } from './checkpoints/group-checkpoints.ts';
 import type { Replayed } from './checkpoints/replay-bound.ts';
 import { RaftCore, type CoreView } from '../core/core.ts';
@@ -52,6 +53,7 @@ export class Group implements HandledGroup, UpkeptGroup {
   readonly #checkpoints: GroupCheckpoints;
   readonly #repair: GroupRepair;
   readonly #disk: GroupDisk;
+  readonly #feed: FollowerFeed;
   readonly #clock: GroupClock;
   readonly #status: StatusReporter;
   readonly #urgency: MessageUrgency;
@@ -90,20 +92,21 @@ export class Group implements HandledGroup, UpkeptGroup {
     this.#repair = new GroupRepair(host, { storage, applier, checkpoints, logger });
     this.#disk = new GroupDisk(storage, this.#effects, checkpoints.checkpointer);
     this.upkeep = new GroupUpkeep(host, this, { applier, checkpoints });
+    this.#feed = new FollowerFeed(host, this, storage);
     this.#urgency = new MessageUrgency(machine);
     this.#clock = new GroupClock(host);
     this.#status = new StatusReporter(host, { machine, sender: checkpoints.sender, logger, contact: this.#contact });
   }
 
   #makeCore(state: CoreOptions['state']): RaftCore {
-    const { node, timing, runtime } = this.#host;
+    const { node, timing, runtime, flows } = this.#host;
     return new RaftCore({
       node,
       group: this.id,
       state,
       repairNumber: () => 1 + Math.floor(runtime.random() * REPAIR_NUMBERS),
       electionTimeoutMinMs: timing.electionTimeoutMinMs,
-      limits: { windowBytes: WINDOW_BYTES },
+      limits: { windowBytes: WINDOW_BYTES, hasRoom: (peer) => flows.to(peer).hasRoom },
     });
   }
 
@@ -297,7 +300,7 @@ export class Group implements HandledGroup, UpkeptGroup {
     if (!isBeat) return;
     this.#status.beat(this.#core);
     this.#performAll(this.#checkpoints.sender.tick());
-    this.#checkpoints.receiver.tick();
+    this.#checkpoints.receiver.tick(this);
     this.#performAll(this.#repair.memoryLoss.beat(this));
     this.handle.settleTransfers();
   }
@@ -345,7 +348,10 @@ export class Group implements HandledGroup, UpkeptGroup {
       this.#applier.enqueue(effects.apply);
       clearArray(effects.apply);
     }
-    for (const load of effects.load) void this.#run(loadEntries(this.storage, load, load.to === this.#host.node));
+    this.#feed.review();
+    for (const load of effects.load) {
+      void this.#run(load.to === this.#host.node ? loadEntries(this.storage, load, true) : this.#feed.load(load));
+    }
     clearArray(effects.load);
     this.handle.settle(effects, this.#applier);
     const { sender } = this.#checkpoints;
@@ -562,6 +568,7 @@ export class Group implements HandledGroup, UpkeptGroup {
     if (this.#closed) return;
     this.#closed = true;
     this.handle.close();
+    this.#feed.close();
     this.#checkpoints.sender.stop();
     this.#checkpoints.checkpointer.close();
     this.upkeep.close();

@@ -2,6 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import type { PeerFlows } from './catch-up/peer-flows.ts';
 import type { CheckpointPolicy } from './checkpoints/checkpointer.ts';
 import type { HostMetrics } from '../host-metrics.ts';
 import type { TidyLanes } from './upkeep/tidy-lanes.ts';
@@ -15,6 +16,7 @@ export interface NodeView {
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
   readonly tidyLanes: TidyLanes;
+  readonly flows: PeerFlows;
   /** Number of groups open on this node. */
   readonly groupCount: number;
   /** One group's part of the memory for applied entries. */

@@ -11,6 +11,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import { Amnesia } from './amnesia.ts';
 import { GroupMaintainer } from './group-maintainer.ts';
 import { BatchWriter } from './batch-writer.ts';
+import { PeerFlows } from '../group/catch-up/peer-flows.ts';
 import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/checkpoints/checkpointer.ts';
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
 import { worthReleasing } from '../group/upkeep/log-budget.ts';
@@ -93,6 +94,7 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
   readonly tidyLanes = new TidyLanes();
+  readonly flows: PeerFlows;
   readonly #options: RaftHostOptions;
   readonly #storage: NodeStorage;
   readonly #transport: RaftTransport;
@@ -134,6 +136,11 @@ class Host implements RaftHost, GroupHost<Group> {
     this.checkpointPolicy = { ...DEFAULT_CHECKPOINT_POLICY, ...options.checkpoints };
     this.#budget = options.memoryBudget ?? new MemoryBudget();
     this.#memory = new RecordMemory({ arena: new MemoryArena(this.#budget.kept) });
+    this.flows = new PeerFlows({
+      ...options,
+      memoryLimitBytes: this.#budget.limitBytes,
+      isAlive: (node) => this.isAlive(node),
+    });
     this.#storage = options.storage;
     this.#transport = options.transport;
     this.#outbox = new MessageOutbox(options.transport);
@@ -312,6 +319,7 @@ class Host implements RaftHost, GroupHost<Group> {
 
   linkChanged(node: NodeId, up: boolean): void {
     if (this.#stopped) return;
+    this.flows.to(node).window.linkChanged();
     if (up) {
       this.#beat(node);
     } else {
@@ -551,6 +559,7 @@ class Host implements RaftHost, GroupHost<Group> {
     const upkeeps = [...this.#groups.values()].map(({ upkeep }) => upkeep);
     for (const upkeep of upkeeps) upkeep.review();
     for (const [upkeep, how] of worthReleasing(upkeeps)) upkeep.release(how);
+    this.flows.review();
     this.#memory.records.age();
     this.#memory.arena.tidy(SLABS_PER_REVIEW);
   }

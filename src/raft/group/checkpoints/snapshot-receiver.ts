@@ -20,6 +20,8 @@ import { decodeOffer, encodeAnswer } from './snapshot-offer.ts';
 
 /** A transfer is abandoned after this many election timeouts without a chunk. The leader will offer another one. */
 const PATIENCE_TIMEOUTS = 10;
+/** The number while the sender is alive and still leads: on a slow link, its chunks take turns with other groups'. */
+const LEADER_PATIENCE_TIMEOUTS = 100;
 const NO_BODY: Buffer = Buffer.alloc(0);
 
 interface Reception {
@@ -139,10 +141,11 @@ export class SnapshotReceiver {
   }
 
   /** Called with every heartbeat: abandons a transfer whose sender is silent. */
-  tick(): void {
+  tick({ core }: GroupView): void {
     const reception = this.#reception;
     if (reception === undefined || reception.complete) return;
-    const patience = this.#node.timing.electionTimeoutMinMs * PATIENCE_TIMEOUTS;
+    const leads = core.currentTerm === reception.term && this.#node.isAlive(reception.from);
+    const patience = this.#node.timing.electionTimeoutMinMs * (leads ? LEADER_PATIENCE_TIMEOUTS : PATIENCE_TIMEOUTS);
     if (this.#node.runtime.monotonicMs() - reception.lastHeardMs > patience) this.giveUp();
   }
 

@@ -1,7 +1,7 @@
 /**
  * Owns the sending of checkpoints to followers that need entries which the log no longer holds. A transfer consists of
  * the checkpoint's pages, and of those live entries that the follower lacks. It uses the bulk link, a few chunks ahead
- * of the acknowledgements.
+ * of the acknowledgements. The offer and each chunk need a permit of the window that all groups share for that node.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { isCorruption } from '../../../base/errors.ts';
@@ -13,6 +13,8 @@ import type { GroupStorage } from '../../storage/group-storage.ts';
 import { IndexRanges } from '../../storage/index-ranges.ts';
 import type { LogIndex, Pages, StateMachine, Term } from '../../types.ts';
 import type { SnapshotItem } from '../../wire/node-frame.ts';
+import type { Permit } from '../catch-up/catch-up-window.ts';
+import { LogHolds } from '../catch-up/log-holds.ts';
 import type { Checkpointer } from './checkpointer.ts';
 import { decodeAnswer, encodeOffer } from './snapshot-offer.ts';
 
@@ -27,6 +29,8 @@ const PAGES_AT_ONCE = 32;
 const MAX_PENDING_BYTES = 4 * 1024 * 1024;
 /** A transfer is abandoned after this many election timeouts without a reply. */
 const PATIENCE_TIMEOUTS = 10;
+/** On a slow link, it also waits this many times as long as the latest piece to that node took. */
+const PATIENCE_DELAYS = 4;
 
 interface Transfer {
   readonly to: NodeId;
@@ -36,6 +40,9 @@ interface Transfer {
   readonly pages: readonly PageVersion[];
   /** Pages and entries still to be sent; undefined until the receiver has said what it lacks. */
   items: AsyncIterator<SnapshotItem> | undefined;
+  /** Permit of the offer, and those of the chunks that are not acknowledged, oldest first. */
+  readonly offered: Permit;
+  readonly permits: Permit[];
   exhausted: boolean;
   sent: number;
   acknowledged: number;
@@ -55,9 +62,12 @@ export interface SenderParts {
 }
 
 export class SnapshotSender {
+  readonly holds = new LogHolds();
   readonly #node: NodeView;
   readonly #parts: SenderParts;
   readonly #transfers = new Map<NodeId, Transfer>();
+  /** The followers whose offer waits for a permit. Each wait has an object of its own. */
+  readonly #waiting = new Map<NodeId, object>();
   /** Damaged entries that already made a transfer fail. */
   readonly #unreadable = new Set<LogIndex>();
   #lastTransfer = 0;
@@ -68,19 +78,36 @@ export class SnapshotSender {
   }
 
   get isSending(): boolean {
-    return this.#transfers.size > 0;
+    return this.#transfers.size + this.#waiting.size > 0;
   }
 
   isSendingTo(node: NodeId): boolean {
-    return this.#transfers.has(node);
+    return this.#transfers.has(node) || this.#waiting.has(node);
   }
 
   /** Offers a checkpoint to `to`, which needs one at `index` or later. `term`: that of this leader. */
   offer(to: NodeId, index: LogIndex, term: Term): Actions {
     this.#forget(to);
+    return [{ kind: 'run', actions: this.#offerWithPermit(to, index, term) }];
+  }
+
+  async *#offerWithPermit(to: NodeId, index: LogIndex, term: Term): AsyncGenerator<Action> {
+    const wait = {};
+    this.#waiting.set(to, wait);
+    const permit = await this.#node.flows.to(to).window.permit('new');
+    const isWanted = this.#waiting.get(to) === wait;
+    if (isWanted) this.#waiting.delete(to);
+    const { root, hasRetiredPages } = this.#parts.storage.checkpoints;
+    if (isWanted && root !== undefined && root.index >= index && !hasRetiredPages) {
+      yield* this.#sendOffer(this.#newTransfer(to, root, permit), term);
+      return;
+    }
+    permit.cancel();
+    if (isWanted) yield ended(to, index, false);
+  }
+
+  #newTransfer(to: NodeId, root: CheckpointRoot, offered: Permit): Transfer {
     const { checkpoints } = this.#parts.storage;
-    const { root } = checkpoints;
-    if (root === undefined || root.index < index || checkpoints.hasRetiredPages) return [ended(to, index, false)];
     this.#lastTransfer = Math.max(this.#lastTransfer + 1, Math.floor(this.#node.runtime.wallUs()));
     const transfer: Transfer = {
       to,
@@ -88,6 +115,8 @@ export class SnapshotSender {
       root,
       pages: checkpoints.livePages(),
       items: undefined,
+      offered,
+      permits: [],
       exhausted: false,
       sent: 0,
       acknowledged: -1,
@@ -98,7 +127,8 @@ export class SnapshotSender {
     };
     this.#transfers.set(to, transfer);
     this.#parts.checkpointer.pin(root);
-    return [{ kind: 'run', actions: this.#sendOffer(transfer, term) }];
+    this.holds.begin(to, root.index);
+    return transfer;
   }
 
   async *#sendOffer(transfer: Transfer, term: Term): AsyncGenerator<Action> {
@@ -125,17 +155,25 @@ export class SnapshotSender {
     const transfer = this.#transfers.get(reply.from);
     if (transfer === undefined || transfer.number !== reply.transfer) return NO_ACTIONS;
     transfer.lastHeardMs = this.#node.runtime.monotonicMs();
+    transfer.offered.acknowledged();
     switch (reply.stage) {
       case 'accepted':
         return transfer.items === undefined ? this.#begin(transfer, reply.body) : NO_ACTIONS;
       case 'progress':
-        transfer.acknowledged = Math.max(transfer.acknowledged, reply.position);
+        this.#acknowledge(transfer, reply.position);
         return this.#continue(transfer);
       case 'done':
+        this.#acknowledge(transfer, transfer.sent - 1);
         this.#node.metrics.snapshotSent(transfer.bytes);
         return this.#end(transfer, true);
       case 'refused':
         return this.#end(transfer, false);
+    }
+  }
+
+  #acknowledge(transfer: Transfer, position: number): void {
+    for (; transfer.acknowledged < Math.min(position, transfer.sent - 1); transfer.acknowledged++) {
+      transfer.permits.shift()?.acknowledged();
     }
   }
 
@@ -216,11 +254,14 @@ export class SnapshotSender {
   /** Reads the next chunk; undefined if the transfer ended meanwhile. */
   async #nextChunk(transfer: Transfer, source: AsyncIterator<SnapshotItem>): Promise<Action | undefined> {
     const { runtime } = this.#node;
+    const permit = await this.#node.flows.to(transfer.to).window.permit('continuing');
+    if (!keepPermit(transfer, permit)) return undefined;
+    const maxBytes = Math.min(CHUNK_BYTES, permit.maxBytes);
     const items: SnapshotItem[] = [];
     let bytes = 0;
     let last = false;
     const dueMs = runtime.monotonicMs() + CHUNK_MS;
-    while (bytes < CHUNK_BYTES && !last && (items.length === 0 || runtime.monotonicMs() < dueMs)) {
+    while (bytes < maxBytes && !last && (items.length === 0 || runtime.monotonicMs() < dueMs)) {
       const next = await source.next();
       if (next.done === true) last = true;
       else {
@@ -231,6 +272,8 @@ export class SnapshotSender {
     }
     if (transfer.ended) return undefined;
     const { to, number: id, sent: number } = transfer;
+    permit.sent(bytes);
+    this.holds.sent(to, bytes);
     transfer.lastHeardMs = runtime.monotonicMs();
     transfer.bytes += bytes;
     transfer.sent++;
@@ -244,24 +287,37 @@ export class SnapshotSender {
    */
   tick(): Actions {
     if (this.#transfers.size === 0) return NO_ACTIONS;
-    const now = this.#node.runtime.monotonicMs();
-    const patience = this.#node.timing.electionTimeoutMinMs * PATIENCE_TIMEOUTS;
-    return [...this.#transfers.values()].flatMap((transfer) => {
-      // While the next chunk is being read, the receiver has nothing to answer.
-      const isSilent = !transfer.pumping && now - transfer.lastHeardMs > patience;
-      return isSilent ? this.#end(transfer, false) : this.#continue(transfer);
-    });
+    return [...this.#transfers.values()].flatMap((transfer) => this.#review(transfer));
+  }
+
+  #review(transfer: Transfer): Actions {
+    const { runtime, timing, flows, logger } = this.#node;
+    const { to, sent } = transfer;
+    const { window } = flows.to(to);
+    const silentMs = runtime.monotonicMs() - transfer.lastHeardMs;
+    // A receiver that has not opened the group yet must not keep the window from other groups.
+    if (silentMs > timing.electionTimeoutMinMs) transfer.offered.cancel();
+    const patienceMs = timing.electionTimeoutMinMs * PATIENCE_TIMEOUTS + window.delayMs * PATIENCE_DELAYS;
+    // While the next chunk is being read, the receiver has nothing to answer.
+    if (transfer.pumping || silentMs <= patienceMs) return this.#continue(transfer);
+    if (sent > 0 && this.#node.isAlive(to)) {
+      window.timedOut(silentMs);
+      logger.warn({ group: this.#parts.storage.group, to, sentBytes: transfer.bytes }, 'snapshot.timedOut');
+    }
+    return this.#end(transfer, false);
   }
 
   /** Ends all transfers, because this node no longer leads. */
   stop(): void {
     this.#unreadable.clear();
+    this.#waiting.clear();
     for (const to of [...this.#transfers.keys()]) this.#forget(to);
   }
 
   #end(transfer: Transfer, success: boolean): Actions {
     if (transfer.ended) return NO_ACTIONS;
     this.#forget(transfer.to);
+    if (!success) this.holds.end(transfer.to);
     return [ended(transfer.to, transfer.root.index, success)];
   }
 
@@ -270,9 +326,17 @@ export class SnapshotSender {
     const transfer = this.#transfers.get(to);
     if (transfer === undefined) return;
     transfer.ended = true;
+    for (const permit of [transfer.offered, ...transfer.permits]) permit.cancel();
     this.#transfers.delete(to);
     this.#parts.checkpointer.unpin(transfer.root);
   }
+}
+
+/** Returns false, and cancels the permit, if the transfer has ended while it waited. */
+function keepPermit({ ended, permits }: Transfer, permit: Permit): boolean {
+  if (ended) permit.cancel();
+  else permits.push(permit);
+  return !ended;
 }
 
 /** Listing the entries that a checkpoint needs would take as long as sending them, so all up to its end count. */

@@ -2,6 +2,7 @@
  * Owns what keeps a group's use of disk and memory near its live data: the length of its log, the tidying of the
  * records that have left the log, and erasures.
  */
+import type { NodeId } from '../../../base/brand.ts';
 import type { Erasure } from '../../kept-records.ts';
 import type { GroupStorage } from '../../storage/group-storage.ts';
 import type { LogIndex, StateMachine } from '../../types.ts';
@@ -20,6 +21,8 @@ import { RecordTidier } from './record-tidier.ts';
 const QUIET_REVIEWS = 3;
 /** A memory group keeps this share of the log that a file group keeps for slow followers. */
 const MEMORY_SHARE = 1 / 4;
+/** Log that may be kept for a follower that gets a checkpoint, however small that is. */
+const HELD_BYTES = 128 * 1024 * 1024;
 
 export interface UpkeptGroup extends GroupView {
   readonly storage: GroupStorage;
@@ -81,7 +84,7 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     const keptBytes = this.storage.storage === 'memory' ? memoryBytes : trailingBytes;
     const hasFollowers = this.#group.members.all.length > 1;
     const start = this.#applier.sizes.startKeeping(index, hasFollowers ? keptBytes : SMALL_LOG_BYTES);
-    this.#cutLog(Math.max(start, index - trailingEntries));
+    this.#cutUnlessHeld(Math.max(start, index - trailingEntries));
   }
 
   /** Takes a checkpoint and shortens the log. */
@@ -94,7 +97,7 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
       let start: number = this.#applier.sizes.startKeeping(index, how === 'gently' ? SMALL_LOG_BYTES : 0);
       if (how === 'gently')
         for (const peer of this.#group.core.peers.values()) start = Math.min(start, peer.matchIndex);
-      this.#cutLog(Math.min(start, index));
+      this.#cutUnlessHeld(Math.min(start, index));
     });
   }
 
@@ -146,6 +149,10 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     return this.#group.isInUse;
   }
 
+  get hasPeers(): boolean {
+    return !this.#group.members.isAlone;
+  }
+
   get cooled(): LogIndex {
     return this.#group.core.snapshotIndex;
   }
@@ -186,6 +193,14 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
   /** Index of the last durable checkpoint of the current state. */
   #checkpointedIndex(): LogIndex {
     return this.#group.isReplacing ? (0 as LogIndex) : this.checkpointer.durableIndex;
+  }
+
+  /** An erasure doesn't wait for followers, and cuts the log directly. */
+  #cutUnlessHeld(start: number): void {
+    const { sizes, lastApplied } = this.#applier;
+    const group = { core: this.#group.core, sizes, lastApplied, isAlive: (node: NodeId) => this.#node.isAlive(node) };
+    const allowance = this.storage.storage === 'memory' ? Math.min(HELD_BYTES, this.#node.logMemoryBytes) : HELD_BYTES;
+    this.#cutLog(this.#checkpoints.sender.holds.limit(start, group, allowance));
   }
 
   #cutLog(start: number): void {

@@ -1,0 +1,150 @@
+/**
+ * Owns how much stored data all groups of this node may have in flight to one peer: entries that were loaded for it, and
+ * chunks of checkpoints. Without this bound, a hundred groups would each fill a thin link for a minute, and heartbeats
+ * and acknowledgements would wait behind them.
+ *
+ * Each piece first gets a permit. The window grows while pieces are acknowledged promptly, and shrinks when they queue up
+ * on the way, so it settles at what the link and the peer's disk take in a fraction of a second.
+ */
+import type { Runtime } from '../../../base/runtime.ts';
+
+const KIB = 1024;
+const MIN_WINDOW_BYTES = 128 * KIB;
+const FIRST_WINDOW_BYTES = 256 * KIB;
+const PIECES_PER_WINDOW = 8;
+const MIN_PIECE_BYTES = 32 * KIB;
+/** A piece may take this much longer than twice the fastest one. Waiting for an earlier sync alone can double the time. */
+const QUEUE_MS = 200;
+/** After this time without a piece, the link may be a different one, and the window starts small again. */
+const IDLE_MS = 2_000;
+/** However often pieces time out, the next one is expected within this time. */
+const MAX_ASSUMED_DELAY_MS = 15_000;
+
+/** Room for one piece. It ends with the first call of `acknowledged` or `cancel`. */
+export interface Permit {
+  /** Size that the piece should have. A single larger entry is still sent. */
+  readonly maxBytes: number;
+  sent(bytes: number): void;
+  acknowledged(): void;
+  cancel(): void;
+}
+
+/** Pieces of a transfer that has begun go first, because its receiver doesn't wait for ever. */
+export type Urgency = 'continuing' | 'new';
+
+interface Piece {
+  bytes: number;
+  /** Undefined until the piece is sent, and always for a piece without data. */
+  sent: { readonly atMs: number; readonly acknowledgedBytes: number } | undefined;
+}
+
+export class CatchUpWindow {
+  /** Bytes that the peer has acknowledged since this node started. */
+  acknowledgedBytes = 0;
+  readonly #runtime: Runtime;
+  readonly #maxBytes: number;
+  readonly #pieces = new Set<Piece>();
+  readonly #waiting: Record<Urgency, ((permit: Permit) => void)[]> = { continuing: [], new: [] };
+  #windowBytes = FIRST_WINDOW_BYTES;
+  #usedBytes = 0;
+  #fastestMs = Infinity;
+  #latestMs = 0;
+  #lastUseMs = -Infinity;
+
+  constructor(runtime: Runtime, maxBytes: number) {
+    this.#runtime = runtime;
+    this.#maxBytes = Math.max(FIRST_WINDOW_BYTES, maxBytes);
+  }
+
+  /** Number of pieces that wait for a permit. Each group has one at most. */
+  get waiting(): number {
+    return this.#waiting.continuing.length + this.#waiting.new.length;
+  }
+
+  /** How long the latest piece took until it was acknowledged. */
+  get delayMs(): number {
+    return this.#latestMs;
+  }
+
+  permit(urgency: Urgency): Promise<Permit> {
+    if (this.#pieces.size === 0 && this.#runtime.monotonicMs() - this.#lastUseMs > IDLE_MS) this.#startSmall();
+    return new Promise((resolve) => {
+      this.#waiting[urgency].push(resolve);
+      this.#grant();
+    });
+  }
+
+  /** A piece was not acknowledged within `waitedMs`, although the peer is alive. The next ones get more time. */
+  timedOut(waitedMs: number): void {
+    this.#latestMs = Math.max(this.#latestMs, Math.min(MAX_ASSUMED_DELAY_MS, waitedMs / 2));
+    this.#windowBytes = MIN_WINDOW_BYTES;
+  }
+
+  /** The link went down or came up: the pieces in flight are lost. */
+  linkChanged(): void {
+    this.#pieces.clear();
+    this.#usedBytes = 0;
+    this.#latestMs = 0;
+    this.#startSmall();
+    this.#grant();
+  }
+
+  #startSmall(): void {
+    this.#windowBytes = FIRST_WINDOW_BYTES;
+    this.#fastestMs = Infinity;
+  }
+
+  #grant(): void {
+    while (this.waiting > 0 && this.#usedBytes < this.#windowBytes) {
+      const resolve = this.#waiting.continuing.shift() ?? this.#waiting.new.shift()!;
+      resolve(this.#newPermit());
+    }
+  }
+
+  #newPermit(): Permit {
+    const maxBytes = Math.max(MIN_PIECE_BYTES, Math.floor(this.#windowBytes / PIECES_PER_WINDOW));
+    const piece: Piece = { bytes: maxBytes, sent: undefined };
+    this.#pieces.add(piece);
+    this.#usedBytes += maxBytes;
+    return {
+      maxBytes,
+      sent: (bytes) => {
+        if (!this.#pieces.has(piece)) return;
+        this.#usedBytes += bytes - piece.bytes;
+        piece.bytes = bytes;
+        piece.sent = { atMs: this.#runtime.monotonicMs(), acknowledgedBytes: this.acknowledgedBytes };
+        this.#grant();
+      },
+      acknowledged: () => {
+        if (this.#pieces.has(piece)) this.#adapt(piece);
+        this.#end(piece);
+      },
+      cancel: () => {
+        this.#end(piece);
+      },
+    };
+  }
+
+  /** Moves the window by a step towards the bytes that are acknowledged within the accepted delay. */
+  #adapt({ bytes, sent }: Piece): void {
+    let aimBytes = Infinity;
+    if (sent !== undefined) {
+      this.acknowledgedBytes += bytes;
+      this.#latestMs = this.#runtime.monotonicMs() - sent.atMs;
+      this.#fastestMs = Math.min(this.#fastestMs, this.#latestMs);
+      const bytesPerMs = (this.acknowledgedBytes - sent.acknowledgedBytes) / Math.max(1, this.#latestMs);
+      aimBytes = bytesPerMs * (2 * this.#fastestMs + QUEUE_MS);
+    }
+    // A window that is hardly used has not proved itself. One transfer keeps half of a window's pieces in flight.
+    const mostBytes = this.#windowBytes + (this.#usedBytes * 3 > this.#windowBytes ? bytes : 0);
+    const leastBytes = Math.max(MIN_WINDOW_BYTES, this.#windowBytes - bytes / 2);
+    this.#windowBytes = Math.min(this.#maxBytes, mostBytes, Math.max(leastBytes, aimBytes));
+  }
+
+  #end(piece: Piece): void {
+    if (!this.#pieces.delete(piece)) return;
+    this.#usedBytes -= piece.bytes;
+    this.#lastUseMs = this.#runtime.monotonicMs();
+    this.#grant();
+  }
+}

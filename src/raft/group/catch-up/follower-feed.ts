@@ -1,0 +1,105 @@
+/**
+ * Owns one leader's part in the flows to its followers' nodes: it reports its entries in flight, and loads stored entries
+ * for a follower only with a permit of that node's window.
+ */
+import type { NodeId } from '../../../base/brand.ts';
+import type { LoadRequest } from '../../core/effects.ts';
+import type { Progress } from '../../core/progress.ts';
+import type { GroupStorage } from '../../storage/group-storage.ts';
+import type { LogIndex } from '../../types.ts';
+import type { Action } from '../actions.ts';
+import type { GroupView } from '../group-view.ts';
+import type { NodeView } from '../node-view.ts';
+import { loadEntries } from '../record-access.ts';
+import type { Permit } from './catch-up-window.ts';
+
+/** Entries for a member that has been silent for this long no longer count: its replica may have failed on its node. */
+const SILENCE_MS = 10_000;
+
+interface SentPiece {
+  readonly to: NodeId;
+  readonly through: LogIndex;
+  readonly permit: Permit;
+}
+
+export class FollowerFeed {
+  readonly #node: NodeView;
+  readonly #group: GroupView;
+  readonly #storage: GroupStorage;
+  /** The bytes in flight that this group has added to each flow. */
+  readonly #reported = new Map<NodeId, number>();
+  #pieces: SentPiece[] = [];
+  #isClosed = false;
+
+  constructor(node: NodeView, group: GroupView, storage: GroupStorage) {
+    this.#node = node;
+    this.#group = group;
+    this.#storage = storage;
+  }
+
+  /** Answers the core's request for entries that a follower lacks. */
+  async *load(request: LoadRequest): AsyncGenerator<Action> {
+    const { to, from } = request;
+    const permit = await this.#node.flows.to(to).window.permit('new');
+    let through: LogIndex | undefined;
+    try {
+      // During the wait, the follower may have progressed, or the log may have been cut.
+      if (this.#progressOf(to)?.nextIndex !== from || from <= this.#group.core.snapshotIndex) {
+        yield { kind: 'step', input: { kind: 'loaded', to, entries: [] } };
+        return;
+      }
+      const maxBytes = Math.min(request.maxBytes, permit.maxBytes);
+      for await (const action of loadEntries(this.#storage, { ...request, maxBytes }, false)) {
+        if (action.kind === 'step' && action.input.kind === 'loaded') {
+          const { entries } = action.input;
+          through = entries.at(-1)?.index;
+          permit.sent(entries.reduce((bytes, { record }) => bytes + record.length, 0));
+        }
+        yield action;
+      }
+    } finally {
+      if (through === undefined) permit.cancel();
+      else this.#pieces.push({ to, through, permit });
+      this.review();
+    }
+  }
+
+  /** Call it after the core has been stepped. */
+  review(): void {
+    if (this.#pieces.length > 0) this.#pieces = this.#pieces.filter((piece) => this.#isInFlight(piece));
+    if (this.#group.isLeader) for (const node of this.#group.core.peers.keys()) this.#report(node);
+    if (this.#reported.size === 0) return;
+    for (const node of this.#reported.keys()) if (this.#progressOf(node) === undefined) this.#report(node);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.review();
+  }
+
+  #progressOf(node: NodeId): Readonly<Progress> | undefined {
+    return this.#isClosed ? undefined : this.#group.core.peers.get(node);
+  }
+
+  #report(node: NodeId): void {
+    const progress = this.#progressOf(node);
+    const bytes = progress === undefined || this.#isSilent(progress) ? 0 : progress.bytesInFlight;
+    const reported = this.#reported.get(node) ?? 0;
+    if (bytes !== reported) this.#node.flows.to(node).inFlightBytes += bytes - reported;
+    if (progress === undefined) this.#reported.delete(node);
+    else if (bytes !== reported) this.#reported.set(node, bytes);
+  }
+
+  /** Ends the piece's permit if it is not. */
+  #isInFlight({ to, through, permit }: SentPiece): boolean {
+    const progress = this.#progressOf(to);
+    if (progress !== undefined && progress.matchIndex >= through) permit.acknowledged();
+    else if (progress === undefined || progress.sentThrough < through || this.#isSilent(progress)) permit.cancel();
+    else return true;
+    return false;
+  }
+
+  #isSilent({ bytesInFlight, lastContact }: Readonly<Progress>): boolean {
+    return bytesInFlight > 0 && this.#node.runtime.monotonicMs() - lastContact > SILENCE_MS;
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * Owns what all groups of this node together send to each peer: the bound on entries in flight, which a slow peer would
+ * have to keep in memory, the window for catching up, and the log lines that tell how a peer is catching up.
+ */
+import type { NodeId } from '../../../base/brand.ts';
+import type { Logger } from '../../../base/logger.ts';
+import type { Runtime } from '../../../base/runtime.ts';
+import { CatchUpWindow } from './catch-up-window.ts';
+
+/** Part of a node's memory that may be in flight to one peer, which is assumed to have as much. */
+const IN_FLIGHT_SHARE = 1 / 20;
+/** Less than a link queues before it drops frames. */
+const MAX_IN_FLIGHT_BYTES = 48 * 1024 * 1024;
+/** Catching up is logged after this many reviews in a row with waiting groups, and then at this interval. */
+const FIRST_REPORT_REVIEWS = 3;
+const REPORT_REVIEWS = 10;
+
+export class PeerFlow {
+  /** Bytes of entries that the peer has not acknowledged. Each group adds its own. */
+  inFlightBytes = 0;
+  readonly window: CatchUpWindow;
+  readonly #maxInFlightBytes: number;
+
+  constructor(runtime: Runtime, maxInFlightBytes: number) {
+    this.#maxInFlightBytes = maxInFlightBytes;
+    // Groups that catch up leave room for those that are current.
+    this.window = new CatchUpWindow(runtime, (maxInFlightBytes * 2) / 3);
+  }
+
+  get hasRoom(): boolean {
+    return this.inFlightBytes < this.#maxInFlightBytes;
+  }
+}
+
+/** A time in which groups waited for a peer's window without a break. */
+interface Backlog {
+  readonly sinceMs: number;
+  readonly firstBytes: number;
+  reviews: number;
+}
+
+export interface PeerFlowsOptions {
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly memoryLimitBytes: number;
+  readonly isAlive: (node: NodeId) => boolean;
+}
+
+export class PeerFlows {
+  readonly #options: PeerFlowsOptions;
+  readonly #flows = new Map<NodeId, PeerFlow>();
+  readonly #backlogs = new Map<NodeId, Backlog>();
+
+  constructor(options: PeerFlowsOptions) {
+    this.#options = options;
+  }
+
+  to(node: NodeId): PeerFlow {
+    let flow = this.#flows.get(node);
+    if (flow === undefined) {
+      const { runtime, memoryLimitBytes } = this.#options;
+      flow = new PeerFlow(runtime, Math.min(MAX_IN_FLIGHT_BYTES, memoryLimitBytes * IN_FLIGHT_SHARE));
+      this.#flows.set(node, flow);
+    }
+    return flow;
+  }
+
+  /** Call it about once a second. */
+  review(): void {
+    for (const [peer, { window }] of this.#flows) {
+      const isBehind = window.waiting > 0 && this.#options.isAlive(peer);
+      if (isBehind || this.#backlogs.has(peer)) this.#report(peer, window, isBehind);
+    }
+  }
+
+  #report(peer: NodeId, window: CatchUpWindow, isBehind: boolean): void {
+    const { runtime, logger, isAlive } = this.#options;
+    const nowMs = runtime.monotonicMs();
+    const backlog = this.#backlogs.get(peer) ?? { sinceMs: nowMs, firstBytes: window.acknowledgedBytes, reviews: 0 };
+    const seconds = (nowMs - backlog.sinceMs) / 1000;
+    const fields = { peer, seconds: Math.round(seconds), sentBytes: window.acknowledgedBytes - backlog.firstBytes };
+    if (!isBehind) {
+      this.#backlogs.delete(peer);
+      if (backlog.reviews >= FIRST_REPORT_REVIEWS && isAlive(peer)) logger.info(fields, 'peer.backlogSent');
+      return;
+    }
+    this.#backlogs.set(peer, backlog);
+    if (++backlog.reviews % REPORT_REVIEWS !== FIRST_REPORT_REVIEWS) return;
+    const bytesPerSecond = Math.round(fields.sentBytes / seconds);
+    logger.info({ ...fields, bytesPerSecond, waitingGroups: window.waiting }, 'peer.catchingUp');
+  }
+}
