@@ -22,13 +22,21 @@ const MAX_CHUNK_BYTES = MAX_BLOCK_BYTES + MAX_BLOCK_BYTES / 8;
 /** A chunk is stored uncompressed if compression saves less than this part. */
 const LEAST_GAIN = 1 / 8;
 
+/**
+ * The library has native code, and is loaded only when needed. Its results are copied, and it runs on this thread: V8
+ * doesn't count the library's own buffers, and on other threads they kept hundreds of megabytes.
+ */
+export async function loadCompress(): Promise<(data: Buffer) => Buffer> {
+  const { default: snappy } = await import('snappy');
+  return (data) => snappy.compressSync(data, { copyOutputData: true });
+}
+
 export class S2Encoder {
   #begun = false;
 
-  /** Encodes `data`, at most 4 MiB, as a chunk. The compression runs outside the event loop. */
+  /** Encodes `data`, at most 4 MiB, as a chunk. */
   async encode(data: Buffer): Promise<Buffer> {
-    const { default: snappy } = await import('snappy');
-    return this.#frame(data, await snappy.compress(data));
+    return this.encodeNow(data, await loadCompress());
   }
 
   /** Encodes a small piece of data synchronously. `compress` undefined: stores it uncompressed. */

@@ -14,7 +14,7 @@ const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
 /** Longest subject in a request: four times what a client can publish to with the default `max_control_line`. */
 const MAX_SUBJECT_BYTES = 16 * 1024;
 /** Each token of a stream's subjects, or of a filter, becomes a node of a tree. This is the limit for one request. */
-const MAX_TOKENS = 64 * 1024;
+export const MAX_TOKENS = 64 * 1024;
 
 export type DecodeResult<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: string };
 

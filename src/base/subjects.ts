@@ -11,7 +11,7 @@ const ALL = 0x3e;
 /** Up to this many patterns are compared byte by byte, which is faster than creating a string of the subject. */
 const MANY_PATTERNS = 16;
 /** Memory of the node for one token in a tree of filters. */
-const TREE_NODE_BYTES = 400;
+export const TREE_NODE_BYTES = 400;
 
 /** True if the subject consists of non-empty tokens without white space, with `>` only as the last one. */
 export function isValidSubject(subject: string): boolean {

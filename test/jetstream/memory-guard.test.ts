@@ -13,12 +13,18 @@ class Node {
   live = { process: 50, heap: 20 };
   garbage = { process: 0, heap: 0 };
   collections = 0;
+  stops = 0;
   readonly changes: string[] = [];
   readonly budget = new MemoryBudget(256 * MIB);
   readonly guard: MemoryGuard;
   readonly #runtime = new FakeRuntime();
 
-  constructor() {
+  /** `canStop`: the meter can collect at once. */
+  constructor({ canStop = false } = {}) {
+    const collectNow = (): void => {
+      this.stops++;
+      this.garbage = { process: 0, heap: 0 };
+    };
     const amount = (kind: 'process' | 'heap'): number => (this.live[kind] + this.garbage[kind]) * MIB;
     this.guard = new MemoryGuard({
       runtime: this.#runtime,
@@ -27,6 +33,7 @@ class Node {
       meter: {
         limits: { process: 256 * MIB, heap: 100 * MIB },
         read: () => ({ process: amount('process'), heap: amount('heap') }),
+        ...(canStop && { collectNow }),
         collect: () => {
           this.collections++;
           this.garbage = { process: 0, heap: 0 };
@@ -96,4 +103,22 @@ test('large requests get memory only while all of them together fit, and small o
   node.live.process = 195;
   await node.after(1000);
   assert.deepEqual([await ask(2), await ask(0.5)], [undefined, 'ran']);
+});
+
+test('a burst of allocations is measured without waiting for the timer, and its garbage is collected at once', async () => {
+  const node = new Node({ canStop: true });
+  node.garbage.process = 180;
+  node.budget.allocated(2 * MIB);
+  await node.after(1);
+  assert.deepEqual([node.stops, node.guard.pressure], [1, 'normal']);
+  node.live.process = 240;
+  assert.deepEqual([await node.after(5000), node.budget.pressure, node.stops], ['critical', 'critical', 2]);
+});
+
+test('memory streams that fill their part of the budget raise the pressure without a measurement', () => {
+  const node = new Node();
+  node.budget.kept.charge(80 * MIB);
+  assert.equal(node.guard.pressure, 'normal');
+  node.budget.kept.charge(MIB);
+  assert.equal(node.guard.pressure, 'high');
 });

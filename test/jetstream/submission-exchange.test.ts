@@ -80,3 +80,23 @@ test('a leader that refuses publishes also refuses those sent after them, until 
   send('c');
   assert.deepEqual(exchanged(), ['b applied', 'c applied']);
 });
+
+test('a leader without memory for further forwarded publishes refuses them, until it has answered earlier ones', () => {
+  const link = new Link();
+  const open: Submission[] = [];
+  link.exchange(LEADER, { submit: (submission) => void open.push(submission), appliedIndex: 1 as LogIndex });
+  const port = link.exchange(ENTRY).portFor(GROUP);
+  const outcomes: string[] = [];
+  const submission = { count: 1, messages: Buffer.alloc(5 * 2 ** 20) } as Partial<OpenSubmission> as OpenSubmission;
+  const send = (isFirst: boolean): void => {
+    port.submitTo(LEADER, submission, { isFirst, settle: ({ kind }) => void outcomes.push(kind) });
+    link.deliver();
+    link.deliver();
+  };
+  for (const isFirst of [true, false, false]) send(isFirst);
+  assert.deepEqual([open.length, outcomes], [2, ['refused']]);
+  for (const each of open.splice(0)) each.settle(APPLIED);
+  assert.equal(link.budget.shares.forwarded.heldBytes, 0);
+  send(true);
+  assert.equal(open.length, 1);
+});

@@ -25,7 +25,7 @@ const SAMPLE_MS = 10;
 /** Chance that the streams are emptied after a round. Otherwise the next round begins with what they hold. */
 const TIDY_CHANCE = 0.25;
 const SLOW_SYNCS = join(import.meta.dirname, '..', 'harness', 'slow-syncs.cjs');
-const SHOWN_LINES = 10;
+const SHOWN_LINES = 20;
 const CALL = { timeout: 10_000 };
 
 const { values } = parseArgs({
@@ -93,9 +93,9 @@ async function chargedShares({ monitorPort }: ServerProcess): Promise<string[]> 
 }
 
 /** Resolves with the highest memory of each node. */
-async function watch(servers: Servers, durationMs: number): Promise<number[]> {
+async function watch(servers: Servers, isOver: () => boolean): Promise<number[]> {
   const peaks = servers.nodes.map(() => 0);
-  for (const endMs = performance.now() + durationMs; performance.now() < endMs;) {
+  while (!isOver()) {
     await delay(SAMPLE_MS);
     servers.nodes.forEach(({ name, pid }, at) => {
       const bytes = anonymousBytes(pid);
@@ -123,14 +123,17 @@ async function runRounds(servers: Servers, connection: NatsConnection): Promise<
         const [port, webSocketPort] = [() => own.pick(servers.nodes).port, () => own.pick(webSocketPorts)];
         LOADS[load]!({ crowd, random: own, port, webSocketPort, name: () => `n${names++}` });
       }
-      const peaks = await watch(servers, ROUND_MS);
+      const endMs = performance.now() + ROUND_MS;
+      const peaks = await watch(servers, () => performance.now() > endMs);
       peak = Math.max(peak, ...peaks);
       process.stdout.write(`; MiB at most: ${peaks.map((bytes) => Math.round(bytes / MIB)).join(', ')}`);
     } finally {
       console.log();
       crowd.disperse();
     }
-    if (random.chance(TIDY_CHANCE)) await tidy(connection);
+    if (!random.chance(TIDY_CHANCE)) continue;
+    let isTidy = false;
+    await Promise.all([tidy(connection).finally(() => (isTidy = true)), watch(servers, () => isTidy)]);
   }
   console.log(`No node ended; the peak was ${Math.round(peak / MIB)} of ${limitBytes / MIB} MiB.`);
 }
@@ -165,7 +168,7 @@ async function run(servers: Servers): Promise<void> {
       console.log(
         `--- ${node.name}\n${(await node.log())
           .split('\n')
-          .filter((line) => !line.includes('[INF]'))
+          .filter((line) => !/\[INF\]| - cid:/.test(line))
           .slice(-SHOWN_LINES)
           .join('\n')}`,
       );

@@ -4,16 +4,19 @@
  */
 import {
   API_LEVEL_REQUIRED,
+  INSUFFICIENT_RESOURCES,
   JETSTREAM_NOT_ENABLED_FOR_ACCOUNT,
   JETSTREAM_UNAVAILABLE,
   STREAM_NOT_FOUND,
   streamFailed,
 } from '../../base/api-errors.ts';
+import { MAX_TOKENS } from '../../base/api-decoder.ts';
 import { isSupportedLevel } from '../../base/api-level.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import { headerValue } from '../../base/headers/header-block.ts';
 import { silentLogger, type Logger } from '../../base/logger.ts';
+import { TREE_NODE_BYTES } from '../../base/subjects.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import { statusReply } from '../../kv/index.ts';
 import { META_GROUP, type GroupId, type LogIndex } from '../../raft/index.ts';
@@ -27,6 +30,10 @@ import { assignedConfig } from './streams/stream-info-json.ts';
 
 /** Time limit for finding the leader and getting its answer. Clients wait 5 s by default. */
 const LEADER_TIMEOUT_MS = 4000;
+/** A request with more tokens than this asks for memory first. Its subjects are checked, compared and kept in trees. */
+const MANY_TOKENS = 4096;
+const TREES_PER_CALL = 2;
+const DOT = 0x2e;
 const NONE: ApiResponse = { kind: 'none' };
 const NO_RESPONDERS: ApiResponse = { kind: 'noResponders' };
 const LEADERLESS: ApiResponse = { kind: 'leaderless' };
@@ -154,7 +161,7 @@ export class Api {
   /** Handles a call on this node, which `nodeFor` has chosen. Never rejects. */
   async handle(request: ApiRequest): Promise<ApiResponse> {
     try {
-      return await this.#dispatch(request);
+      return await this.#dispatchIfRoom(request);
     } catch (error) {
       if (!(error instanceof UnavailableError)) return this.failed(request.subject, error);
       // A change that can't be repeated may have been made, so the client must not be told that it failed. It gets no
@@ -169,6 +176,17 @@ export class Api {
     const endpoint = findEndpoint(subject)?.endpoint;
     if (endpoint === undefined) return NONE;
     return endpoint.place === 'anyReplica' ? INTERNAL_ERROR_STATUS : envelopeOf(endpoint, failure(INTERNAL_ERROR));
+  }
+
+  /** Subjects with many tokens become large trees, so such a request is refused unless the node can spare their memory. */
+  #dispatchIfRoom(request: ApiRequest): Promise<ApiResponse> | ApiResponse {
+    const tokens = request.body.length > MANY_TOKENS ? countDots(request.body) : 0;
+    if (tokens <= MANY_TOKENS) return this.#dispatch(request);
+    const bytes = Math.min(tokens, MAX_TOKENS) * TREE_NODE_BYTES * TREES_PER_CALL;
+    const answer = this.#backend.memory.lend(bytes, () => this.#dispatch(request), bytes);
+    const endpoint = findEndpoint(request.subject)?.endpoint;
+    if (answer !== undefined || endpoint === undefined) return answer ?? NONE;
+    return endpoint.place === 'anyReplica' ? NO_RESPONDERS : envelopeOf(endpoint, failure(INSUFFICIENT_RESOURCES));
   }
 
   async #dispatch(request: ApiRequest): Promise<ApiResponse> {
@@ -297,6 +315,12 @@ export class Api {
     if (totals === undefined) this.#totals.set(account, (totals = { total: 0, errors: 0, inflight: 0 }));
     return totals;
   }
+}
+
+function countDots(body: Buffer): number {
+  let count = 0;
+  for (const byte of body) if (byte === DOT) count++;
+  return count;
 }
 
 function answersDirectGets(assignment: StreamAssignment): boolean {

@@ -33,12 +33,6 @@ const FAST_LINK_MS = 10;
 
 export type Compress = (data: Buffer) => Buffer;
 
-/** The library has native code, and is loaded only for links that may be compressed. */
-export async function loadCompress(): Promise<Compress> {
-  const snappy = (await import('snappy')).default;
-  return (data) => snappy.compressSync(data);
-}
-
 export class CompressedStream extends Duplex {
   readonly mode: string;
   /** Bytes from the socket, including those of a block that is not complete yet. */

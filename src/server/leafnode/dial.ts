@@ -5,7 +5,8 @@ import { checkServerIdentity, connect as connectTls, type PeerCertificate, type 
 import type { Runtime } from '../../base/runtime.ts';
 import type { LeafRemoteOptions, LeafUrl } from '../config/index.ts';
 import { dialingContextOptions } from '../tls/index.ts';
-import { agree, CompressedStream, loadCompress } from './compression.ts';
+import { agree, CompressedStream } from './compression.ts';
+import { loadCompress } from '../../archive/index.ts';
 import { readInfo, type LeafInfo } from './far-server.ts';
 import { readFirstInfo } from './first-line.ts';
 

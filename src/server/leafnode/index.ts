@@ -1,5 +1,6 @@
 /** Public interface of leafnode/: connections to servers outside this cluster. Only loaded if they are configured. */
-import { loadCompress } from './compression.ts';
+import {} from './compression.ts';
+import { loadCompress } from '../../archive/index.ts';
 import { LeafNodes, type LeafNodesParts } from './leaf-nodes.ts';
 
 export type { RefusedLogin } from './accepting-stage.ts';

@@ -2,13 +2,15 @@
  * Owns the memory that a node uses for reading, shared by all its streams: records loaded from disk, of which the
  * oldest are evicted first, records loaded ahead of readers, and the columns of blocks.
  */
-import { cacheBytes } from '../../base/platform/memory-limit.ts';
+import { cacheBytes, memoryLimitBytes } from '../../base/platform/memory-limit.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { BlockCache } from '../store/block-cache.ts';
 
 const MAX_LOADED_BYTES = cacheBytes(24);
 const MAX_AHEAD_BYTES = cacheBytes(8);
 const MAX_BLOCK_BYTES = cacheBytes(64);
+/** Records that are loaded at once for waiting readers. A record's size is not known before, and may be a megabyte. */
+const MAX_LOADS = Math.max(4, Math.floor(memoryLimitBytes() / 2 ** 25));
 /** Memory of the objects that describe a loaded record. For a small record these are the larger part. */
 const OVERHEAD_BYTES = 512;
 /** Share of the limit that an eviction leaves. Finding the oldest record of a set is slow, so many go at once. */
@@ -45,12 +47,27 @@ export class ReadBudget {
   /** When each reader last made progress, longest ago first. */
   readonly #readers = new Map<AheadReader, number>();
   #aheadBytes = 0;
+  #loads = 0;
+  readonly #waitingLoads: (() => void)[] = [];
 
   /** Tests choose smaller limits. */
   constructor(limits: Partial<Record<ReadLimit, number>> = {}) {
     this.blocks = new BlockCache(limits.blockBytes ?? MAX_BLOCK_BYTES, limits.blockSlots);
     this.#maxLoadedBytes = limits.loadedBytes ?? MAX_LOADED_BYTES;
     this.#maxAheadBytes = limits.aheadBytes ?? MAX_AHEAD_BYTES;
+  }
+
+  /** Runs `load` at once, or when one of the loads in progress has ended. */
+  async inTurn<T>(load: () => Promise<T>): Promise<T> {
+    if (this.#loads < MAX_LOADS) this.#loads++;
+    else await new Promise<void>((resolve) => this.#waitingLoads.push(resolve));
+    try {
+      return await load();
+    } finally {
+      const next = this.#waitingLoads.shift();
+      if (next === undefined) this.#loads--;
+      else next();
+    }
   }
 
   /** Adds a loaded record. The newest one is kept until the next is added, whatever its size. */

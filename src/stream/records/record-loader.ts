@@ -105,7 +105,9 @@ export class RecordLoader {
   async #read(index: LogIndex, waiting: ReadonlySet<unknown>): Promise<Loaded> {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#group.readRecord(index);
+        // Memory for reading ahead is reserved already.
+        const read = (): Promise<Buffer> => this.#group.readRecord(index);
+        return await (waiting.size === 0 ? read() : this.budget.inTurn(read));
       } catch (error) {
         // The group reports and repairs the damage, so a later attempt may succeed.
         if (attempt === 1) this.#logger.warn({ index, error }, 'stream.record_unreadable');

@@ -3,7 +3,6 @@
  * same as in the body. With the action `create` an existing consumer must have the same configuration, with `update`
  * the consumer must exist, and without an action both are allowed.
  */
-import { filterMemoryBytes } from '../../../base/subjects.ts';
 import type { Decoded } from '../../../base/api-decoder.ts';
 import {
   CONSUMER_DOES_NOT_EXIST,
@@ -165,17 +164,18 @@ async function create(call: StreamCall): Promise<Answer> {
   return success(describeConsumer(call, (await restarted(call, existing)) ?? result.value), headers);
 }
 
-/** Runs `add`, unless a replica is short of memory, or this node has no room for the consumer's filters and first list. */
+/** Runs `add`, unless a replica is short of memory, or this node has no room for the list that the consumer starts with. */
 function ifMemoryAllows<T>(
   { backend, assignment, stream }: StreamCall,
   config: ConsumerConfig,
   add: () => Promise<T>,
 ): Promise<T> | undefined {
   if (assignment.members.some((member) => backend.memory.pressureOf(member) !== 'normal')) return undefined;
-  const listed =
-    config.deliverPolicy === 'last_per_subject' ? stream.mostSubjects(subjectFilter(config.filterSubjects)) : 0;
-  const filterBytes = filterMemoryBytes(config.filterSubjects);
-  return backend.memory.lend(listed * Float64Array.BYTES_PER_ELEMENT + filterBytes, add, filterBytes);
+  if (config.deliverPolicy !== 'last_per_subject') return add();
+  return backend.memory.lend(
+    stream.mostSubjects(subjectFilter(config.filterSubjects)) * Float64Array.BYTES_PER_ELEMENT,
+    add,
+  );
 }
 
 /**

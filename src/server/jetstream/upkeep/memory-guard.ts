@@ -30,6 +30,8 @@ const HEAP_RESERVE_SHARE = 0.3;
 const PAUSE = { rise: { ms: 200, times: 2 }, fall: { ms: 2000, times: 20 } };
 /** The process stops for another collection only when it has grown by this share of the reserve. */
 const GROWTH_WORTH_STOPPING = 0.15;
+/** From this depth on, a collection in steps begins whenever memory has grown by this share of the reserve. */
+const EARLY_COLLECTION = { from: -1, growth: 0.5 };
 /** Requests for less memory than this are never refused. */
 const SMALL_BYTES = MIB;
 
@@ -50,6 +52,8 @@ export class MemoryGuard {
   #collected = { atMs: -Infinity, tookMs: 0, depth: 0 };
   /** Bytes promised to requests in progress. */
   #lentBytes = 0;
+  /** The lowest depth since the last collection in steps. */
+  #lowestDepth = Infinity;
   /** The lowest depth of the process since it last stopped for a collection. */
   #leastDepth = -Infinity;
   /** The pressure that `#changed` was last told. */
@@ -136,10 +140,17 @@ export class MemoryGuard {
     const isRise = higherPressure(wanted, this.#pressure) !== this.#pressure;
     if (this.#depthOf('process', used) >= CRITICAL_AT_ONCE) this.#pressure = 'critical';
     else if (!isRise) this.#pressure = wanted;
-    if (isRise || this.#pressure !== 'normal') this.#collectIfDue(isRise ? PAUSE.rise : PAUSE.fall);
+    if (isRise || this.#hasGrownMuch(depth)) this.#collectIfDue(PAUSE.rise);
+    else if (this.#pressure !== 'normal') this.#collectIfDue(PAUSE.fall);
     this.#options.budget.pressure = this.#pressure;
     this.#announce(used);
     return depth;
+  }
+
+  /** Garbage that has once filled the allocator's heap stays resident, so it is collected before the reserve is reached. */
+  #hasGrownMuch(depth: number): boolean {
+    this.#lowestDepth = Math.min(this.#lowestDepth, depth);
+    return depth > EARLY_COLLECTION.from && depth > this.#lowestDepth + EARLY_COLLECTION.growth;
   }
 
   #usedWithoutDangerousGarbage(): MemoryAmounts {
@@ -177,6 +188,7 @@ export class MemoryGuard {
       const atMs = runtime.monotonicMs();
       this.#collected = { atMs, tookMs: atMs - beginMs, depth: this.#depth(this.used()) };
       this.#collection = 'done';
+      this.#lowestDepth = Infinity;
     });
   }
 
@@ -185,12 +197,13 @@ export class MemoryGuard {
     if (pressure === this.#announced) return;
     this.#announced = pressure;
     const { logger } = this.#options;
+    const held = Object.entries(this.#options.budget.held()).filter(([, bytes]) => bytes > 0);
     const fields = {
       usedBytes: used.process,
       limitBytes: this.limits.process,
       heapBytes: used.heap,
       heapLimitBytes: this.limits.heap,
-      keptBytes: this.#options.budget.kept.heldBytes,
+      ...Object.fromEntries(held.map(([share, bytes]) => [`${share}Bytes`, bytes])),
     };
     if (pressure === 'normal') logger.info(fields, 'memory.normal');
     else logger.warn(fields, pressure === 'high' ? 'memory.high' : 'memory.critical');

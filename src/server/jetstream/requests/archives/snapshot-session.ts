@@ -5,7 +5,7 @@
 import type { MemoryBudget } from '../../../../base/memory-budget.ts';
 import { byteString } from '../../../../base/byte-string.ts';
 import type { Seq } from '../../../../base/brand.ts';
-import type { Runtime, Timer } from '../../../../base/runtime.ts';
+import { type Runtime, type Timer, yieldToEventLoop } from '../../../../base/runtime.ts';
 import { ArchiveWriter, S2Encoder } from '../../../../archive/index.ts';
 import type { StreamCursor } from '../../../../stream/index.ts';
 import { archivedConsumerJson, streamStateJson, type ApiStream, type SnapshotRequest } from '../../../api/index.ts';
@@ -150,6 +150,7 @@ export class SnapshotSession {
   /** Compresses the collected data, and sends all full chunks. */
   async #flushBlock(): Promise<void> {
     const { chunkBytes, windowBytes } = this.#options.request;
+    await yieldToEventLoop(this.#options.runtime);
     this.#framed = Buffer.concat([this.#framed, await this.#encoder.encode(this.#writer.take())]);
     while (this.#framed.length >= chunkBytes) {
       const room = (): boolean => (this.#unacked + 1) * chunkBytes <= windowBytes;

@@ -1,0 +1,125 @@
+/** Tests that the clients of a node together stay within its memory budget, whatever each of them is allowed. */
+import assert from 'node:assert/strict';
+import { Duplex } from 'node:stream';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { CONNECT, startServer, TestClient, type TestServer, until } from './harness.ts';
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
+/** A node with 32 MiB, which has 1 MiB for incomplete messages and 3 MiB for output, or a quarter once 2 MiB are held. */
+function smallServer(limitBytes = 32 * MIB): TestServer & { readonly budget: MemoryBudget } {
+  const budget = new MemoryBudget(limitBytes);
+  return { ...startServer({ memoryBudget: budget }), budget };
+}
+
+/** Connects a client that subscribes to `subject`, and then reads nothing. */
+async function deafSubscriber({ frontEnd }: TestServer, subject: string) {
+  const transport = new Duplex({ read: () => undefined, write: () => undefined });
+  const connection = frontEnd.accept(transport, { host: '127.0.0.1', port: 50_001 });
+  transport.push(`${CONNECT}SUB ${subject} 1\r\n`);
+  await until('the subscription', () => connection.subscriptionReports().length === 1);
+  return connection;
+}
+
+function publish(subject: string, bytes: number): string {
+  return `PUB ${subject} ${bytes}\r\n${'x'.repeat(bytes)}\r\n`;
+}
+
+/** Lets `ms` pass in steps, with a turn of the event loop after each. */
+async function pass({ runtime }: TestServer, ms: number, stepMs = 5): Promise<void> {
+  for (let passed = 0; passed < ms; passed += stepMs) {
+    runtime.advance(stepMs);
+    await nextTurn();
+  }
+}
+
+async function assertAllReleased(server: ReturnType<typeof smallServer>): Promise<void> {
+  for (const connection of [...server.frontEnd.connections()]) connection.kick();
+  await until('the release', () => server.budget.kept.heldBytes === 0);
+  assert.deepEqual(
+    Object.entries(server.budget.held()).filter(([, bytes]) => bytes !== 0),
+    [],
+  );
+}
+
+test('large messages are read a few at a time, and small ones pass them', async () => {
+  const server = smallServer();
+  const reader = await TestClient.connected(server, `${CONNECT}SUB large 1\r\n`);
+  const senders = await Promise.all([0, 1, 2, 3].map(() => TestClient.connected(server)));
+  const message = publish('large', 400 * KIB);
+  for (const sender of senders) sender.send(message.slice(0, 20 * KIB));
+  assert.match(await reader.roundTrip(publish('large', 1)), /^MSG large 1 1\r\n/);
+  assert.ok(server.budget.shares.input.heldBytes < MIB);
+  for (const sender of senders) sender.send(message.slice(20 * KIB));
+  await pass(server, 100);
+  assert.equal(reader.received.split(`MSG large 1 ${400 * KIB}\r\n`).length - 1, senders.length);
+  await assertAllReleased(server);
+});
+
+test('a client that falls silent within a large message is closed only when another one has to wait for it', async () => {
+  const server = smallServer();
+  const [silent, waiting] = [await TestClient.connected(server), await TestClient.connected(server)];
+  const message = publish('large', 900 * KIB);
+  silent.send(message.slice(0, 20 * KIB));
+  await pass(server, 1500, 100);
+  assert.equal(silent.closed, false);
+  waiting.send(message.slice(0, 20 * KIB));
+  await nextTurn();
+  waiting.send(`${message.slice(20 * KIB)}PING\r\n`);
+  await pass(server, 1100);
+  assert.deepEqual([silent.closed, waiting.closed, waiting.received.endsWith('PONG\r\n')], [true, false, true]);
+  await assertAllReleased(server);
+});
+
+test('of many subscribers that read nothing, the slowest are closed, and one that reads gets everything', async () => {
+  const server = smallServer();
+  const deaf = await Promise.all(Array.from({ length: 20 }, () => deafSubscriber(server, 'news')));
+  const reader = await TestClient.connected(server, `${CONNECT}SUB news 1\r\n`);
+  const sender = await TestClient.connected(server);
+  const { output } = server.budget.shares;
+  let mostBytes = 0;
+  sender.send(publish('news', 8 * KIB).repeat(100));
+  for (let step = 0; step < 120; step++) {
+    await pass(server, 5);
+    mostBytes = Math.max(mostBytes, output.heldBytes);
+  }
+  assert.ok(mostBytes <= 1.5 * output.fullBytes, `${mostBytes} bytes were held`);
+  assert.ok(deaf.some(({ closeReason }) => closeReason === 'Slow Consumer (Pending Bytes)'));
+  assert.equal(reader.received.split('MSG news').length - 1, 100);
+  await assertAllReleased(server);
+});
+
+test('a message for many subscribers is charged once', async () => {
+  const server = smallServer();
+  const deaf = await Promise.all(Array.from({ length: 100 }, () => deafSubscriber(server, 'news')));
+  server.frontEnd.router.publish('$G', { subject: 'news', payload: Buffer.alloc(500 * KIB) });
+  assert.ok(deaf.every(({ closed, pendingBytes }) => !closed && pendingBytes > 500 * KIB));
+  assert.ok(server.budget.shares.output.heldBytes < 1.5 * MIB);
+  await assertAllReleased(server);
+});
+
+test('subscriptions are refused when they fill the memory, but a new client still gets its inbox', async () => {
+  const server = smallServer();
+  const greedy = await TestClient.connected(server);
+  const deep = (sid: number): string => `SUB ${sid}${'.a'.repeat(1000)} ${sid}\r\n`;
+  const answer = await greedy.roundTrip(Array.from({ length: 20 }, (_, sid) => deep(sid)).join(''));
+  assert.match(answer, /^-ERR 'maximum subscriptions exceeded'/);
+  assert.ok(server.budget.kept.heldBytes < server.budget.kept.limitBytes);
+  const modest = await TestClient.connected(server);
+  assert.equal(await modest.roundTrip('SUB _INBOX.abc.* 1\r\n'), 'PONG\r\n');
+  assert.equal(await greedy.roundTrip(`UNSUB 0\r\nUNSUB 1\r\n${deep(0)}`), 'PONG\r\n');
+  await assertAllReleased(server);
+});
+
+test('under critical pressure, a node with many clients refuses further ones', async () => {
+  const server = smallServer();
+  const first = Array.from({ length: 256 }, () => new TestClient(server));
+  server.budget.pressure = 'critical';
+  await new TestClient(server).expect("-ERR 'maximum connections exceeded'");
+  assert.ok(first.every(({ closed }) => !closed));
+  server.budget.pressure = 'normal';
+  assert.equal(await (await TestClient.connected(server)).roundTrip(), 'PONG\r\n');
+});
