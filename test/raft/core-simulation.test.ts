@@ -76,7 +76,7 @@ test('the checks detect a planted bug: a leader trusts what a member acknowledge
 });
 
 test('the checks detect a planted bug: a lease lasts as long as an election takes', () => {
-  assert.match(caught({ leaseMs: 900 }, 530, 830), /was committed before/);
+  assert.match(caught({ leaseMs: 900 }, 940, 1240), /was committed before/);
 });
 
 test('the checks detect a planted bug: a lease lasts as long as members wait for a silent leader', () => {

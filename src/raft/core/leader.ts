@@ -134,7 +134,7 @@ export class Leader {
       this.#replicator.transfersOver = true;
       effects.statusChanged = true;
     }
-    for (const progress of this.#peers.values()) progress.resume();
+    for (const progress of this.#peers.values()) progress.resume(this.#member.log.snapshotIndex);
     this.#rounds.begin(now);
     this.#replicator.broadcast(effects);
     this.#settleRounds(effects);
@@ -342,7 +342,7 @@ export class Leader {
     this.#transfer = { to: target, since: this.#member.now, toldRound: undefined };
     this.#replicator.transfersOver = false;
     effects.statusChanged = true;
-    progress.resume();
+    progress.resume(this.#member.log.snapshotIndex);
     this.#replicator.replicate(target, progress, effects);
     this.#continueTransfer(effects);
   }

@@ -61,6 +61,8 @@ export class Progress {
   isSpare = false;
   /** Bytes of new entries that the leader holds back, to send them together. */
   heldBytes = 0;
+  /** True if the entries of a probe count as in flight, and no later message has tested whether they were lost. */
+  assumesProbe = false;
 
   constructor(limits: CoreLimits, nextIndex: LogIndex, now: number) {
     this.#limits = limits;
@@ -104,9 +106,13 @@ export class Progress {
     }
   }
 
-  /** Allows another probe, unless entries of the last one are in flight. */
-  resume(): void {
-    if (this.#state.kind === 'probe' && this.#inflightEnds.length === 0) this.#state.paused = false;
+  /**
+   * Allows another probe, unless entries of the last one are in flight. If the log was cut beyond them, heartbeats can
+   * no longer ask the probe's question.
+   */
+  resume(snapshotIndex: LogIndex): void {
+    const awaitsAnswer = this.#inflightEnds.length > 0 && this.#nextIndex > snapshotIndex;
+    if (this.#state.kind === 'probe' && !awaitsAnswer) this.#state.paused = false;
   }
 
   sent(lastIndex: LogIndex, bytes: number): void {
@@ -128,6 +134,7 @@ export class Progress {
     if (this.#inflightEnds.length > 0 && this.#nextIndex === this.#matchIndex + 1) {
       // The probe's entries follow the match, so the member will accept them. If they were lost, it refuses the next message.
       this.#state = { kind: 'replicate' };
+      this.assumesProbe = true;
       this.#nextIndex = (this.sentThrough + 1) as LogIndex;
       return;
     }

@@ -79,6 +79,11 @@ export class Replicator {
 
   /** A member has replied: sends what had to wait for that. */
   replied(node: NodeId, progress: Progress, effects: Effects): void {
+    if (progress.assumesProbe) {
+      progress.assumesProbe = false;
+      this.#sendHeartbeat(node, progress, effects);
+      return;
+    }
     if (progress.heldBytes > 0 && progress.isSpare) return;
     if (!this.replicate(node, progress, effects)) this.#tellCommit(node, progress, effects);
   }
