@@ -91,6 +91,10 @@ export class ServerProcess {
     return this.#child?.pid;
   }
 
+  get isRunning(): boolean {
+    return this.#child?.exitCode === null && this.#child.signalCode === null;
+  }
+
   get logFile(): string {
     return join(this.directory, `${this.name}.log`);
   }
