@@ -97,7 +97,14 @@ class ChaosTrial {
     const replicas = await this.#readReplicas();
     for (const node of nodes) for (const line of exceptionsInLog(await node.log())) this.#remarks.add(line);
     const { publishPauseMs, deliveryPauseMs } = pauses;
-    return { ...history.figures(replicas), publishPauseMs, deliveryPauseMs, faults, hasRecovered, remarks: [...this.#remarks] };
+    return {
+      ...history.figures(replicas),
+      publishPauseMs,
+      deliveryPauseMs,
+      faults,
+      hasRecovered,
+      remarks: [...this.#remarks],
+    };
   }
 
   #serves(limitMs: number): Promise<boolean> {
@@ -118,7 +125,13 @@ class ChaosTrial {
 
   async #becomesHealthy(node: ServerProcess): Promise<boolean> {
     for (let start = 1; start <= STARTS; start++) {
-      if (await node.ready().then(() => true, () => false)) return true;
+      if (
+        await node.ready().then(
+          () => true,
+          () => false,
+        )
+      )
+        return true;
       if (node.isRunning) break;
       this.#remarks.add(`${node.name} ended by itself, and was started again`);
       await node.kill('SIGKILL');

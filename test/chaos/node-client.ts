@@ -4,7 +4,13 @@
  * its own time-outs. It only uses features that both Millrace and `nats-server` have.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { AckPolicy, type ConsumerMessages, jetstream, type JetStreamClient, jetstreamManager } from '@nats-io/jetstream';
+import {
+  AckPolicy,
+  type ConsumerMessages,
+  jetstream,
+  type JetStreamClient,
+  jetstreamManager,
+} from '@nats-io/jetstream';
 import { type KV, Kvm } from '@nats-io/kv';
 import { connect, createInbox, nanos, type NatsConnection } from '@nats-io/transport-node';
 import type { ServerProcess } from '../harness/server-process.ts';
@@ -57,12 +63,19 @@ export class NodeClient {
   /** Creates what is missing, and starts the calls. `nextId` returns a new number each time. */
   async start(nextId: () => number): Promise<void> {
     const { streams, consumers } = await this.#manager();
-    const stream = { name: STREAM, subjects: [SUBJECT], allow_direct: true, duplicate_window: nanos(DUPLICATE_WINDOW_MS) };
+    const stream = {
+      name: STREAM,
+      subjects: [SUBJECT],
+      allow_direct: true,
+      duplicate_window: nanos(DUPLICATE_WINDOW_MS),
+    };
     const consumer = { durable_name: CONSUMER, ack_policy: AckPolicy.Explicit, ack_wait: nanos(ACK_WAIT_MS) };
     await waitFor('the stream', () => streams.add({ ...stream, num_replicas: 3 }));
     await waitFor('the consumer', () => consumers.add(STREAM, consumer));
     // Without direct gets, the leader answers reads, and both servers promise that they are current.
-    const bucket = await waitFor('the bucket', () => new Kvm(this.#js).create(STREAM, { replicas: 3, allow_direct: false }));
+    const bucket = await waitFor('the bucket', () =>
+      new Kvm(this.#js).create(STREAM, { replicas: 3, allow_direct: false }),
+    );
     await this.#startWorker();
     void this.#keepCalling(bucket, nextId);
   }
@@ -84,7 +97,7 @@ export class NodeClient {
   /** The ids of the intact messages, as direct gets at this client's node return them. */
   async storedIds(): Promise<number[]> {
     const ids: number[] = [];
-    for (let seq = 1, before = 0; seq > before; ) {
+    for (let seq = 1, before = 0; seq > before;) {
       before = seq;
       const reply = createInbox();
       const answers = this.#connection.subscribe(reply);

@@ -53,7 +53,12 @@ const faults = values.faults.split(',').map((name) => {
   if (fault === undefined) throw new Error(`the faults are ${Object.keys(FAULTS).join(', ')}, not "${name}"`);
   return fault;
 });
-const options = { binary: resolve(values.server), jetstream: values.jetstream, rounds: count('rounds'), seed: count('seed') };
+const options = {
+  binary: resolve(values.server),
+  jetstream: values.jetstream,
+  rounds: count('rounds'),
+  seed: count('seed'),
+};
 const isRoot = process.getuid?.() === 0;
 
 // In a mount namespace of its own, the run leaves no mounted disk behind, however it ends.

@@ -11,7 +11,8 @@ const IMAGE_BYTES = 2 ** 30;
  * EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: the file system stops at once, and writes neither data nor its
  * journal. Node.js has no `ioctl`.
  */
-const SHUT_DOWN = 'for (@ARGV) { open(my $d, "<", $_) or die $!; ioctl($d, 0x8004587D, my $f = pack("I", 2)) or die $! }';
+const SHUT_DOWN =
+  'for (@ARGV) { open(my $d, "<", $_) or die $!; ioctl($d, 0x8004587D, my $f = pack("I", 2)) or die $! }';
 const PAGE_BYTES = 4096;
 const EMPTY_PAGE = Buffer.alloc(PAGE_BYTES);
 

@@ -61,7 +61,7 @@ test('the checks detect a planted bug: votes are not written to disk', () => {
 });
 
 test('the checks detect a planted bug: entries of earlier terms are committed by counting replicas', () => {
-  assert.match(caught({ commitRule: () => true }, 1200, 1300), /lacks committed|applied another/);
+  assert.match(caught({ commitRule: () => true }, 660, 760), /lacks committed|applied another/);
 });
 
 test('the checks detect a planted bug: a replica ignores that it lost data', () => {
