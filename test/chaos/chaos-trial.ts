@@ -82,7 +82,7 @@ class ChaosTrial {
     const { servers, network, volumes, history, clients } = this.#parts;
     const { nodes } = servers;
     const random = new Random(seed);
-    const serviceResumed = async (limitMs: number): Promise<void> => void (await this.#serves(limitMs));
+    const serviceResumed = (limitMs: number): Promise<boolean> => this.#serves(limitMs);
     if (!(await this.#serves(RECOVERY_MS))) throw new Error('the cluster does not work even without faults');
     history.publishes.longestPauseMs = history.deliveries.longestPauseMs = 0;
     let faults = 0;

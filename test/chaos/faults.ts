@@ -18,7 +18,7 @@ export interface Scene {
   readonly volumes: Volumes | undefined;
   readonly random: Random;
   /** Resolves when publishes and deliveries have worked for a while, but at the latest after `limitMs`. */
-  readonly serviceResumed: (limitMs: number) => Promise<void>;
+  readonly serviceResumed: (limitMs: number) => Promise<boolean>;
 }
 
 export interface Fault {

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { decodeRequest, int, list, subjectText } from '../../src/base/api-decoder.ts';
 import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { pageOf } from '../../src/server/api/call.ts';
 import { AnswerTurns } from '../../src/server/jetstream/requests/answer-turns.ts';
 import { SenderQuota } from '../../src/server/jetstream/sender-quota.ts';
 import type { Publisher } from '../../src/server/router/types.ts';
@@ -89,4 +90,10 @@ test('a request with a huge subject, too many tokens or too many values is refus
   assert.equal(errorOf({ subjects: ['a', `${deep}.a`] }), 'subjects.1 is longer than 16384 bytes');
   assert.equal(errorOf({ subjects: new Array(9).fill(deep) }), 'the subjects have more than 65536 tokens');
   assert.equal(errorOf({ numbers: new Array(100_000).fill(0) }), 'more than 100000 values');
+});
+
+test('a page of large configurations ends early, and reports its length as the limit', () => {
+  const listed = (bytes: number) => pageOf(new Array<{ config: string }>(200).fill({ config: 'x'.repeat(bytes) }), 256);
+  const sizes = [1000, MIB / 8, 2 * MIB].map(listed).map(({ page, limit }) => `${page.length} of ${limit}`);
+  assert.deepEqual(sizes, ['200 of 256', '8 of 8', '1 of 1']);
 });

@@ -131,3 +131,19 @@ export function isEmptyBody(body: Buffer): boolean {
 export function clampOffset(offset: number | undefined, total: number): number {
   return Math.min(Math.max(offset ?? 0, 0), total);
 }
+
+/** A page of descriptions ends when their configurations have reached this size. */
+const PAGE_BYTES = 1024 * 1024;
+
+/**
+ * Returns those of at most `limit` candidates that fit into a page, and the `limit` to answer with. Some clients add `limit` to their
+ * offset, so a page that ends early reports its own length.
+ */
+export function pageOf<T extends { readonly config: unknown }>(
+  candidates: readonly T[],
+  limit: number,
+): { readonly page: readonly T[]; readonly limit: number } {
+  let bytes = 0;
+  const end = candidates.findIndex(({ config }) => (bytes += JSON.stringify(config).length) > PAGE_BYTES) + 1;
+  return end === 0 ? { page: candidates, limit } : { page: candidates.slice(0, end), limit: end };
+}

@@ -516,6 +516,7 @@ export class ClientConnection implements SessionConnection, Flushable {
       this.#parser.resume();
     } else {
       this.#gate.chunkArrived(chunk.length);
+      this.#context.memory.budget.allocated(chunk.length);
       if (this.closed) this.#lastBytes += chunk.length;
       if (this.#lastBytes > MAX_LAST_BYTES) this.#parser.stop();
       this.#parser.feed(chunk);

@@ -2,7 +2,7 @@
 import { nanosToMs } from '../../../base/time/go-duration.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
 import type { ApiBackend } from '../backend.ts';
-import { clampOffset, decodeOptionalBody, failure, success } from '../call.ts';
+import { clampOffset, decodeOptionalBody, failure, pageOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';
 import { CONSUMERS_REQUEST, EMPTY_PAGE } from './consumer-names.ts';
@@ -23,8 +23,10 @@ export const CONSUMER_LIST: Endpoint = {
     const names = call.consumers.names();
     const offset = clampOffset(body.value.offset, names.length);
     const infos = names.slice(offset, offset + CONSUMERS_PER_PAGE).map((name) => call.consumers.info(name));
-    const consumers = infos.filter((info) => info !== undefined).map((info) => describeConsumer(call, info, true));
-    return success({ total: names.length, offset, limit: CONSUMERS_PER_PAGE, consumers });
+    const known = infos.filter((info) => info !== undefined);
+    const { page, limit } = pageOf(known, CONSUMERS_PER_PAGE);
+    const consumers = page.map((info) => describeConsumer(call, info, true));
+    return success({ total: names.length, offset, limit, consumers });
   },
 };
 

@@ -4,7 +4,7 @@
  */
 import { int, subjectText } from '../../../base/api-decoder.ts';
 import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../../base/asset.ts';
-import { clampOffset, decodeOptionalBody, failure, success } from '../call.ts';
+import { clampOffset, decodeOptionalBody, failure, pageOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 import { askForStreamInfo } from './stream-info-json.ts';
 import { streamsWithSubject } from './stream-names.ts';
@@ -27,13 +27,13 @@ export const STREAM_LIST: Endpoint = {
     await call.backend.catalogueBarrier();
     const matching = streamsWithSubject(call, body.value.subject);
     const offset = clampOffset(body.value.offset, matching.length);
-    const page = matching.slice(offset, offset + STREAMS_PER_PAGE);
+    const { page, limit } = pageOf(matching.slice(offset, offset + STREAMS_PER_PAGE), STREAMS_PER_PAGE);
     const infos = await Promise.all(page.map((stream) => askForStreamInfo(call.backend, stream, GATHER_TIMEOUT_MS)));
     const missing = page.filter((_, index) => infos[index] === undefined).map(({ name }) => name);
     return success({
       total: matching.length,
       offset,
-      limit: STREAMS_PER_PAGE,
+      limit,
       streams: infos.filter((info) => info !== undefined).map((info) => asListed(info, call.backend.clustered)),
       missing: missing.length > 0 ? missing : undefined,
     });

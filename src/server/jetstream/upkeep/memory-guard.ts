@@ -30,6 +30,8 @@ const HEAP_RESERVE_SHARE = 0.3;
 const PAUSE = { rise: { ms: 200, times: 2 }, fall: { ms: 2000, times: 20 } };
 /** The process stops for another collection only when it has grown by this share of the reserve. */
 const GROWTH_WORTH_STOPPING = 0.15;
+/** Stopping for a larger heap would take so long that other nodes might replace this one. Its reserve is larger, too. */
+const LARGEST_HEAP_TO_STOP_FOR = 192 * MIB;
 /** From this depth on, a collection in steps begins whenever memory has grown by this share of the reserve. */
 const EARLY_COLLECTION = { from: -1, growth: 0.5 };
 /** Requests for less memory than this are never refused. */
@@ -158,6 +160,7 @@ export class MemoryGuard {
     const depth = this.#depthOf('process', before);
     this.#leastDepth = Math.min(this.#leastDepth, depth);
     if (depth < STOP_FOR_COLLECTION_AT || depth < this.#leastDepth + GROWTH_WORTH_STOPPING) return before;
+    if (before.heap > LARGEST_HEAP_TO_STOP_FOR) return before;
     this.#options.meter.collectNow?.();
     const after = this.used();
     this.#leastDepth = this.#depthOf('process', after);
