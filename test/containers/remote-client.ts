@@ -8,8 +8,8 @@ import type { CALLS, Flood, Target } from './client/calls.ts';
 type Calls = typeof CALLS;
 
 /**
- * `planned`: no publish may fail, and no worker be idle. `upgrade`: workers may be, because a stopping node of 0.1.0
- * drops their pull requests. `unplanned`: clients may have to wait and retry.
+ * `planned`: no publish may fail, and no worker be idle. `unplanned`: clients may have to wait and retry. So they may in
+ * an `upgrade`, where it is 0.1.0 that stops, and drops pull requests; but their default reconnects must be enough.
  */
 export type OperationKind = 'planned' | 'upgrade' | 'unplanned';
 
@@ -57,8 +57,7 @@ export class RemoteClient {
     const figures = `${acknowledged} acknowledged, ${lost} lost, ${failures.length} failed, workers idle for ${idleMs} ms`;
     const details = [`${figures} until ${idleUntil}`, ...failures.slice(0, 10)].join('\n');
     assert.deepEqual({ lost, unworked, storedTwice }, { lost: 0, unworked: 0, storedTwice: 0 });
-    if (kind !== 'unplanned') assert.ok(failures.length === 0, details);
-    if (kind === 'planned') assert.ok(idleMs <= MAX_IDLE_MS, details);
+    if (kind === 'planned') assert.ok(failures.length === 0 && idleMs <= MAX_IDLE_MS, details);
     return figures;
   }
 
