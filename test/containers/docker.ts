@@ -7,8 +7,9 @@ import { attempt, sh } from './shell.ts';
 import type { Versions } from './step.ts';
 
 export const NODES = ['n1', 'n2', 'n3'] as const;
-export const COMPOSE: Target = { servers: ['localhost:4222', 'localhost:4223', 'localhost:4224'] };
-export const SINGLE: Target = { servers: ['localhost:4222'] };
+/** Not `localhost`: the client would try ::1 first, and drops what it has buffered at each failed attempt. */
+export const COMPOSE: Target = { servers: ['127.0.0.1:4222', '127.0.0.1:4223', '127.0.0.1:4224'] };
+export const SINGLE: Target = { servers: ['127.0.0.1:4222'] };
 
 export class Docker {
   readonly current: Checkout;

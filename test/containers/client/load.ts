@@ -95,7 +95,8 @@ export class Load {
         if (this.#worked.has(message.string())) return;
         this.#worked.add(message.string());
         const idleMs = Math.round(performance.now() - (lastMs ?? Infinity));
-        if (idleMs > this.#idle.idleMs) this.#idle = { idleMs, idleUntil: timeOfDay() };
+        // After the last publish, the worker may wait `ack_wait` for a message that was in flight when it reconnected.
+        if (!this.#isEnding && idleMs > this.#idle.idleMs) this.#idle = { idleMs, idleUntil: timeOfDay() };
         lastMs = performance.now();
       },
     });
