@@ -39,7 +39,7 @@ export const PLANTED_BUGS = {
     what: 'a node that had a new disk doubts every later stream',
     changes: [faulty(LostGroups, { newGroupsBeginAt: () => undefined })],
     symptom: /NEW|PASSING/,
-    seed: 25,
+    seed: 4,
   },
   droppedPulls: {
     what: 'a change of leader drops the open pull requests',
