@@ -7,7 +7,7 @@ import { attempt, sh } from './shell.ts';
 import type { Versions } from './step.ts';
 
 export const NODES = ['n1', 'n2', 'n3'] as const;
-/** Not `localhost`: the client would try ::1 first, and drops what it has buffered at each failed attempt. */
+/** Not `localhost`: the client drops what is published while it resolves a name, or tries ::1 in vain. */
 export const COMPOSE: Target = { servers: ['127.0.0.1:4222', '127.0.0.1:4223', '127.0.0.1:4224'] };
 export const SINGLE: Target = { servers: ['127.0.0.1:4222'] };
 

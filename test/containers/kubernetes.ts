@@ -137,9 +137,10 @@ export class Kubernetes {
     };
     const [pass, ca] = [await secret('millrace-users', 'app'), await secret('millrace-tls', 'ca\\.crt')];
     return {
-      servers: [`millrace.${this.#namespace}:4222`],
+      // Not its name: the client drops what is published while it resolves one, whatever the server does.
+      servers: [`${await this.kubectl('get service millrace -o jsonpath={.spec.clusterIP}')}:4222`],
       ...(pass !== '' && { user: 'app', pass }),
-      ...(ca !== '' && { tls: { ca } }),
+      ...(ca !== '' && { tls: { ca, servername: `millrace.${this.#namespace}` } }),
     };
   }
 

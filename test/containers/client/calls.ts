@@ -15,7 +15,7 @@ export interface Target {
   readonly servers: string[];
   readonly user?: string;
   readonly pass?: string;
-  readonly tls?: { readonly ca: string };
+  readonly tls?: { readonly ca: string; readonly servername: string };
 }
 
 export interface Flood {
