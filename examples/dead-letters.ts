@@ -22,7 +22,7 @@ await manager.consumers.add('MAIL', {
   ack_policy: AckPolicy.Explicit,
   max_deliver: 3,
   // The copy of `mail.ben` has the subject `undeliverable.mail.ben`.
-  metadata: { 'millrace.dead_letter': 'undeliverable' },
+  metadata: { 'millrace.dead_letter': 'undeliverable', 'millrace.max_per_worker': '1' },
 });
 
 const js = jetstream(connection);
@@ -36,7 +36,7 @@ const jobs = await senders.consume({
     if (job.subject === 'mail.anna') job.ack();
     else if (job.subject === 'mail.ben')
       job.nak(); // may work next time
-    else job.term(); // will never work
+    else job.term('no such address'); // will never work
   },
 });
 

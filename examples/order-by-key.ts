@@ -15,7 +15,7 @@ const { config } = await manager.consumers.add('STEPS', {
   durable_name: 'workers',
   ack_policy: AckPolicy.Explicit,
   // The key is the second token of `steps.<order>.<step>`.
-  metadata: { 'millrace.order_by': 'tokens:2' },
+  metadata: { 'millrace.order_by': 'tokens:2', 'millrace.max_per_worker': '1' },
 });
 // Other servers store the setting and ignore it.
 if (config.metadata?.['_millrace.active']?.includes('order_by') !== true) throw new Error('the server keeps no order');

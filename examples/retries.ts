@@ -16,6 +16,8 @@ await manager.consumers.add('HOOKS', {
   ack_policy: AckPolicy.Explicit,
   ack_wait: nanos(600_000),
   metadata: {
+    // A worker holds one job at a time, however many its client prefetches.
+    'millrace.max_per_worker': '1',
     // The pause after the first nak, and after each later one.
     'millrace.nak_delay': '100ms,300ms',
     // Jobs that pause leave room in `max_ack_pending` for others.

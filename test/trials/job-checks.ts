@@ -1,10 +1,12 @@
 /** Owns the checks of the job trial, which compare what the workers did with the promises of a job queue. */
-import { ACK_WAIT_MS, isPoison, type Job } from './jobs.ts';
+import { ACK_WAIT_MS, isPoison, MAX_PER_WORKER, type Job } from './jobs.ts';
 
 /** One delivery, from its arrival at a worker until the worker answered or was killed. */
 export interface Hand {
+  readonly worker: string;
   readonly id: number;
   readonly seq: number;
+  readonly isRedriven: boolean;
   readonly fromMs: number;
   readonly untilMs: number;
   /** Undefined: the worker was killed. */
@@ -15,9 +17,9 @@ export interface JobHistory {
   /** By id. */
   readonly jobs: readonly Job[];
   readonly hands: readonly Hand[];
-  /** Ids of the jobs in the dead-letter stream. */
+  /** Ids of the jobs in the dead-letter stream, before they were redriven. */
   readonly deadLetters: readonly number[];
-  /** Messages that the work queue still has. */
+  /** Messages that the work queue and the dead-letter stream still have. */
   readonly left: number;
 }
 
@@ -28,6 +30,8 @@ export function checkJobs(history: JobHistory): Record<string, string[]> {
     'no key is out of order': byKey.flatMap(outOfOrder),
     'no key is in two hands within ack_wait': byKey.flatMap(overlaps),
     'each poison job is a dead letter exactly once': wrongDeadLetters(history),
+    'each dead letter goes back exactly once': wrongRedrives(history),
+    'no worker holds more than its limit': aboveLimit(history),
     'nothing is lost': lost(history),
   };
 }
@@ -67,6 +71,23 @@ function wrongDeadLetters({ jobs, deadLetters }: JobHistory): string[] {
   return jobs
     .filter((job) => copies[job.id] !== (isPoison(job) ? 1 : 0))
     .map(({ id, fate }) => `job ${id} (${fate}) has ${copies[id]} dead letters`);
+}
+
+function wrongRedrives({ jobs, hands }: JobHistory): string[] {
+  const seqs = new Map(jobs.filter(isPoison).map(({ id }) => [id, new Set<number>()]));
+  for (const { id, seq, isRedriven } of hands) if (isRedriven) seqs.get(id)?.add(seq);
+  return [...seqs].filter(([, { size }]) => size !== 1).map(([id, { size }]) => `job ${id} came back ${size} times`);
+}
+
+function aboveLimit({ hands }: JobHistory): string[] {
+  const endsMs = new Map<string, number[]>();
+  return hands
+    .toSorted((a, b) => a.fromMs - b.fromMs)
+    .flatMap(({ worker, seq, fromMs, untilMs }) => {
+      const held = (endsMs.get(worker) ?? []).filter((endMs) => endMs > fromMs);
+      endsMs.set(worker, [...held, Math.min(untilMs, fromMs + ACK_WAIT_MS)]);
+      return held.length < MAX_PER_WORKER ? [] : `message ${seq} came to a worker that held ${held.length}`;
+    });
 }
 
 function lost({ jobs, hands, left }: JobHistory): string[] {

@@ -1,22 +1,37 @@
 /**
  * Owns the trial of a job queue with order by key, retries and dead letters. Jobs are published in parts. While the
- * workers are busy with each part, a leader or a process of workers is killed and started again.
+ * workers are busy with each part, a leader or a process of workers is killed and started again, and the consumer is
+ * edited all the time. At the end, the dead letters are redriven, also under kills.
  */
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';
-import type { JetStreamClient, JetStreamManager } from '@nats-io/jetstream';
-import { connect, nanos } from '@nats-io/transport-node';
+import type { ConsumerConfig, JetStreamClient, JetStreamManager } from '@nats-io/jetstream';
+import { connect, nanos, type NatsConnection } from '@nats-io/transport-node';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { Random } from '../sim/random.ts';
 import { checkJobs } from './job-checks.ts';
-import { ACK_WAIT_MS, CONSUMER, DEAD_STREAM, drawJobs, isPoison, JOB_STREAM, MAX_DELIVER, type Job } from './jobs.ts';
+import {
+  ACK_WAIT_MS,
+  CONSUMER,
+  DEAD_STREAM,
+  drawJobs,
+  isPoison,
+  JOB_STREAM,
+  MAX_DELIVER,
+  MAX_PER_WORKER,
+  type Job,
+} from './jobs.ts';
 import type { TrialReport } from './trial-report.ts';
 import { WorkerProcess } from './worker-process.ts';
 
 const WORKERS_PER_PROCESS = 4;
 const PUBLISHERS = 64;
 const TIMEOUT_MS = 2000;
+const EDIT_PAUSE_MS = 400;
+/** Dead letters that one call of a redrive sends back. They are few, so that kills come between and within calls. */
+const REDRIVEN_PER_CALL = 2;
 /** The trial gives up if the workers finish no job for this long. */
 const STANDSTILL_MS = 60_000;
 /** The kills in their order: the leader of a stream, or a process of workers. */
@@ -41,7 +56,7 @@ export async function runJobTrial(options: JobTrialOptions): Promise<TrialReport
   try {
     const manager = await jetstreamManager(connection, { timeout: TIMEOUT_MS, checkAPI: false });
     const js = jetstream(connection, { timeout: TIMEOUT_MS });
-    return await new JobTrial({ servers, processes, manager, js }).run(options);
+    return await new JobTrial({ servers, processes, connection, manager, js }).run(options);
   } finally {
     await Promise.allSettled(processes.map((each) => each.kill()));
     await connection.close();
@@ -49,9 +64,27 @@ export async function runJobTrial(options: JobTrialOptions): Promise<TrialReport
   }
 }
 
+function consumerConfig({ plain, unlimited }: JobTrialOptions): Partial<ConsumerConfig> {
+  return {
+    durable_name: CONSUMER,
+    ack_policy: AckPolicy.Explicit,
+    ack_wait: nanos(ACK_WAIT_MS),
+    max_deliver: unlimited ? -1 : MAX_DELIVER,
+    metadata: {
+      ...(!plain && { 'millrace.order_by': 'subject' }),
+      'millrace.dead_letter': 'dead',
+      'millrace.max_per_worker': String(MAX_PER_WORKER),
+      'millrace.nak_delay': '10ms,50ms',
+      'millrace.max_delayed': '1000',
+      'millrace.release_after_disconnect': '2s',
+    },
+  };
+}
+
 interface Parts {
   readonly servers: Servers;
   readonly processes: readonly WorkerProcess[];
+  readonly connection: NatsConnection;
   readonly manager: JetStreamManager;
   readonly js: JetStreamClient;
 }
@@ -60,6 +93,8 @@ class JobTrial {
   readonly #parts: Parts;
   readonly #random = new Random(2);
   readonly #kills = { leaders: 0, workers: 0 };
+  #edits = 0;
+  #isEditing = true;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -70,22 +105,29 @@ class JobTrial {
     const jobs = drawJobs(options.jobs, options.keys);
     await this.#createQueue(options);
     for (const each of processes) each.start();
+    const editing = this.#keepEditing(options);
     const startOf = (part: number): number => Math.floor((jobs.length * part) / options.kills);
     for (let part = 0; part < options.kills; part++) {
       const [start, end] = [startOf(part), startOf(part + 1)];
       const killAt = start + Math.floor((this.#random.next() * (end - start)) / 2);
       await Promise.all([this.#publish(jobs.slice(start, end)), this.#killAt(killAt, VICTIMS[part % VICTIMS.length]!)]);
     }
-    const left = jobs.length - (await this.#finished(jobs.length));
+    this.#isEditing = false;
+    await editing;
+    await this.#finished(jobs.length);
+    const deadLetters = await this.#deadLetters();
+    await Promise.all([this.#redrive(), this.#killLeader(JOB_STREAM).then(() => this.#killLeader(DEAD_STREAM))]);
+    await this.#finished(jobs.length + deadLetters.length);
+    const left = (await this.#messagesIn(JOB_STREAM)) + (await this.#messagesIn(DEAD_STREAM));
     for (const each of processes) await each.kill();
     const hands = processes.flatMap((each) => each.hands());
-    const deadLetters = await this.#deadLetters();
     return {
       figures: {
         jobs: jobs.length,
         'poison jobs': jobs.filter(isPoison).length,
         'kills of leaders': this.#kills.leaders,
         'kills of processes with workers': this.#kills.workers,
+        'edits of the consumer': this.#edits,
         deliveries: hands.length,
         naks: hands.filter(({ answer }) => answer === 'nak').length,
         'jobs held by a worker when it was killed': hands.filter(({ answer }) => answer === undefined).length,
@@ -95,25 +137,56 @@ class JobTrial {
     };
   }
 
-  async #createQueue({ plain, unlimited }: JobTrialOptions): Promise<void> {
+  async #createQueue(options: JobTrialOptions): Promise<void> {
     const { streams, consumers } = this.#parts.manager;
     const dead = { name: DEAD_STREAM, subjects: ['dead.>'], metadata: { 'millrace.accept_dead_letters': 'true' } };
-    const queue = { name: JOB_STREAM, subjects: ['jobs.*'], retention: RetentionPolicy.Workqueue };
+    const queue = { name: JOB_STREAM, subjects: ['jobs.*.*'], retention: RetentionPolicy.Workqueue };
     for (const config of [dead, queue]) await waitFor(config.name, () => streams.add({ ...config, num_replicas: 3 }));
-    const consumer = {
-      durable_name: CONSUMER,
-      ack_policy: AckPolicy.Explicit,
-      ack_wait: nanos(ACK_WAIT_MS),
-      max_deliver: unlimited ? -1 : MAX_DELIVER,
-      metadata: {
-        ...(!plain && { 'millrace.order_by': 'subject' }),
-        'millrace.dead_letter': 'dead',
-        'millrace.nak_delay': '10ms,50ms',
-        'millrace.max_delayed': '1000',
-        'millrace.release_after_disconnect': '2s',
-      },
-    };
-    await waitFor('the consumer', () => consumers.add(JOB_STREAM, consumer));
+    await waitFor('the consumer', () => consumers.add(JOB_STREAM, consumerConfig(options)));
+  }
+
+  /** Narrows and widens the filter, and changes the ack wait and the limits. It ends with the first configuration. */
+  async #keepEditing(options: JobTrialOptions): Promise<void> {
+    const random = new Random(3);
+    const edit = (config: object): Promise<unknown> =>
+      waitFor('an edit', () =>
+        this.#ask(`CONSUMER.CREATE.${JOB_STREAM}.${CONSUMER}`, { stream_name: JOB_STREAM, config }),
+      );
+    const first = consumerConfig(options);
+    for (; this.#isEditing; this.#edits++) {
+      const limits = {
+        ...(!options.plain && random.chance(0.5) && { 'millrace.max_per_key': '1' }),
+        ...(random.chance(0.3) && { 'millrace.rate': '2000/s' }),
+      };
+      const filter = random.pick(['', '', 'jobs.0.*', 'jobs.1.*']);
+      await edit({
+        ...first,
+        filter_subject: filter,
+        ack_wait: nanos(ACK_WAIT_MS * random.pick([1, 2])),
+        metadata: { ...first.metadata, ...limits },
+      });
+      await delay(EDIT_PAUSE_MS, undefined, { ref: false });
+    }
+    await edit(first);
+  }
+
+  async #redrive(): Promise<void> {
+    const call = (): Promise<unknown> =>
+      this.#ask(`CONSUMER.REDRIVE.${JOB_STREAM}.${CONSUMER}`, { count: REDRIVEN_PER_CALL });
+    while ((await this.#messagesIn(DEAD_STREAM)) > 0) await waitFor('a redrive', call);
+  }
+
+  async #ask(operation: string, body: object): Promise<object> {
+    const answer = await this.#parts.connection.request(`$JS.API.${operation}`, JSON.stringify(body), {
+      timeout: TIMEOUT_MS,
+    });
+    const { error, problems = [] } = answer.json<{ readonly error?: object; readonly problems?: readonly object[] }>();
+    if (error !== undefined || problems.length > 0) throw new Error(answer.string());
+    return answer;
+  }
+
+  async #messagesIn(stream: string): Promise<number> {
+    return (await waitFor(stream, () => this.#parts.manager.streams.info(stream))).state.messages;
   }
 
   /** The order of a key is that of the stream, so a repeated publish may come after later ones. */
@@ -121,7 +194,8 @@ class JobTrial {
     const unpublished = jobs.values();
     const publisher = async (): Promise<void> => {
       for (const job of unpublished) {
-        const publish = () => this.#parts.js.publish(`jobs.${job.key}`, JSON.stringify(job), { msgID: `${job.id}` });
+        const publish = () =>
+          this.#parts.js.publish(`jobs.${job.key % 2}.${job.key}`, JSON.stringify(job), { msgID: `${job.id}` });
         await waitFor(`the publish of job ${job.id}`, publish);
       }
     };
@@ -142,7 +216,7 @@ class JobTrial {
   }
 
   async #killAt(finishedJobs: number, victim: (typeof VICTIMS)[number]): Promise<void> {
-    const { servers, processes, manager } = this.#parts;
+    const { processes } = this.#parts;
     const finished = await this.#finished(finishedJobs);
     if (finished < finishedJobs) throw new Error(`the workers stand still after ${finished} jobs`);
     console.log(
@@ -155,6 +229,11 @@ class JobTrial {
       this.#kills.workers++;
       return;
     }
+    await this.#killLeader(victim);
+  }
+
+  async #killLeader(victim: string): Promise<void> {
+    const { servers, manager } = this.#parts;
     const leader = servers.byName(
       await waitFor('a leader', async () => (await manager.streams.info(victim)).cluster?.leader),
     );

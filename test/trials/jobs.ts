@@ -7,6 +7,7 @@ export const CONSUMER = 'workers';
 export const ACK_WAIT_MS = 5000;
 /** Enough attempts that kills alone never use them up. */
 export const MAX_DELIVER = 8;
+export const MAX_PER_WORKER = 2;
 
 const POISON_SHARE = 0.01;
 const NAK_SHARE = 0.05;
@@ -37,10 +38,13 @@ export function isPoison({ fate }: Job): boolean {
 
 /** A worker writes `took` when it has received a job, and its answer before it sends it. */
 export interface JournalLine {
-  readonly worker: number;
+  /** Names the connection on which the job arrived. */
+  readonly worker: string;
   readonly event: 'took' | 'ack' | 'nak' | 'term';
   readonly id: number;
   readonly seq: number;
+  readonly attempt: number;
+  readonly isRedriven: boolean;
   readonly atMs: number;
 }
 

@@ -6,7 +6,7 @@
  *     reads  --reads 100000 --faults 30 [--plain]
  *
  * `--plain` leaves out `millrace.order_by` or `millrace.reads`. The trial must then fail, which tests its checks.
- * `--unlimited` leaves out `max_deliver`, so that the leader records deliveries ahead; workers give up by themselves.
+ * `--unlimited` leaves out `max_deliver`; workers give up by themselves.
  */
 import { parseArgs } from 'node:util';
 import { runJobTrial } from './job-trial.ts';

@@ -55,15 +55,16 @@ export class WorkerProcess {
 
 function handsIn(journal: string, killedMs: number): Hand[] {
   const hands: Hand[] = [];
-  const open = new Map<number, Hand>();
+  const open = new Map<string, Hand>();
   // The text after the last line break is empty or incomplete.
   for (const line of journal.split('\n').slice(0, -1)) {
-    const { worker, event, id, seq, atMs } = JSON.parse(line) as JournalLine;
+    const { worker, event, id, seq, attempt, isRedriven, atMs } = JSON.parse(line) as JournalLine;
+    const delivery = `${worker} ${seq} ${attempt}`;
     if (event === 'took') {
-      open.set(worker, { id, seq, fromMs: atMs, untilMs: killedMs, answer: undefined });
+      open.set(delivery, { worker, id, seq, isRedriven, fromMs: atMs, untilMs: killedMs, answer: undefined });
     } else {
-      hands.push({ ...open.get(worker)!, untilMs: atMs, answer: event });
-      open.delete(worker);
+      hands.push({ ...open.get(delivery)!, untilMs: atMs, answer: event });
+      open.delete(delivery);
     }
   }
   return [...hands, ...open.values()];
