@@ -19,7 +19,7 @@ import { waitFor } from '../harness/wait-for.ts';
 import { addDecidedStreams, changeLeaders, DECIDED_STREAMS, requestDecisions } from './decided-requests.ts';
 import { SteadyClients } from './steady-clients.ts';
 import { contentOf } from './store-content.ts';
-import { assertSettingsWork, storeOldKeys } from './upgraded-settings.ts';
+import { assertLimitWaits, assertSettingsWork, storeOldKeys } from './upgraded-settings.ts';
 import { LASTING_STREAMS, PICTURE, writeStore, type WorkInHand } from './written-store.ts';
 
 const REPLICATED = [
@@ -266,6 +266,7 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
       await change([first, third]);
       first.binary = MILLRACE;
       await start();
+      await assertLimitWaits(connection, 'FILES');
       for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /digestDoubt|Damaged|FTL/, node.name);
     } finally {
       await connection.close();

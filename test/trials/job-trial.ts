@@ -153,7 +153,8 @@ class JobTrial {
         this.#ask(`CONSUMER.CREATE.${JOB_STREAM}.${CONSUMER}`, { stream_name: JOB_STREAM, config }),
       );
     const first = consumerConfig(options);
-    for (; this.#isEditing; this.#edits++) {
+    while (this.#isEditing) {
+      this.#edits++;
       const limits = {
         ...(!options.plain && random.chance(0.5) && { 'millrace.max_per_key': '1' }),
         ...(random.chance(0.3) && { 'millrace.rate': '2000/s' }),

@@ -71,10 +71,10 @@ export class PullQueue {
     return this.#requests.length;
   }
 
-  /** Total number of messages that the requests still wait for, except those of workers at their limit. */
+  /** Total number of messages that the requests still wait for, as far as the limits of their workers allow. */
   get wanted(): number {
     let sum = 0;
-    for (const request of this.#requests) if (this.limits?.judge(request) !== 'full') sum += request.remaining;
+    for (const request of this.#requests) sum += this.limits?.roomFor(request) ?? request.remaining;
     return sum;
   }
 
@@ -103,6 +103,7 @@ export class PullQueue {
       rank: this.#rule.rankOf(body.group),
       pinId: body.group?.id ?? '',
       heartbeatAtMs,
+      cutAtMs: Infinity,
       remaining: body.batch,
       bytesLeft: body.maxBytes,
       delivered: 0,
@@ -219,6 +220,9 @@ export class PullQueue {
       this.#end(request, undefined);
     } else {
       this.#rotate(request);
+      if (this.limits === undefined) return;
+      request.cutAtMs = nowMs + this.limits.patienceMs(request);
+      this.dueMs = Math.min(this.dueMs, request.cutAtMs);
     }
   }
 
@@ -243,7 +247,8 @@ export class PullQueue {
    * ends instead of getting a heartbeat.
    */
   due(nowMs: number, lastConsumerSeq: number, lastStreamSeq: number): void {
-    this.#endWhere((request) => request.expiresAtMs <= nowMs, timeoutStatus);
+    const isCut = (request: WaitingPull): boolean => request.cutAtMs <= nowMs && this.limits?.roomFor(request) === 0;
+    this.#endWhere((request) => request.expiresAtMs <= nowMs || isCut(request), timeoutStatus);
     this.#endWhere(
       (request) => request.heartbeatAtMs <= nowMs && isUnwilling(request),
       () => NO_MESSAGES,
@@ -256,7 +261,8 @@ export class PullQueue {
         }
         request.heartbeatAtMs = nowMs + request.heartbeatMs;
       }
-      next = Math.min(next, request.expiresAtMs, request.heartbeatAtMs);
+      if (request.cutAtMs <= nowMs) request.cutAtMs = Infinity;
+      next = Math.min(next, request.expiresAtMs, request.heartbeatAtMs, request.cutAtMs);
     }
     this.dueMs = next;
   }

@@ -18,6 +18,8 @@ export interface WaitingPull {
   /** Pin id that the request named or was given; empty if none. */
   pinId: string;
   heartbeatAtMs: number;
+  /** When the request ends early if its worker is still at its limit (`WorkerLimits.patienceMs`); Infinity: never. */
+  cutAtMs: number;
   remaining: number;
   /** Bytes that the request may still receive, if it has a limit of bytes. */
   bytesLeft: number;

@@ -69,6 +69,25 @@ export class WorkerLimits {
     return this.#ledger.isLast(pending.attempts(first!)) ? 'full' : 'serve';
   }
 
+  /**
+   * How long a request may stay open after a message, if its worker is at its limit then. Some clients return a batch only when it is
+   * complete, and can't ack before that, so the request must end well within the ack wait. Clients that ask for
+   * heartbeats hand each message on as it arrives.
+   */
+  patienceMs(request: WaitingPull): number {
+    const mayCollect = request.heartbeatMs === 0 && request.expiresAtMs !== Infinity;
+    return mayCollect ? Math.ceil(this.#ledger.state.config.ackWaitMs / 3) : Infinity;
+  }
+
+  /** Number of messages that a request can still get before its worker answers. */
+  roomFor(request: WaitingPull): number {
+    if (this.judge(request) === 'full') return 0;
+    return Math.min(
+      request.remaining,
+      (this.#ledger.state.config.jobs?.maxPerWorker ?? Infinity) - this.#heldBy(request.worker),
+    );
+  }
+
   #heldBy(worker: string): number {
     return this.#ledger.state.custody?.heldBy(worker).size ?? 0;
   }
