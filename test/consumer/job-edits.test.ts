@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConsumerConfig, DeadLetterBatch, DeadLetterResult, JobSettings } from '../../src/consumer/index.ts';
+import { withWorker } from '../../src/base/worker-header.ts';
 import { LEVEL_4 } from '../../src/stream/index.ts';
 import { consumerConfig } from './configs.ts';
 import { FakeGroup } from './fake-group.ts';
@@ -111,4 +112,15 @@ test('a dead letter is retried in the next round, however many before it can nev
   isMended = true;
   await group.run(5100);
   assert.equal(stored, 1);
+});
+
+test("a worker's limit outlasts a change of leader although the version of a replica that is down is unknown", async () => {
+  const group = await groupWith({ jobs: { ...JOBS, maxPerWorker: 1 } }, 3, { replicas: 3 });
+  for (const { stream } of group.replicas) stream.knownLevel = LEVEL_4;
+  const pull = async (): Promise<string[]> => {
+    group.failOver({ lose: false });
+    group.pull({ batch: 3 }, 'inbox', 'C', withWorker('', 'w'));
+    return attempts(await group.run(10));
+  };
+  assert.deepEqual([await pull(), await pull()], [['1#1'], []]);
 });

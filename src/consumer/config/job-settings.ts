@@ -95,6 +95,11 @@ function levelOf(name: string, value: string): number {
   return isLater ? LEVEL_5 : LEVEL_3;
 }
 
+/** True if the consumer has a setting that was accepted only because all nodes knew apply level 5. */
+export function provesLevel5({ jobs }: ConsumerConfig): boolean {
+  return (jobs?.maxPerWorker ?? jobs?.rate ?? jobs?.order?.maxPerKey ?? jobs?.deadLetter?.onExpired) !== undefined;
+}
+
 /** The consumer's metadata and the features in force. */
 export function jobSettingsOf({ metadata, jobs }: ConsumerConfig): HeldSettings {
   const active: string[] = [];

@@ -12,6 +12,7 @@ import type { Term } from '../../raft/index.ts';
 import { emptyStoredMessage, LEVEL_5, type ConsumerHost } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
+import { provesLevel5 } from '../config/job-settings.ts';
 import type { RegistryChange, ConsumerRegistry } from '../consumer-registry.ts';
 import { DeadLetterSender } from '../dead/dead-letter-sender.ts';
 import { FEW_MEMBERS, type Member } from '../member.ts';
@@ -63,7 +64,7 @@ export class LeaderTerm {
   readonly #view = emptyStoredMessage();
   /** True while this node still leads but is about to hand over. */
   #leaving = false;
-  /** Once true, it stays so: the log may have entries of that level. */
+  /** Once true, it stays so. A consumer's settings may prove it, also for a replica that is down. */
   #knowsLevel5 = false;
 
   constructor(number: Term, services: TermServices) {
@@ -71,6 +72,7 @@ export class LeaderTerm {
     const answer = (reply: string): void => {
       outlet.publish(reply, EMPTY);
     };
+    const knowsLevel5 = (): boolean => (this.#knowsLevel5 ||= host.rulesAreKnown(LEVEL_5));
     this.number = number;
     this.#services = services;
     this.#deadlines = new DeadlineQueue(runtime, nowMs);
@@ -80,7 +82,7 @@ export class LeaderTerm {
       host,
       runtime,
       member: (name) => registry.get(name),
-      canRewind: () => !registry.hasSourcing && host.rulesAreKnown(LEVEL_5),
+      canRewind: () => !registry.hasSourcing && knowsLevel5(),
       consumer: (name) => this.find(name),
       reset: (name, seq) => this.reset(name, seq),
       recorded: (consumer) => this.recorder.recorded(consumer),
@@ -93,7 +95,7 @@ export class LeaderTerm {
         replies: services.replies,
         congested: (target) => outlet.congested(target),
         watchWorker: (worker, onChange) => outlet.watchWorker(worker, onChange),
-        knowsLevel5: () => (this.#knowsLevel5 ||= host.rulesAreKnown(LEVEL_5)),
+        knowsLevel5,
         terminationsHeard: (consumer) => advisories.terminationsHeard(consumer),
       },
       outlet,
@@ -215,6 +217,7 @@ export class LeaderTerm {
         return;
       }
       case 'configured':
+        this.#knowsLevel5 ||= provesLevel5(config);
         this.#refiltered.add(member);
         this.#consumers.get(member)?.configure(config, rewoundTo);
         return;
@@ -276,6 +279,7 @@ export class LeaderTerm {
   }
 
   #lead(member: Member, isInherited = false): Consumer {
+    this.#knowsLevel5 ||= provesLevel5(member.replicated.config);
     const consumer = new Consumer(member.replicated, this.#consumerServices);
     if (consumer.tracksAny) this.#refiltered.add(member);
     this.#consumers.set(member, consumer);
