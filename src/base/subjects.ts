@@ -38,15 +38,28 @@ export function isLiteralSubject(subject: string): boolean {
 /** True if some literal subject matches both. */
 export function subjectsCollide(a: string, b: string): boolean {
   if (a === b) return true;
-  const left = a.split('.');
-  const right = b.split('.');
-  for (let index = 0; ; index++) {
-    const one = left[index];
-    const other = right[index];
-    if (one === undefined || other === undefined) return one === other;
+  // A new consumer is compared with thousands of others, so the tokens are read in place.
+  let atA = 0;
+  let atB = 0;
+  while (atA <= a.length && atB <= b.length) {
+    const endA = tokenEnd(a, atA);
+    const endB = tokenEnd(b, atB);
+    const one = endA - atA === 1 ? a[atA] : '';
+    const other = endB - atB === 1 ? b[atB] : '';
     if (one === '>' || other === '>') return true;
-    if (one !== other && one !== '*' && other !== '*') return false;
+    if (one !== '*' && other !== '*') {
+      if (endA - atA !== endB - atB) return false;
+      for (let i = endA - atA - 1; i >= 0; i--) if (a.charCodeAt(atA + i) !== b.charCodeAt(atB + i)) return false;
+    }
+    atA = endA + 1;
+    atB = endB + 1;
   }
+  return atA > a.length && atB > b.length;
+}
+
+function tokenEnd(subject: string, start: number): number {
+  const dot = subject.indexOf('.', start);
+  return dot < 0 ? subject.length : dot;
 }
 
 /** True if `filter` matches everything that `subject`, possibly with wildcards, matches. */

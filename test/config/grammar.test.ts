@@ -30,6 +30,7 @@ const NAMES: readonly (readonly [title: string, text: string, name: string])[] =
   ['a semicolon ends a value', 'port: 1; server_name: n1;', 'n1'],
   ['the whole file may be wrapped in braces', '{ "server_name": "n1", "port": 1 }', 'n1'],
   ['the last of duplicate keys wins', 'server_name: n0\nserver_name: n1', 'n1'],
+  ['a bare address may ask for a free port', 'server_name: 127.0.0.1:-1', '127.0.0.1:-1'],
   ['a bare address is a string', 'server_name: 127.0.0.1:4222', '127.0.0.1:4222'],
   ['a bcrypt hash is not a variable', 'server_name: $2a$11$abc', '$2a$11$abc'],
   ['a quoted variable is literal', 'server_name: "$NAME"', '$NAME'],

@@ -147,6 +147,10 @@ test('MQTT, gateways and TPM are refused with advice', () => {
   }
 });
 
+test('`gateway: false` means no gateway', () => {
+  assert.deepEqual(load('gateway: false').advice, []);
+});
+
 test('a gateway with a name causes no error about a missing cluster name', () => {
   const text = 'server_name: n1\njetstream: true\ncluster { port: 6222 }\ngateway { name: east }';
   assert.equal(load(text).options.cluster?.name, 'east');

@@ -18,8 +18,14 @@ test('credentials files are read in UTF-8 and UTF-16, with all kinds of line end
     const user = await createTestUser(account);
     const text = new TextDecoder().decode(fmtCreds(user.jwt, user.key));
     const windows = `\uFEFF${text.replaceAll('\n', '\r\n')}`;
+    const padded = text.replaceAll('\n', ' \t\n');
     const file = join(servers.directory, 'user.creds');
-    for (const bytes of [Buffer.from(text), Buffer.from(windows), Buffer.from(windows, 'utf16le')]) {
+    for (const bytes of [
+      Buffer.from(text),
+      Buffer.from(padded),
+      Buffer.from(windows),
+      Buffer.from(windows, 'utf16le'),
+    ]) {
       writeFileSync(file, bytes);
       const options = ['--server', servers.first.url, '--creds', file];
       const { stderr } = await promisify(execFile)(MILLRACE, ['stream', 'ls', ...options]);

@@ -18,8 +18,8 @@ const SIZE_LETTERS = 'kmgtpe';
 const INTEGER = /^(-?\d+)([kmgtpe])?(b|i|ib)?$/i;
 const FLOAT = /^-?\d+\.\d+$/;
 const DATETIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/;
-/** Digits and dots, possibly with a port: an address and not a number. */
-const ADDRESS = /^[\d.]+(:\d*)?$/;
+/** Digits and dots, possibly with a port (-1 for a free one): an address and not a number. */
+const ADDRESS = /^[\d.]+(:-?\d*)?$/;
 
 /** `word` must not be empty or contain blanks. */
 export function readLiteral(word: string): Literal {

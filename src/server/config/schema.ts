@@ -25,6 +25,7 @@ import {
   type OptionHandler,
   listen,
   within,
+  unlessFalse,
 } from './section.ts';
 import { accountsOption, authorizationOption } from './security.ts';
 import { BATCH_LIMITS, CLUSTER, JETSTREAM, JETSTREAM_LIMITS, LIMITS, LOG, SERVER } from './server-options.ts';
@@ -170,7 +171,7 @@ export const topLevel = section<OptionsDraft>([
     'leaf leafnodes',
     nested(leafNodes, (draft: OptionsDraft, position) => Object.assign(draft.leafNodes, { position })),
   ],
-  ['gateway', nested(gateway, (draft: OptionsDraft, position) => Object.assign(draft.gateway, { position }))],
+  ['gateway', unlessFalse(nested(gateway, (draft, position) => Object.assign(draft.gateway, { position })))],
   ['mappings maps', within('security', set('mappings', mappings))],
   ['syslog remote_syslog', unsupported()],
 ]);

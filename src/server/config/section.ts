@@ -91,19 +91,25 @@ export function nested<Draft, Inner>(
   };
 }
 
+/** Accepts the value `false`, which means the same as leaving the option out. */
+export function unlessFalse<Draft>(handler: OptionHandler<Draft>): OptionHandler<Draft> {
+  return (draft, reading) => {
+    if (reading.value.kind !== 'boolean' || reading.value.value) handler(draft, reading);
+  };
+}
+
 /**
  * An option of the reference server that this server does not support. Ignoring it would be dangerous: the
  * administrator would rely on authentication or encryption that is not there. The value `false` is accepted. `instead`
  * says what to do without the option.
  */
 export function unsupported<Draft>(instead?: string): OptionHandler<Draft> {
-  return (_draft, { name, value, position, problems }) => {
-    if (value.kind === 'boolean' && !value.value) return;
+  return unlessFalse((_draft, { name, position, problems }) => {
     problems.error(
       position,
       `"${name}" is not supported by this version${instead === undefined ? '' : `: ${instead}`}`,
     );
-  };
+  });
 }
 
 /** An option of the reference server that has no effect here and is not missed. Any value is accepted. */

@@ -76,9 +76,11 @@ async function libraryOptions(
 /** Reads a credentials or seed file, and converts it to UTF-8. */
 async function readText(path: string): Promise<Uint8Array> {
   // The library accepts only LF as line end: required after the last line of credentials, not allowed after a lone
-  // seed.
-  const text = decodeText(await readFile(path))
-    .replaceAll('\r\n', '\n')
+  // seed. Blanks around a line, as mail and editors leave them, are not allowed either.
+  const lines = decodeText(await readFile(path)).split('\n');
+  const text = lines
+    .map((line) => line.trim())
+    .join('\n')
     .trim();
   return new TextEncoder().encode(text.includes('\n') ? `${text}\n` : text);
 }
