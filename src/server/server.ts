@@ -227,6 +227,8 @@ export class Server {
     this.#state.listening = false;
     this.#logger.info({}, 'Entering lame duck mode, stop accepting new clients');
     this.#events.lameDuck();
+    // The other nodes stop telling their clients to come here.
+    this.#cluster?.setClientUrls([], []);
     await this.#transferLeaderships();
     const { lameDuckGraceMs, lameDuckDurationMs } = this.#state.options;
     await this.#frontEnd.lameDuck({ graceMs: lameDuckGraceMs, durationMs: lameDuckDurationMs });

@@ -9,7 +9,6 @@ export { encodeMessage } from './messages/message-headers.ts';
 export { APPLY_LEVEL, LEVEL_3, LEVEL_4, LEVEL_5 } from './apply-level.ts';
 export type { AbandonReason } from './batches/atomic-intake.ts';
 export { BatchBudget, type BatchLimits } from './batches/batch-limits.ts';
-export { FAST_REPLY_SUFFIX } from './batches/fast-reply.ts';
 export { emptyStoredMessage } from './records/block-cursor.ts';
 export { ReadBudget } from './records/read-budget.ts';
 export { createStream, type CreatedStream, type StreamOptions } from './stream.ts';

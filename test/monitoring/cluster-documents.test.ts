@@ -146,6 +146,10 @@ test('clients get one INFO for each server that goes or comes, and a second SIGU
     const signals = async (): Promise<number> => (await servers.first.log()).split('user defined signal 2').length - 1;
     process.kill(servers.first.pid!, 'SIGUSR2');
     await waitFor('the INFO about lame duck mode', () => infos().at(-1)?.ldm);
+    await waitFor('the other node no longer advertises the draining one', async () => {
+      const { connect_urls: urls } = await second.document<{ connect_urls: string[] }>('/varz');
+      return urls.length === 1;
+    });
     process.kill(servers.first.pid!, 'SIGUSR2');
     await waitFor('the second signal is handled', async () => (await signals()) === 2);
     await roundTrip();

@@ -199,6 +199,23 @@ test('imports from an account that is added later also work for existing subscri
   await Promise.all([reader.close(), writer.close()]);
 });
 
+test("an account may import the system account's answers about itself, and about no other", async () => {
+  const [account, other] = [createAccount(), createAccount()];
+  const imports = Object.entries({ own: account, other }).map(([name, about]) => ({
+    name,
+    type: 'service' as const,
+    account: publicKey(operator.system),
+    subject: `$SYS.REQ.ACCOUNT.${publicKey(about)}.CONNZ`,
+    local_subject: name,
+  }));
+  await push(await operator.account('CURIOUS', account, { imports }));
+  const client = await login(await createTestUser(account));
+  const answer = await client.request('own', '', { timeout: 5_000 });
+  assert.equal(answer.json<{ data: { num_connections: number } }>().data.num_connections, 1);
+  await assert.rejects(client.request('other', '', { timeout: 5_000 }), /no responders/);
+  await client.close();
+});
+
 test('a client is disconnected when its claims expire', async () => {
   const account = createAccount();
   await push(await operator.account('SHORT', account));

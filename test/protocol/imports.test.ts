@@ -314,3 +314,38 @@ test('a consumer that delivers into a stream is slowed down by it, and reaches n
     [false, true],
   );
 });
+
+test('a message of a fast batch keeps its place through an import, and may be answered more than once', () => {
+  const node = startNode(HELP);
+  const [asker, stream] = [new Inbox(1), new Inbox(2)];
+  subscribe(node, 'B', asker, 'inbox.>');
+  subscribe(node, 'A', stream, 'help');
+  const reply = 'inbox.secret.batch.10.fail.1.0.$FI';
+  node.router.publish('B', { subject: 'a.help', reply, payload: text('x') });
+  const temporary = stream.received[0]!.reply;
+  assert.match(temporary, /^_R_\.\w+\.\w+\.batch\.10\.fail\.1\.0\.\$FI$/);
+  for (const payload of ['flow', 'ack']) node.router.publish('A', { subject: temporary, payload: text(payload) });
+  assert.deepEqual(
+    asker.received.map(({ subject, body }) => `${subject} ${body}`),
+    [`${reply} flow`, `${reply} ack`],
+  );
+});
+
+test('the rest of the messages is lost if a mapping names their subject as a destination, and else keeps it', () => {
+  for (const [subject, expected] of [
+    ['help', ['help']],
+    ['other', ['other', 'help']],
+  ] as const) {
+    const node = startNode();
+    const inbox = new Inbox(1);
+    subscribe(node, 'A', inbox, '*');
+    const draws = [0.2, 0.4];
+    const mapping = { source: 'help', destinations: [{ subject, percent: 30 }] };
+    node.router.account('A').mappings = new SubjectMappings([mapping], () => draws.shift()!);
+    while (draws.length > 0) node.router.publishAsClient('A', { subject: 'help', payload: text('x') }, () => true);
+    assert.deepEqual(
+      inbox.received.map((each) => each.subject),
+      expected,
+    );
+  }
+});

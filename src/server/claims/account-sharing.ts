@@ -17,6 +17,13 @@ import {
 import type { AccountClaims } from './account-claims.ts';
 
 const NS_PER_MS = 1e6;
+/** The system account exports these whether its claims say so or not. Each account may only ask about itself. */
+const SYSTEM_EXPORTS: readonly JsonObject[] = ['CONNZ', 'STATZ'].map((document) => ({
+  type: 'service',
+  subject: `$SYS.REQ.ACCOUNT.*.${document}`,
+  response_type: 'Stream',
+  account_token_position: 4,
+}));
 
 interface Draft {
   readonly name: string;
@@ -27,9 +34,12 @@ interface Draft {
 /** Returns all accounts with their valid exports and imports. `problems`: why the others are not valid. */
 export function shareAccounts(
   accounts: ReadonlyMap<string, AccountClaims>,
-  nowSeconds: number,
+  { nowSeconds, systemAccount }: { readonly nowSeconds: number; readonly systemAccount: string | undefined },
 ): { readonly accounts: readonly AccountOptions[]; readonly problems: readonly string[] } {
-  const offers = new Map([...accounts].map(([key, { claims }]) => [key, offersOf(claims.nats)]));
+  const listed = new Map(
+    [...accounts].map(([key, { claims }]) => [key, exportsOf(claims.nats, key === systemAccount)]),
+  );
+  const offers = new Map([...listed].map(([key, exports]) => [key, offersOf(exports)]));
   /** For each export that needs a token: the accounts that have a valid one. */
   const importers = new Map<JsonObject, Set<string>>();
   const isActive = (importer: AccountClaims, imported: JsonObject): boolean => {
@@ -44,11 +54,11 @@ export function shareAccounts(
   const activated = new Map(
     [...accounts].map(([key, account]) => [key, distinctImports(account).filter((each) => isActive(account, each))]),
   );
-  const drafts = [...accounts.values()].map(({ key, claims }): Draft => {
+  const drafts = [...accounts.values()].map(({ key }): Draft => {
     const position = { file: key, line: 1, column: 1 };
     return {
       name: key,
-      exports: objectsIn(claims.nats, 'exports').map((exported) => ({
+      exports: listed.get(key)!.map((exported) => ({
         ...exportDraft(exported),
         // If the export needs no token, every account may import it; otherwise only accounts with a valid token. The
         // exporting account itself is listed so that the list is never empty, which would mean every account.
@@ -78,8 +88,14 @@ function distinctImports({ claims }: AccountClaims): readonly JsonObject[] {
   });
 }
 
-function offersOf(nats: JsonObject) {
-  const exports = objectsIn(nats, 'exports');
+function exportsOf(nats: JsonObject, isSystem: boolean): readonly JsonObject[] {
+  const own = objectsIn(nats, 'exports');
+  if (!isSystem) return own;
+  const offers = offersOf(own);
+  return [...own, ...SYSTEM_EXPORTS.filter((each) => offers.find('service', textIn(each, 'subject')) === undefined)];
+}
+
+function offersOf(exports: readonly JsonObject[]) {
   return new Offers(
     exports.map((exported) => ({ kind: kindOf(exported), subject: textIn(exported, 'subject'), exported })),
   );

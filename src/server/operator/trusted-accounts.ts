@@ -142,9 +142,9 @@ export class TrustedAccounts {
   }
 
   #share(): void {
-    const { registry, runtime, logger } = this.#options;
+    const { registry, runtime, logger, operator } = this.#options;
     const nowSeconds = Math.floor(runtime.wallUs() / 1e6);
-    const shared = shareAccounts(this.#accounts, nowSeconds);
+    const shared = shareAccounts(this.#accounts, { nowSeconds, systemAccount: operator.systemAccount });
     for (const account of shared.accounts) registry.put(account);
     for (const problem of shared.problems) {
       if (!this.#problems.includes(problem)) logger.warn({ problem }, 'account.notShared');

@@ -39,7 +39,10 @@ export class MessagePath {
   /** First half of `publish`, for a client, whose permissions apply to the mapped subject. Returns the message. */
   map(source: Source, given: Message, sameSubject: boolean): Message {
     source.begin(given, sameSubject);
-    return source.mapping === undefined ? given : source.mapping.apply(given);
+    if (source.mapping === undefined) return given;
+    const mapped = source.mapping.apply(given);
+    source.isLost = mapped === undefined;
+    return mapped ?? given;
   }
 
   /** Second half of `publish`. */
@@ -48,7 +51,7 @@ export class MessagePath {
     if (match.empty) return false;
     let { origin } = source;
     if (source.mapping !== undefined) {
-      if (origin.mapped === 'drop') return false;
+      if (origin.mapped === 'drop' || source.isLost) return false;
       if (origin.mapped !== 'never') origin = ORIGINS[origin.mapped];
     }
     let taken = false;

@@ -32,6 +32,8 @@ export class Source implements Sender {
   receipts: Receipts | undefined;
   /** Mapping for the subject of the current message. Undefined: there is none. */
   mapping: CompiledMapping | undefined;
+  /** Whether `mapping` has chosen to lose the current message. */
+  isLost = false;
   #mappings: SubjectMappings | undefined;
   #match: MatchResult | undefined;
 

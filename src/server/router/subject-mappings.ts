@@ -1,7 +1,8 @@
 /**
  * Owns the subject mappings of an account: to which other subject a message is published. A mapping may have
  * several destinations, each for a share of the messages. If the shares add up to less than 100 %, the remaining
- * messages keep their subject.
+ * messages keep their subject. If the subject is among its own destinations, they are lost, which is how people test
+ * applications against loss.
  */
 import { byteString } from '../../base/byte-string.ts';
 import { compileSubjectTransform, type SubjectTransform } from '../../base/matching/subject-transform.ts';
@@ -28,23 +29,29 @@ interface Destination {
 /** A mapping that is prepared for use. */
 export class CompiledMapping {
   readonly #destinations: readonly Destination[];
+  readonly #losesRest: boolean;
   readonly #random: () => number;
 
   constructor({ source, destinations }: AccountMapping, random: () => number) {
+    this.#losesRest = destinations.some(({ subject }) => subject === source);
     this.#random = random;
-    let below = 0;
+    let sum = 0;
     this.#destinations = destinations.map(({ subject, percent }) => {
       const compiled = compileSubjectTransform(source, subject, random);
       invariant(compiled.ok, `mapping ${source} was checked with the configuration`);
-      below += percent / 100;
-      return { transform: compiled.transform, below };
+      sum += percent;
+      return { transform: compiled.transform, below: sum / 100 };
     });
   }
 
-  /** Returns the message with its new subject, in one new buffer, or `message` itself if it keeps its subject. */
-  apply(message: Message): Message {
+  /**
+   * Returns the message with its new subject, in one new buffer, or `message` itself if it keeps its subject.
+   * Undefined: the message is lost.
+   */
+  apply(message: Message): Message | undefined {
     const draw = this.#destinations.length === 1 && this.#destinations[0]!.below >= 1 ? 0 : this.#random();
     const chosen = this.#destinations.find(({ below }) => draw < below)?.transform;
+    if (chosen === undefined && this.#losesRest) return undefined;
     const length = chosen?.apply(message.addressBuffer, message.addressStart, message.addressEnd) ?? -1;
     if (length < 0) return message;
     const mapped = new Message();

@@ -1,8 +1,6 @@
 /** Owns the parsing of fast batches' reply subjects, which carry all information about a message. */
+import { FAST_REPLY_SUFFIX, TOKENS_BEFORE_SUFFIX } from '../../base/fast-batch-place.ts';
 
-/** Last token of `<prefix>.<id>.<flow>.<gap>.<seq>.<op>.$FI`. */
-export const FAST_REPLY_SUFFIX = '.$FI';
-const TOKENS_BEFORE_SUFFIX = 5;
 const DEFAULT_FLOW = 10;
 const MAX_FLOW = 65_535;
 

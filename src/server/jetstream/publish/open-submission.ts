@@ -5,9 +5,9 @@
  */
 import { clearArray } from '../../../base/collections.ts';
 import { copyBytes, enlarged } from '../../../base/bytes/byte-writing.ts';
+import { FAST_REPLY_SUFFIX } from '../../../base/fast-batch-place.ts';
 import {
   emptyMessageView,
-  FAST_REPLY_SUFFIX,
   readMessage,
   storedMessageBytes,
   writeMessagePrefix,

@@ -2,6 +2,7 @@
  * Owns mapping replies between accounts. While a request from another account is open, a temporary subject in the
  * service's account stands for the client's reply subject. If there are too many, the oldest is dropped.
  */
+import { fastBatchPlace } from '../../../base/fast-batch-place.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 
 /** Each needs about a hundred bytes. */
@@ -22,7 +23,10 @@ export interface ResponseRule {
 }
 
 export interface OpenReply {
+  /** The temporary subject after the table's prefix. */
   readonly token: string;
+  /** Whether the first answer is the last. */
+  readonly isSingle: boolean;
   /** The client's reply subject in its own account. */
   readonly reply: Buffer;
   /** The subject of the request; empty if this reply belongs to an answer. */
@@ -52,11 +56,14 @@ export class ReplyTable {
   /** Copies both buffers. */
   open(reply: Buffer, subject: Buffer): OpenReply {
     if (this.#open.size >= MAX_OPEN_REPLIES) this.#open.delete(this.#oldest()!.token);
-    let token = this.#random();
-    while (this.#open.has(token)) token = this.#random();
+    // A stream reads a message's place in its batch from the reply subject, and may answer the message several times.
+    const place = fastBatchPlace(reply);
+    let token = this.#random() + place;
+    while (this.#open.has(token)) token = this.#random() + place;
     const copied = Buffer.concat([reply, subject]);
     const opened: OpenReply = {
       token,
+      isSingle: this.rule.type === 'singleton' && place === '',
       reply: copied.subarray(0, reply.length),
       subject: copied.subarray(reply.length),
       deadlineMs: this.#runtime.monotonicMs() + this.rule.timeoutMs,

@@ -75,7 +75,7 @@ export class ServiceImports {
    */
   openedReply(account: string, subject: string): { readonly account: string; readonly reply: Buffer } | undefined {
     if (!subject.startsWith(REPLY_PREFIX)) return undefined;
-    const end = subject.lastIndexOf('.') + 1;
+    const end = subject.indexOf('.', REPLY_PREFIX.length) + 1;
     const wayBack = this.#dependencies.waysBack.get(subject.slice(0, end));
     if (wayBack?.accounts.exporter.name !== account) return undefined;
     const opened = wayBack.replies.find(subject.slice(end));
@@ -189,7 +189,7 @@ class WayBack implements Subscriber {
     const { addressBuffer, addressStart, addressEnd } = message;
     const opened = replies.find(addressBuffer.toString('latin1', addressStart + replies.prefix.length, addressEnd));
     if (opened === undefined) return false;
-    const isLast = replies.rule.type === 'singleton' || message.bodyBytes === 0;
+    const isLast = opened.isSingle || message.bodyBytes === 0;
     // Closed before the answer is published, because its receiver may answer immediately.
     if (isLast) replies.close(opened);
     else replies.renew(opened);
