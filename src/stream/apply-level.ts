@@ -12,12 +12,15 @@
  *    streams and consumers may have settings in their metadata (base/setting-keys.ts).
  * 4: consumers without acks may reserve messages. Only leaders of version 0.1 do that.
  * 5: consumers record the worker of a message, the end of a delay, and why a message died; a wider filter rewinds the
- *    consumer of a work queue; redrives are recorded; further job settings (consumer/config/job-settings.ts).
+ *    consumer of a work queue; redrives are recorded; further job settings (consumer/config/job-settings.ts); an
+ *    interest stream keeps a schedule that no consumer needs.
  *
  * The rules of level 3 change what existing kinds of entries do. So the header of every entry says whether they apply
- * (entry-format.ts), and code that applies it asks `ReplicatedState.entryLevel`. An entry names a rule of another level
- * by its kind or by a member.
+ * (entry-format.ts), and code that applies it asks `ReplicatedState.entryLevel`. The same goes for level 5 on
+ * streams with schedules. An entry names any other rule by its kind or by a member.
  */
+import type { StreamConfig } from './types.ts';
+
 export const LEVEL_2 = 2;
 export const LEVEL_3 = 3;
 export const LEVEL_4 = 4;
@@ -26,3 +29,9 @@ export const LEVEL_5 = 5;
 export const APPLY_LEVEL = LEVEL_5;
 /** The level in the header of entries that all versions can apply. */
 export const FIRST_LEVEL = 1;
+
+/** Returns the level for the header of a stream's next entry: the lowest that has all usable rules for the stream. */
+export function headerLevel(config: StreamConfig, rulesAreKnown: (level: number) => boolean): number {
+  if (config.allowMsgSchedules && rulesAreKnown(LEVEL_5)) return LEVEL_5;
+  return rulesAreKnown(LEVEL_3) ? LEVEL_3 : FIRST_LEVEL;
+}

@@ -44,7 +44,8 @@ export class ConsumerPort extends StreamReads implements ConsumerHost {
   }
 
   removeMessage(seq: Seq): void {
-    this.store.remove(seq, true);
+    const { keepsSchedules, schedules } = this.roles.replica.state;
+    if (!keepsSchedules || !schedules.has(seq)) this.store.remove(seq, true);
   }
 
   nowUs(): TimestampUs {

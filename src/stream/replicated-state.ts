@@ -4,6 +4,7 @@
  */
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import type { LogIndex } from '../raft/index.ts';
+import { LEVEL_5 } from './apply-level.ts';
 import { DedupeWindow } from './publish/dedupe-window.ts';
 import { ExpiryIndex, type AgeClock } from './expiry/expiry-index.ts';
 import { MessageStore, type RemovalListener } from './store/message-store.ts';
@@ -65,6 +66,11 @@ export class ReplicatedState {
     this.#config = config;
     this.config = config;
     if (config.firstSeq > 1) this.store.skipTo(config.firstSeq);
+  }
+
+  /** Whether schedules stay although no consumer needs them. They are for the stream, which has yet to act on them. */
+  get keepsSchedules(): boolean {
+    return this.entryLevel >= LEVEL_5 && this.#config.retention === 'interest';
   }
 
   get config(): StreamConfig {

@@ -214,6 +214,11 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Publishing',
+    what: 'An interest stream keeps a schedule until it ends or is replaced, whether or not a consumer needs it.',
+    why: 'The schedule was acknowledged, and most consumers only want its target.',
+  },
+  {
+    topic: 'Publishing',
     what: 'A cron field that consists of commas is refused.',
     why: 'The reference server searches for its next time without end.',
     scenario: scenario(

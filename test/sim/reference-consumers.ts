@@ -233,6 +233,7 @@ export class ReferenceConsumers {
   }
 
   #isNeeded(seq: number): boolean {
+    if (this.#stream.schedules.has(seq)) return true;
     const message = this.#stream.messages.get(seq);
     return message !== undefined && this.#all.some((each) => each.wants(message.subject) && each.needs(seq));
   }

@@ -159,7 +159,7 @@ export class StreamModel {
     this.#lastMsgId = id;
     if (id !== '' && this.config.duplicateWindowMs > 0 && this.config.mirror === undefined)
       this.#ids.set(id, { seq, timestampUs });
-    const needed = this.config.retention !== 'interest' || this.needs(subject);
+    const needed = this.config.retention !== 'interest' || this.needs(subject) || 'Nats-Schedule' in headers;
     this.#endSchedules(subject, headers);
     if (needed) {
       this.messages.set(seq, {
@@ -188,7 +188,10 @@ export class StreamModel {
     for (const seq of this.schedules.keys()) {
       const own = this.messages.get(seq)!.subject;
       if (own === ended) this.delete(seq);
-      else if (own === subject && headers['Nats-Scheduler'] === undefined) this.schedules.delete(seq);
+      else if (own === subject && headers['Nats-Scheduler'] === undefined) {
+        if (this.config.retention === 'interest') this.delete(seq);
+        else this.schedules.delete(seq);
+      }
     }
   }
 

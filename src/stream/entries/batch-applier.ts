@@ -245,6 +245,7 @@ export class BatchApplier {
     return (
       retention !== 'interest' ||
       restoring === true ||
+      (this.#checks.isSchedule && this.#state.keepsSchedules) ||
       this.#consumerMachine().needs(buffer, subjectStart, headersStart)
     );
   }
@@ -270,7 +271,10 @@ export class BatchApplier {
     const { store, schedules, entryLevel } = this.#state;
     const { buffer, subjectStart, headersStart } = this.#view;
     const replaces = entryLevel < LEVEL_3 || !this.#checks.headers.has(SCHEDULER);
-    if (replaces) schedules.cancel(scheduleOn(this.#state, buffer, subjectStart, headersStart));
+    const replaced = replaces ? scheduleOn(this.#state, buffer, subjectStart, headersStart) : 0;
+    // Possibly no consumer needs it, so nothing else would remove it.
+    if (this.#state.keepsSchedules && schedules.has(replaced)) store.remove(replaced, true);
+    schedules.cancel(replaced);
     const ended = this.#checks.endedSchedule;
     if (ended === 0) return;
     schedules.cancel(ended);

@@ -9,7 +9,7 @@ import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';
-import { FIRST_LEVEL, LEVEL_2, LEVEL_3 } from '../apply-level.ts';
+import { LEVEL_2, headerLevel } from '../apply-level.ts';
 import type { AbandonReason } from '../batches/atomic-intake.ts';
 import type { BatchBudget } from '../batches/batch-limits.ts';
 import { CounterSink } from '../counters/counter-sink.ts';
@@ -89,7 +89,7 @@ export class StreamLeader {
     this.#state = state;
     this.#dependencies = dependencies;
     const nowUs = (): TimestampUs => clock.nowUs();
-    const level = (): number => (dependencies.rulesAreKnown(LEVEL_3) ? LEVEL_3 : FIRST_LEVEL);
+    const level = (): number => headerLevel(state.config, dependencies.rulesAreKnown);
     this.proposer = new Proposer(group, { term, nowUs, level, beforeWrite: dependencies.beforeWrite });
     const { proposer } = this;
     this.#counters = state.config.allowMsgCounter
