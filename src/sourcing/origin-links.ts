@@ -42,9 +42,9 @@ export class OriginLinks {
   /** Opens and closes connections according to the stream's current configuration. */
   align(): void {
     const { config } = this.#options.stream;
-    const wanted = new Map(
-      originsOf(config).map((source) => [JSON.stringify([source, config.subjectTransform]), source]),
-    );
+    // A stream that is being restored gets its messages from the backup first.
+    const origins = config.restoring === true ? [] : originsOf(config);
+    const wanted = new Map(origins.map((source) => [JSON.stringify([source, config.subjectTransform]), source]));
     for (const [key, { upstream }] of this.#links) {
       if (wanted.has(key)) continue;
       upstream.retire();

@@ -13,7 +13,7 @@
  * 4: consumers without acks may reserve messages. Only leaders of version 0.1 do that.
  * 5: consumers record the worker of a message, the end of a delay, and why a message died; a wider filter rewinds the
  *    consumer of a work queue; redrives are recorded; further job settings (consumer/config/job-settings.ts); an
- *    interest stream keeps a schedule that no consumer needs.
+ *    interest stream keeps a schedule that no consumer needs; a restored stream inherits a lineage (lineage.ts).
  *
  * The rules of level 3 change what existing kinds of entries do. So the header of every entry says whether they apply
  * (entry-format.ts), and code that applies it asks `ReplicatedState.entryLevel`. The same goes for level 5 on

@@ -5,6 +5,7 @@
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import type { LogIndex } from '../raft/index.ts';
 import { LEVEL_5 } from './apply-level.ts';
+import type { Ancestor } from './lineage.ts';
 import { DedupeWindow } from './publish/dedupe-window.ts';
 import { ExpiryIndex, type AgeClock } from './expiry/expiry-index.ts';
 import { MessageStore, type RemovalListener } from './store/message-store.ts';
@@ -39,6 +40,7 @@ export class ReplicatedState {
   life = '';
   /** For a mirror: identity of the stream that its messages come from; empty if unknown. */
   origin = '';
+  ancestors: readonly Ancestor[] = [];
   /** Time of the latest entry. It never decreases: an entry with an earlier time gets this one. */
   clockUs = 0 as TimestampUs;
   appliedIndex = 0 as LogIndex;
@@ -111,6 +113,7 @@ export class ReplicatedState {
     this.dedupe.forgetBelow(Infinity);
     this.purges.restore([]);
     this.sweep = undefined;
+    this.ancestors = [];
     this.lastMsgIdBytes = 0;
   }
 

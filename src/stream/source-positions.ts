@@ -7,7 +7,7 @@
  */
 
 /** Most positions kept, including those of sources that were removed and may return. */
-const MAX_POSITIONS = 4096;
+export const MAX_POSITIONS = 4096;
 const DIGITS = /^[0-9]{1,15}$/;
 /** Separates several filters, or several destinations, of one source. */
 const LIST_SEPARATOR = '\f';

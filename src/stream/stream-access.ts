@@ -3,6 +3,7 @@ import type { NodeId, Seq } from '../base/brand.ts';
 import type { LogIndex } from '../raft/index.ts';
 import type { AppliedWaiters } from './applied-waiters.ts';
 import { LEVEL_2 } from './apply-level.ts';
+import type { Lineage } from './lineage.ts';
 import type { StreamRoles } from './stream-roles.ts';
 import type { SourcePosition } from './source-positions.ts';
 import { StreamReads, type ReadOptions } from './stream-reads.ts';
@@ -42,6 +43,11 @@ export class StreamAccess extends StreamReads implements StreamInstance {
 
   sourcePosition(index: string): SourcePosition | undefined {
     return this.roles.replica.state.sources.get(index);
+  }
+
+  lineage(): Lineage {
+    const { ancestors, sources } = this.roles.replica.state;
+    return { ancestors, sources: sources.entries() };
   }
 
   hasApplied(index: LogIndex): boolean {

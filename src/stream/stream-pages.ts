@@ -8,6 +8,7 @@
 import type { TimestampUs } from '../base/brand.ts';
 import { StorageError } from '../base/errors.ts';
 import type { PageSink } from '../raft/index.ts';
+import type { Ancestor } from './lineage.ts';
 import { DEDUPE_PAGES } from './publish/dedupe-window.ts';
 import type { OpenPurge } from './removal/open-purges.ts';
 import { ERASURE_PAGES } from './removal/erasures.ts';
@@ -41,6 +42,8 @@ interface StreamHead {
   /** `life` and `origin` are missing in checkpoints of versions that didn't have them. */
   readonly life?: string;
   readonly origin?: string;
+  /** Missing unless the stream was restored. */
+  readonly ancestors?: readonly Ancestor[];
   readonly purges?: readonly OpenPurge[];
   /**
    * Versions before store format 4 need these lists, and get them empty. Their own `erasures` has the first sequence of
@@ -67,6 +70,7 @@ export function headOf(state: ReplicatedState): StreamHead {
     sweep: state.sweep,
     life: state.life,
     origin: state.origin,
+    ...(state.ancestors.length > 0 && { ancestors: state.ancestors }),
     purges: state.purges.entries(),
     erasures: [],
     deadEntries: [],
@@ -188,6 +192,7 @@ export class StreamPages {
     state.sweep = head.sweep;
     state.life = head.life ?? '';
     state.origin = head.origin ?? '';
+    state.ancestors = head.ancestors ?? [];
     state.purges.restore(head.purges ?? []);
     return head;
   }

@@ -8,6 +8,7 @@ import type { ConfigOf } from '../base/config/member.ts';
 import type { STREAM_MEMBERS } from '../base/config/stream-members.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupStatus, LastingPages, LogIndex, PageSink } from '../raft/index.ts';
+import type { Lineage } from './lineage.ts';
 import type { MessageView } from './messages/message-format.ts';
 import type { SourcePosition } from './source-positions.ts';
 import type { SeqList } from './store/seq-list.ts';
@@ -191,6 +192,8 @@ export type StreamOperation =
    * which a mirror copies (`origin`). `life` is set only once. Earlier versions ignore this operation.
    */
   | { readonly op: 'identify'; readonly life?: string; readonly origin?: string }
+  /** Gives a stream that is being restored the lineage of its backup. Ignored by other streams. Needs apply level 5. */
+  | { readonly op: 'inherit'; readonly lineage: Lineage }
   /**
    * Removes all messages of a mirror, which then starts at the first sequence of another stream with its origin's name.
    */
@@ -238,6 +241,7 @@ export interface StreamInstance extends StreamReader {
   readonly mayStartAgain: boolean;
   /** Position in a source. `index`: the source's name in message headers (source-positions.ts). */
   sourcePosition(index: string): SourcePosition | undefined;
+  lineage(): Lineage;
 }
 
 /** Receives messages while they are stored, but only on the leader that proposed them: each message at most once. */

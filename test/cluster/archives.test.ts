@@ -6,13 +6,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AckPolicy, connect, headers, RetentionPolicy, type NatsConnection } from 'nats';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
-import { startServers, type Servers } from '../harness/server-process.ts';
+import { startServers, withServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const MESSAGES = 2000;
 const CHUNK_BYTES = 16 * 1024;
 const RESTORE_PATIENCE_MS = 120_000;
 const CONFIG = { name: 'KEPT', subjects: ['kept.>'], num_replicas: 3, retention: RetentionPolicy.Interest };
+
+interface Named {
+  readonly name: string;
+}
 
 async function requestJson(
   connection: NatsConnection,
@@ -40,11 +44,11 @@ async function fill(connection: NatsConnection): Promise<void> {
   for await (const message of messages) if (message.seq % 2 === 0) await message.ackAck();
 }
 
-async function backUp(connection: NatsConnection): Promise<Uint8Array> {
+async function backUp(connection: NatsConnection, name = CONFIG.name): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   const subscription = connection.subscribe('backup');
   await connection.flush();
-  const answer = requestJson(connection, '$JS.API.STREAM.SNAPSHOT.KEPT', {
+  const answer = requestJson(connection, `$JS.API.STREAM.SNAPSHOT.${name}`, {
     deliver_subject: 'backup',
     chunk_size: CHUNK_BYTES,
   });
@@ -63,10 +67,10 @@ function chunksOf(archive: Uint8Array): Uint8Array[] {
 }
 
 /** Starts a restore, once the cluster accepts it, and returns the subject for the chunks. */
-function beginRestore(connection: NatsConnection): Promise<string> {
+function beginRestore(connection: NatsConnection, config: Named = CONFIG): Promise<string> {
   return waitFor('a restore to begin', async () => {
-    const request = { config: CONFIG, state: {} };
-    const answer = await requestJson(connection, '$JS.API.STREAM.RESTORE.KEPT', request, REPEATED);
+    const request = { config, state: {} };
+    const answer = await requestJson(connection, `$JS.API.STREAM.RESTORE.${config.name}`, request, REPEATED);
     return (answer as { readonly deliver_subject?: string }).deliver_subject || undefined;
   });
 }
@@ -75,17 +79,21 @@ function beginRestore(connection: NatsConnection): Promise<string> {
  * Restores the stream, and starts over if the leader of the meta group changes meanwhile: only the leader that started
  * a restore can complete it.
  */
-async function restore(connection: NatsConnection, chunks: readonly Uint8Array[]): Promise<void> {
+async function restore(
+  connection: NatsConnection,
+  chunks: readonly Uint8Array[],
+  wanted: Named = CONFIG,
+): Promise<void> {
   await waitFor(
     'the restore',
     async () => {
       const jsm = await connection.jetstreamManager(REPEATED);
-      const deliver = await beginRestore(connection);
-      await assert.rejects(jsm.streams.info('KEPT'), /stream not found/);
+      const deliver = await beginRestore(connection, wanted);
+      await assert.rejects(jsm.streams.info(wanted.name), /stream not found/);
       for (const chunk of chunks) assert.equal((await connection.request(deliver, chunk, PATIENT)).data.length, 0);
       const restored = await requestJson(connection, deliver, new Uint8Array(0));
       const { config } = restored as { readonly config?: { readonly name: string } };
-      assert.equal(config?.name, 'KEPT', JSON.stringify(restored));
+      assert.equal(config?.name, wanted.name, JSON.stringify(restored));
       return true;
     },
     RESTORE_PATIENCE_MS,
@@ -141,4 +149,37 @@ test('a restore interrupted by the death of the meta leader leaves nothing behin
     await connection.close();
     await servers.stop();
   }
+});
+
+test('sources continue after a restore, also if they are empty or were ahead of the backup of their origin', async () => {
+  await withServers({ nodes: 1 }, async (servers) => {
+    const connection = await connect({ servers: servers.first.url });
+    const jsm = await connection.jetstreamManager(PATIENT);
+    const origin = { name: 'LOG', subjects: ['log'] };
+    const sourcing = ['EMPTIED', 'AHEAD'].map((name) => ({ name, sources: [{ name: 'LOG' }] }));
+    const publish = async (payload: string): Promise<void> => {
+      await connection.jetstream(PATIENT).publish('log', payload);
+    };
+    /** Waits for the message, and returns the number of messages that the stream has then. */
+    const countWith = (name: string, payload: string): Promise<number> =>
+      waitFor(`${payload} in ${name}`, async () => {
+        const last = await jsm.streams.getMessage(name, { last_by_subj: 'log' });
+        return last.string() === payload && (await jsm.streams.info(name)).state.messages;
+      });
+    for (const config of [origin, ...sourcing]) await jsm.streams.add(config);
+    await publish('shared');
+    await countWith('EMPTIED', 'shared');
+    await jsm.streams.purge('EMPTIED');
+    const archives = [await backUp(connection, 'LOG'), await backUp(connection, 'EMPTIED')];
+    await publish('not in the backup');
+    await countWith('AHEAD', 'not in the backup');
+    archives.push(await backUp(connection, 'AHEAD'));
+    for (const { name } of [...sourcing, origin]) await jsm.streams.delete(name);
+
+    for (const [at, config] of [origin, ...sourcing].entries())
+      await restore(connection, chunksOf(archives[at]!), config);
+    await publish('new');
+    assert.deepEqual([await countWith('EMPTIED', 'new'), await countWith('AHEAD', 'new')], [1, 3]);
+    await connection.close();
+  });
 });

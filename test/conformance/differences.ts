@@ -654,6 +654,11 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
+    what: 'Sources continue where they were when their stream, or its origin, is restored from a backup.',
+    why: 'The reference server takes all messages again, so finished jobs return to a work queue.',
+  },
+  {
+    topic: 'Streams',
     what: 'A backup is restored whole, also with messages that its limits no longer allow.',
     why: 'The reference server refuses a backup with a message above the present `max_msg_size`.',
   },

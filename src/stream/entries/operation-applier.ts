@@ -54,6 +54,11 @@ export class OperationApplier {
         if (this.#state.life === '') this.#state.life = operation.life ?? '';
         this.#state.origin = operation.origin ?? this.#state.origin;
         return done(0);
+      case 'inherit':
+        if (this.#state.config.restoring !== true) return done(0);
+        this.#state.ancestors = operation.lineage.ancestors;
+        this.#state.sources.restore(operation.lineage.sources);
+        return done(0);
       case 'startAgain':
         return done(this.#startAgain(operation));
       case 'expire':

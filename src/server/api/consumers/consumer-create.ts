@@ -19,6 +19,7 @@ import {
   SUBJECT_FILTER_WITH_MANY,
 } from '../../../base/api-errors.ts';
 import type { ApiError } from '../../../base/api-errors.ts';
+import type { Seq } from '../../../base/brand.ts';
 import { headerValue } from '../../../base/headers/header-block.ts';
 import { NOTHING_HELD } from '../../../base/setting-keys.ts';
 import {
@@ -123,18 +124,26 @@ function startOf(
   return { optStartTimeUs: isCut ? config.optStartTimeUs : optStartTimeUs };
 }
 
+/** Up to which sequence this stream equals the one that a source has read so far. Undefined: they are unrelated. */
+function lastSharedSeq({ request, stream }: StreamCall, identity: string): number | undefined {
+  const expected = headerValue(request.headers, IDENTITY_HEADER) || identity;
+  // A stream that began as a mirror has the messages and sequences of its origin, and takes its place after a move.
+  if (expected === identity || expected === stream.originIdentity) return Infinity;
+  return stream.lineage().ancestors.find(([ancestor]) => ancestor === expected)?.[1];
+}
+
 async function create(call: StreamCall): Promise<Answer> {
   const body = decodeBody(call, CONSUMER_CREATE_REQUEST);
   if (!body.ok) return failure(body.error);
   const { consumers } = call;
-  const asked = toConsumerConfigRequest(body.value.config ?? {}, identityOf(call, body.value));
+  const sent = toConsumerConfigRequest(body.value.config ?? {}, identityOf(call, body.value));
   const sentTimes = sentTimesOf(body.value.config ?? {});
-  const sourcing = isSourcing(asked);
+  const sourcing = isSourcing(sent);
   const identity = sourcing ? await call.stream.identity() : '';
-  const expected = headerValue(call.request.headers, IDENTITY_HEADER) || undefined;
-  // A stream that began as a mirror has the messages and sequences of its origin, and takes its place after a move.
-  const isKnown = expected === undefined || expected === identity || expected === call.stream.originIdentity;
-  if (sourcing && !isKnown) return failure(streamIdentityMismatch(identity));
+  const sharedSeq = sourcing ? lastSharedSeq(call, identity) : Infinity;
+  if (sharedSeq === undefined) return failure(streamIdentityMismatch(identity));
+  // A source that was ahead of the backup must not skip the messages that were stored after the restore.
+  const asked = sent.optStartSeq > sharedSeq ? { ...sent, optStartSeq: (sharedSeq + 1) as Seq } : sent;
   const action = body.value.action ?? '';
   const existing = consumers.info(asked.name);
   const request =

@@ -10,9 +10,11 @@ import type { ArchivedMessage } from '../../../../archive/index.ts';
 import type { StreamAssignment } from '../../../../cluster/index.ts';
 import {
   emptyPlacedBatch,
+  type Lineage,
   MAX_CHOSEN_SEQ,
   MAX_MESSAGE_BYTES,
   PlacedBatchWriter,
+  readLineage,
   storedMessageBytes,
 } from '../../../../stream/index.ts';
 import type { RestoreRequest } from '../../../api/index.ts';
@@ -55,6 +57,8 @@ export class RestoreSession {
   readonly #consumers: ArchivePart[] = [];
   #consumerBytes = 0;
   #lastSeq = 0;
+  /** Undefined for a backup of the reference server, or of version 0.1. */
+  #lineage: Lineage | undefined;
   #receivedBytes = 0;
   /** Why the backup can't be loaded. Its remaining chunks are ignored. */
   #problem: string | undefined;
@@ -149,6 +153,8 @@ export class RestoreSession {
     this.#closeBatch();
     this.#parts.push({ consumer: '', body: emptyPlacedBatch((this.#lastSeq + 1) as Seq) }, ...this.#consumers);
     await this.#sendParts();
+    const problem = this.#lineage && (await this.#options.target.sendLineage(this.#options.assignment, this.#lineage));
+    if (problem !== undefined) throw new ArchiveError(problem);
     const answer = await this.#options.request.complete();
     if (answer === undefined) throw new ArchiveError('the stream could not be made available');
     this.#answer(reply, answer);
@@ -175,6 +181,9 @@ export class RestoreSession {
     const lastSeq: unknown = typeof state === 'object' && state !== null && 'last_seq' in state ? state.last_seq : 0;
     if (!isSequence(lastSeq)) throw new ArchiveError('the state of the stream makes no sense');
     this.#lastSeq = lastSeq;
+    if (typeof state !== 'object' || state === null || !('lineage' in state)) return;
+    this.#lineage = readLineage(state.lineage);
+    if (this.#lineage === undefined) throw new ArchiveError('the lineage of the stream makes no sense');
   }
 
   #keepConsumer(name: string, json: Buffer): void {

@@ -7,6 +7,7 @@ import { NoRoomError, UnavailableError } from '../../../../base/errors.ts';
 import { FrameReader, FrameWriter } from '../../../../base/bytes/frame-fields.ts';
 import type { ClusterNode, StreamAssignment } from '../../../../cluster/index.ts';
 import type { GroupId } from '../../../../raft/index.ts';
+import { LEVEL_5, type Lineage } from '../../../../stream/index.ts';
 import { readArchivedConsumer, type ApiBackend } from '../../../api/index.ts';
 import { callLeader } from '../../leader-call.ts';
 import type { LeaderRoute } from '../../leader-route.ts';
@@ -20,6 +21,7 @@ const PATIENCE_MS = 15_000;
 
 const PART_MESSAGES = 1;
 const PART_CONSUMER = 2;
+const PART_LINEAGE = 3;
 const DONE = Buffer.from('+');
 /** This node can't answer, but another one may. */
 const RETRY = Buffer.from('?');
@@ -50,8 +52,20 @@ export class RestoreTarget {
   }
 
   /** Resolves when the part is stored durably, with undefined or with a description of the error. */
-  async send({ group }: StreamAssignment, part: ArchivePart): Promise<string | undefined> {
-    const frame = encodePart(group, part);
+  send({ group }: StreamAssignment, part: ArchivePart): Promise<string | undefined> {
+    return this.#send(group, encodePart(part.consumer === '' ? PART_MESSAGES : PART_CONSUMER, group, part));
+  }
+
+  /** Like `send`. While a node of version 0.1 is in the cluster, the stream goes without its lineage. */
+  async sendLineage({ group }: StreamAssignment, lineage: Lineage): Promise<string | undefined> {
+    if (!this.#backend.knowsSettings(LEVEL_5)) return undefined;
+    return this.#send(
+      group,
+      encodePart(PART_LINEAGE, group, { consumer: '', body: Buffer.from(JSON.stringify(lineage)) }),
+    );
+  }
+
+  async #send(group: GroupId, frame: Buffer): Promise<string | undefined> {
     const answer = await callLeader(this.#route.openLane(group), {
       bytes: frame.length,
       mayRepeat: true,
@@ -74,7 +88,8 @@ export class RestoreTarget {
     if (local === undefined) return RETRY;
     try {
       if (kind === PART_CONSUMER) return await this.#storeConsumer(local, name, body);
-      await local.instance.place(Buffer.from(body));
+      if (kind === PART_MESSAGES) await local.instance.place(Buffer.from(body));
+      else await local.instance.execute({ op: 'inherit', lineage: JSON.parse(body.toString()) as Lineage });
       return DONE;
     } catch (error) {
       if (error instanceof UnavailableError) return RETRY;
@@ -98,9 +113,8 @@ export class RestoreTarget {
 }
 
 /** `u8 part | f64 group | u16 name length | name | body`. */
-function encodePart(group: GroupId, { consumer, body }: ArchivePart): Buffer {
+function encodePart(kind: number, group: GroupId, { consumer, body }: ArchivePart): Buffer {
   const name = Buffer.from(consumer);
-  const kind = consumer === '' ? PART_MESSAGES : PART_CONSUMER;
   return new FrameWriter().u8(kind).f64(group).u16(name.length).finish([name, body]);
 }
 

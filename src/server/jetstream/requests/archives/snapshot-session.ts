@@ -7,7 +7,7 @@ import { byteString } from '../../../../base/byte-string.ts';
 import type { Seq } from '../../../../base/brand.ts';
 import { type Runtime, type Timer, yieldToEventLoop } from '../../../../base/runtime.ts';
 import { ArchiveWriter, S2Encoder } from '../../../../archive/index.ts';
-import type { StreamCursor } from '../../../../stream/index.ts';
+import { lineageOfBackup, type StreamCursor } from '../../../../stream/index.ts';
 import { archivedConsumerJson, streamStateJson, type ApiStream, type SnapshotRequest } from '../../../api/index.ts';
 import type { Router } from '../../../router/types.ts';
 
@@ -102,10 +102,15 @@ export class SnapshotSession {
   async #sendArchive(): Promise<void> {
     const { local, request } = this.#options;
     const { stream, consumers } = local;
+    const identities = [stream.originIdentity, await stream.identity()];
     const names = request.withConsumers ? consumers.names() : [];
     const archived = names.map((name) => ({ name, consumer: consumers.archived(name) }));
     const state = stream.state();
-    this.#writer.state(streamStateJson({ ...state, consumerCount: archived.length }, {}));
+    this.#writer.state({
+      ...streamStateJson({ ...state, consumerCount: archived.length }, {}),
+      // The reference server ignores this member.
+      lineage: lineageOfBackup(stream.lineage(), identities, state.lastSeq),
+    });
     for (const { name, consumer } of archived) {
       if (consumer !== undefined) this.#writer.consumer(name, archivedConsumerJson(consumer));
     }
