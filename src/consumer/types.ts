@@ -191,6 +191,8 @@ export interface Outlet {
   publish(subject: string, payload: Buffer): void;
   /** True if too many bytes wait for the target's slowest connection: pause deliveries instead of filling memory. */
   congested(target: DeliveryTarget): boolean;
+  /** True while consumers must keep no more waiting requests and pending acks than by default. */
+  readonly isShortOfMemory?: boolean;
 }
 
 /** The copy of a dead message. */

@@ -129,6 +129,7 @@ export class ConsumerScript implements ScriptRun {
       },
       replies: { ack: '$JS.ACK.S.', flowControl: '$JS.FC.S.' },
       congested: () => false,
+      isShortOfMemory: () => false,
       watchWorker: (worker: string, onChange: () => void) => Object.assign(this.#target(worker), { onChange }),
       knowsLevel5: () => this.#stream.rulesAreKnown(LEVEL_5),
       terminationsHeard: () => true,

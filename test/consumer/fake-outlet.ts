@@ -23,6 +23,7 @@ interface OpenTarget extends DeliveryTarget {
 
 export class FakeOutlet implements Outlet {
   readonly sent: Sent[] = [];
+  isShortOfMemory = false;
   readonly #targets = new Set<OpenTarget>();
   /** Subjects without a subscriber. For pull consumers, every other inbox counts as subscribed. */
   readonly #deaf = new Set<string>();

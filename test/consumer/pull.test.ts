@@ -157,6 +157,18 @@ test('pull requests are refused by push consumers, and if they need a newer API 
   assert.equal(pull.pull('', 'inbox', 'nobody'), false);
 });
 
+test('while memory is short, the default limits apply to waiting pulls and pending acks', async () => {
+  const group = await groupWith({ maxWaiting: 10_000, maxAckPending: -1 });
+  group.outlet.isShortOfMemory = true;
+  for (let count = 0; count <= 512; count++) group.pull({ batch: 3 }, `inbox${count}`);
+  assert.deepEqual(summary(await group.run(1)), ['inbox512 NATS/1.0 409 Exceeded MaxWaiting']);
+  group.storeMany(1100);
+  assert.equal((await group.run(10)).length, 1000);
+  group.outlet.isShortOfMemory = false;
+  group.pull({}, 'later');
+  assert.equal((await group.run(10)).length, 100);
+});
+
 test('pulls beyond max_waiting are refused, silently if they have heartbeats; requests of departed clients make room', async () => {
   const group = await groupWith({ maxWaiting: 2 });
   group.pull({ expires: SECOND_NS }, 'a');

@@ -139,6 +139,24 @@ export const LOADS: Readonly<Record<string, (stage: Stage) => void>> = {
     });
   },
 
+  waitingPulls(stage) {
+    const name = stage.name();
+    const config = { name, deliver_policy: 'new', ack_policy: 'explicit', max_waiting: 1e8, inactive_threshold: 1e9 };
+    clients(stage, { count: 4 }, (inbox, sent) => {
+      if (sent === 0) return call(`CONSUMER.CREATE.STOCK.${name}`, inbox, { stream_name: 'STOCK', config });
+      return call(`CONSUMER.MSG.NEXT.STOCK.${name}`, inbox, { expires: 10e9 }).repeat(500);
+    });
+  },
+
+  missingAcks(stage) {
+    const publishes = publish('file.0', '', 'small').join('').repeat(500);
+    clients(stage, { count: 50 }, (inbox, sent) => {
+      const acks = { ack_policy: 'explicit', max_ack_pending: -1, ack_wait: 600e9 };
+      const config = { ...acks, deliver_subject: inbox, headers_only: true, inactive_threshold: 1e9 };
+      return sent > 0 ? publishes : call('CONSUMER.CREATE.FILE0', inbox, { stream_name: 'FILE0', config });
+    });
+  },
+
   backups(stage) {
     clients(stage, { count: 50, reads: stage.random.pick(PACES) }, (inbox, sent) => {
       const request = { deliver_subject: inbox, chunk_size: 1024 * KIB, window_size: 32 * 1024 * KIB };

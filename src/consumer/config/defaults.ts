@@ -9,8 +9,8 @@ import type { ConsumerConfigRequest, ConsumerContext } from './request.ts';
 import type { ConsumerConfig } from '../types.ts';
 
 const DEFAULT_ACK_WAIT_MS = 30_000;
-const DEFAULT_MAX_WAITING = 512;
-const DEFAULT_MAX_ACK_PENDING = 1000;
+export const DEFAULT_MAX_WAITING = 512;
+export const DEFAULT_MAX_ACK_PENDING = 1000;
 /** An ephemeral consumer without activity is removed after this time. */
 const DEFAULT_INACTIVE_THRESHOLD_MS = 5000;
 const DEFAULT_PRIORITY_TIMEOUT_MS = 120_000;

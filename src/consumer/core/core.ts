@@ -21,6 +21,7 @@ import { isOfFormerLife } from '../acks/former-life.ts';
 import { WorkerWatch } from '../acks/worker-watch.ts';
 import type { AttemptFacts } from '../advisories.ts';
 import { limitsWorkers } from '../config/attempt-rules.ts';
+import { DEFAULT_MAX_WAITING } from '../config/defaults.ts';
 import { consumerInfo } from '../consumer-info.ts';
 import { MessageSource } from '../delivery/message-source.ts';
 import { PushTarget } from '../delivery/push-target.ts';
@@ -225,9 +226,14 @@ export class ConsumerCore {
       available: () => this.dispatcher.numNew() + this.ledger.redelivery.size,
       paused: this.paused,
       wanted: () => pulls.wanted,
-      waiting: () => {
-        if (pulls.size >= this.config.maxWaiting) pulls.dropDead(nowMs);
-        return pulls.size;
+      isFull: () => {
+        const limit = Math.min(
+          this.config.maxWaiting,
+          this.#environment.isShortOfMemory() ? DEFAULT_MAX_WAITING : Infinity,
+        );
+        // Far above the limit, a search for each refused request would take too long.
+        if (pulls.size === limit) pulls.dropDead(nowMs);
+        return pulls.size >= limit;
       },
     });
     if (admission.kind !== 'taken') {

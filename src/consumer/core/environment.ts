@@ -27,6 +27,8 @@ export interface CoreEnvironment {
   readonly replies: ReplySubjects;
   /** True if the target's client reads too slowly. */
   congested(target: DeliveryTarget): boolean;
+  /** See `Outlet.isShortOfMemory`. */
+  isShortOfMemory(): boolean;
   /** See `Outlet.watchWorker`. The core asks for the target to be closed as an effect. */
   watchWorker(worker: string, onChange: () => void): DeliveryTarget;
   /** True if all replicas know the steps of apply level 5. */

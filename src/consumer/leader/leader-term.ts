@@ -94,6 +94,7 @@ export class LeaderTerm {
         runtime,
         replies: services.replies,
         congested: (target) => outlet.congested(target),
+        isShortOfMemory: () => outlet.isShortOfMemory === true,
         watchWorker: (worker, onChange) => outlet.watchWorker(worker, onChange),
         knowsLevel5,
         terminationsHeard: (consumer) => advisories.terminationsHeard(consumer),

@@ -37,8 +37,8 @@ export interface QueueFacts {
   readonly paused: boolean;
   /** Number of messages that earlier requests still wait for. */
   wanted(): number;
-  /** Number of waiting requests, without those that have ended. */
-  waiting(): number;
+  /** True if no further request may wait. */
+  isFull(): boolean;
 }
 
 export function admitPull(config: ConsumerConfig, headers: Buffer, body: Buffer, queue: QueueFacts): PullAdmission {
@@ -55,7 +55,7 @@ export function admitPull(config: ConsumerConfig, headers: Buffer, body: Buffer,
     if (available > 0 && available < queue.wanted()) return refused(REQUESTS_PENDING);
     if ((available === 0 || queue.paused) && request.expiresMs === 0) return refused(NO_MESSAGES);
   }
-  if (queue.waiting() >= config.maxWaiting) {
+  if (queue.isFull()) {
     return request.heartbeatMs > 0 ? { kind: 'dropped' } : refused(EXCEEDED_MAX_WAITING);
   }
   return { kind: 'taken', body: request };

@@ -5,6 +5,7 @@
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { ackWaitMs, limitsWorkers } from '../config/attempt-rules.ts';
+import { DEFAULT_MAX_ACK_PENDING } from '../config/defaults.ts';
 import { RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, type ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import { HeldDeliveries } from '../delivery/held-deliveries.ts';
@@ -59,9 +60,14 @@ export class Ledger {
   /** Number of new messages that the limit of pending acks allows. */
   get room(): number {
     const { config, pending, jobs } = this.state;
-    if (config.maxAckPending <= 0 || config.ackPolicy === 'none') return Infinity;
+    if (config.ackPolicy === 'none') return Infinity;
+    let limit = config.maxAckPending <= 0 ? Infinity : config.maxAckPending;
+    // Acks by flow control are asked for only with a delivery, so their limit must not fall between two deliveries.
+    if (config.ackPolicy !== 'flow_control' && this.#environment.isShortOfMemory()) {
+      limit = Math.min(limit, DEFAULT_MAX_ACK_PENDING);
+    }
     const uncounted = jobs === undefined ? 0 : Math.min(jobs.delayed.size, config.jobs?.maxDelayed ?? 0);
-    return config.maxAckPending - (pending.size - uncounted);
+    return limit - (pending.size - uncounted);
   }
 
   /** True if `maxDeliver` allows no further attempt after `attempts`. */

@@ -51,6 +51,10 @@ export class RouterOutlet implements Outlet {
     this.#account = account;
   }
 
+  get isShortOfMemory(): boolean {
+    return this.#budget.pressure !== 'normal';
+  }
+
   openTarget(subject: string, options: TargetOptions & { readonly onChange: () => void }): DeliveryTarget {
     return new RoutedTarget(this.#router.openRoute(this.#account, subject, options.onChange), options);
   }
