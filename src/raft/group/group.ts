@@ -350,7 +350,7 @@ export class Group implements HandledGroup, UpkeptGroup {
     }
     this.#feed.review();
     for (const load of effects.load) {
-      void this.#run(load.to === this.#host.node ? loadEntries(this.storage, load, true) : this.#feed.load(load));
+      void this.#run(load.to === this.#host.node ? loadEntries(this.storage, load) : this.#feed.load(load));
     }
     clearArray(effects.load);
     this.handle.settle(effects, this.#applier);

@@ -4,18 +4,15 @@ import type { LoadRequest } from '../core/effects.ts';
 import type { GroupStorage } from '../storage/group-storage.ts';
 import type { Entry } from '../types.ts';
 
-/** Loads entries for a core. `isReplay`: this node itself will apply them. */
+/** With a read for each entry, a follower of a busy stream would never catch up, so a single pass is tried first. */
 export async function* loadEntries(
   storage: GroupStorage,
   { to, from, through, maxBytes }: LoadRequest,
-  isReplay: boolean,
 ): AsyncGenerator<Action> {
   let entries: Entry[] = [];
   try {
-    entries =
-      isReplay && storage.cachedRecord(from) === undefined
-        ? await storage.readRun(from, through, maxBytes)
-        : await storage.readEntries(from, through, maxBytes);
+    if (storage.cachedRecord(from) === undefined) entries = await storage.readRun(from, through, maxBytes);
+    if (entries.length === 0) entries = await storage.readEntries(from, through, maxBytes);
   } catch (error) {
     yield { kind: 'reportRead', error };
   }

@@ -220,7 +220,7 @@ export class GroupStorage {
     return entries;
   }
 
-  /** Like `readEntries`, in a single pass over the disk. Faster at a start, when hardly anything is cached. */
+  /** Like `readEntries`, in a single pass over the disk. Much faster for small entries that are not cached. */
   async readRun(from: LogIndex, through: LogIndex, maxBytes: number): Promise<Entry[]> {
     const entries: Entry[] = [];
     let bytes = 0;

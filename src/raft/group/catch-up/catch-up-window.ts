@@ -61,6 +61,11 @@ export class CatchUpWindow {
     return this.#waiting.continuing.length + this.#waiting.new.length;
   }
 
+  /** True while pieces wait, are in flight, or follow each other closely. */
+  get isInUse(): boolean {
+    return this.#pieces.size > 0 || this.#runtime.monotonicMs() - this.#lastUseMs < IDLE_MS / 2;
+  }
+
   /** How long the latest piece took until it was acknowledged. */
   get delayMs(): number {
     return this.#latestMs;

@@ -49,7 +49,7 @@ export class FollowerFeed {
         return;
       }
       const maxBytes = Math.min(request.maxBytes, permit.maxBytes);
-      for await (const action of loadEntries(this.#storage, { ...request, maxBytes }, false)) {
+      for await (const action of loadEntries(this.#storage, { ...request, maxBytes })) {
         if (action.kind === 'step' && action.input.kind === 'loaded') {
           const { entries } = action.input;
           through = entries.at(-1)?.index;

@@ -11,7 +11,7 @@ import { CatchUpWindow } from './catch-up-window.ts';
 const IN_FLIGHT_SHARE = 1 / 20;
 /** Less than a link queues before it drops frames. */
 const MAX_IN_FLIGHT_BYTES = 48 * 1024 * 1024;
-/** Catching up is logged after this many reviews in a row with waiting groups, and then at this interval. */
+/** Catching up is logged after this many reviews in a row with a window in use, and then at this interval. */
 const FIRST_REPORT_REVIEWS = 3;
 const REPORT_REVIEWS = 10;
 
@@ -32,7 +32,7 @@ export class PeerFlow {
   }
 }
 
-/** A time in which groups waited for a peer's window without a break. */
+/** A time in which a peer's window was in use without a break. */
 interface Backlog {
   readonly sinceMs: number;
   readonly firstBytes: number;
@@ -68,7 +68,7 @@ export class PeerFlows {
   /** Call it about once a second. */
   review(): void {
     for (const [peer, { window }] of this.#flows) {
-      const isBehind = window.waiting > 0 && this.#options.isAlive(peer);
+      const isBehind = window.isInUse && this.#options.isAlive(peer);
       if (isBehind || this.#backlogs.has(peer)) this.#report(peer, window, isBehind);
     }
   }
