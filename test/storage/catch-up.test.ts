@@ -120,6 +120,7 @@ for (const [from, checkpoints, copies] of [
     assert.ok(seconds < (1.5 * lackedBytes) / (BYTES_PER_MS * 1000), `${seconds} s`);
     assert.ok(sites.sentBytes < 1.2 * lackedBytes, `${sites.sentBytes / lackedBytes} bytes for each that was lacked`);
     assert.ok(sites.longestQueueMs < 1000, `frames waited for ${sites.longestQueueMs} ms`);
+    await sites.time.run(3000);
     const { events } = sites.nodes[0]!;
     assert.deepEqual(
       ['peer.catchingUp', 'peer.backlogSent', 'snapshot.timedOut'].map((event) => events.includes(event)),

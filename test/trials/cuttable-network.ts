@@ -91,6 +91,8 @@ export class CuttableNetwork {
 
   /** Returns the node that has opened the connection. All nodes have the same address, so only the kernel knows. */
   #ownerOf({ remotePort, localPort }: Socket): string | undefined {
+    // Reading the table of sockets can take so long on a busy machine that new nodes give up.
+    if (this.#nodes.length === 0) return undefined;
     const inode = inodeOf({ localPort: remotePort, remotePort: localPort });
     return this.#nodes.find(({ pid }) => pid !== undefined && filesOf(pid).includes(`socket:[${inode}]`))?.name;
   }
