@@ -107,7 +107,7 @@ for (const [who, binaries, skip] of [
           [leaf, hub, 'hub'],
           [hub, leaf, 'leaf'],
         ] as const) {
-          const away = await jetstreamManager(from, { domain, ...TIMEOUT });
+          const away = await waitFor('a speaker for the cluster', () => jetstreamManager(from, { domain, ...TIMEOUT }));
           await away.streams.add({ name: `S_${domain}`, subjects: [`s.${domain}`], num_replicas: 3 });
           const js = jetstream(from, TIMEOUT);
           await waitFor('the stream being known', async () => (await js.publish(`s.${domain}`, 'first')).seq === 1);
