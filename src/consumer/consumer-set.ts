@@ -254,8 +254,8 @@ class StreamConsumers implements ConsumerSet {
     return true;
   }
 
-  withdrawPulls(name: string, reply: string): void {
-    this.#term?.find(name)?.withdrawPulls(reply);
+  withdrawPulls(...[name, reply, received]: Parameters<ConsumerSet['withdrawPulls']>): void {
+    this.#term?.find(name)?.withdrawPulls(reply, received);
   }
 
   ack(name: string, ack: Parameters<ConsumerSet['ack']>[1]): boolean {

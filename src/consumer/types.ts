@@ -341,8 +341,11 @@ export interface ConsumerSet extends ConsumerMachine {
    * caller answers 503.
    */
   pull(name: string, request: { readonly reply: string; readonly headers: Buffer; readonly body: Buffer }): boolean;
-  /** Ends the consumer's pull requests with this reply subject without a status, because they are sent again. */
-  withdrawPulls(name: string, reply: string): void;
+  /**
+   * Ends the consumer's pull requests with this reply subject without a status, because they are sent again. `received`:
+   * the last message that has reached their client, if any.
+   */
+  withdrawPulls(name: string, reply: string, received: ReceivedPosition | undefined): void;
   /**
    * Handles a message to `$JS.ACK.<stream>.<name>.…`. The tokens after the consumer's name are in subject[start, end).
    * With `open`, more tokens than the known ones may follow. `reply` is empty if the client wants no answer. Returns
@@ -372,4 +375,11 @@ export interface ConsumerSet extends ConsumerMachine {
   quorumLost(): void;
   /** The stream and its consumers are about to be deleted: notifies clients that wait for messages. */
   streamDeleted(): void;
+}
+
+/** A delivery, as its ack subject names it. */
+export interface ReceivedPosition {
+  readonly seq: number;
+  readonly consumerSeq: number;
+  readonly timeUs: number;
 }

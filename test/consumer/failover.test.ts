@@ -40,6 +40,38 @@ test('a new leader continues after the last recorded delivery, and keeps attempt
   assert.deepEqual(attempts(await group.run(600)), ['4#1', '5#1', '1#2', '3#2', '4#2', '5#2']);
 });
 
+test('an ordered consumer goes on after the last message that its client has, and one with acks repeats that', async () => {
+  const nextAfterCrash = async (config: Parameters<typeof groupWith>[0], timeErrorUs = 0): Promise<number[]> => {
+    const group = await groupWith(config, 5, { replicas: 3 });
+    group.quorum = false;
+    group.pull({ batch: 3 });
+    const last = (await group.run(20)).at(-1)!;
+    group.quorum = true;
+    group.failOver({ lose: true });
+    const timeUs = Number(last.reply.split('.').at(-2)!.slice(0, -3)) + timeErrorUs;
+    group.consumers.withdrawPulls('C', 'inbox', { ...place(last), timeUs });
+    group.pull({ batch: 1 });
+    const { seq, consumerSeq, pending } = place((await group.run(200))[0]!);
+    assertEqualReplicas(group);
+    return [seq, consumerSeq, pending];
+  };
+  const ordered = { ackPolicy: 'none', durableName: '' } as const;
+  assert.deepEqual(await nextAfterCrash(ordered), [4, 4, 1]);
+  assert.deepEqual(await nextAfterCrash(ordered, 5), [1, 1, 4], 'the client had another message with that sequence');
+  assert.deepEqual(await nextAfterCrash({}), [1, 1, 4]);
+});
+
+test('pull requests that are withdrawn get neither a message nor a status', async () => {
+  const group = await groupWith({}, 1, { replicas: 3 });
+  group.pull({ batch: 1 });
+  group.pull({ batch: 1 }, 'other');
+  group.consumers.withdrawPulls('C', 'inbox', undefined);
+  assert.deepEqual(
+    (await group.run(20)).map(({ to }) => to),
+    ['other'],
+  );
+});
+
 test('the first delivery of a new leader already says how many messages remain', async () => {
   const group = await groupWith({}, 4, { replicas: 3 });
   group.failOver({ lose: false });

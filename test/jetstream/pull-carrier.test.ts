@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { ClusterNode } from '../../src/cluster/index.ts';
+import type { ReceivedPosition } from '../../src/consumer/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
 import { messagesOf } from '../../src/server/jetstream/consume/consumer-frames.ts';
 import { ConsumerGateway } from '../../src/server/jetstream/consume/consumer-gateway.ts';
@@ -48,6 +49,8 @@ class Bench {
   readonly silent = new Set<NodeId>();
   /** The statuses that the client has received. */
   readonly statuses: string[] = [];
+  /** What the last request has said about the client's last message. */
+  received: ReceivedPosition | undefined;
   /** Each answers a question for the last messages of a former leader. */
   readonly echoes: (() => void)[] = [];
   readonly unsubscribe: () => void;
@@ -103,6 +106,7 @@ class Bench {
       const text = frame.toString('utf8', parts.payloadStart, parts.payloadEnd);
       const body: unknown = JSON.parse(text, (_key, value: unknown) => (value ? value : undefined));
       const headers = frame.toString('utf8', parts.headersStart, parts.headersEnd);
+      this.received = note?.received;
       this.#sent.push({ to, term: note?.term, replaces: note?.replaces, headers, body });
     }
     return true;
@@ -244,6 +248,14 @@ test('a request names the pin that its client was given meanwhile', async () => 
   await bench.pull({ batch: 3, group: 'g' });
   bench.deliver(1, { headers: 'NATS/1.0\r\nNats-Pin-Id: p\r\n\r\n' });
   assert.deepEqual(await bench.failOver(), [{ batch: 2, group: 'g', id: 'p' }]);
+});
+
+test('the next leader learns which message the client has received last', async () => {
+  const bench = new Bench();
+  await bench.pull(5);
+  bench.deliver(1, { ack: '$JS.ACK.S.C.1.345.12.1798301234567891000.7' });
+  await bench.failOver();
+  assert.deepEqual(bench.received, { seq: 345, consumerSeq: 12, timeUs: 1798301234567891 });
 });
 
 test('the messages of two consumers for one inbox are told apart', async () => {

@@ -25,6 +25,7 @@ import { DEFAULT_MAX_WAITING } from '../config/defaults.ts';
 import { consumerInfo } from '../consumer-info.ts';
 import { MessageSource } from '../delivery/message-source.ts';
 import { PushTarget } from '../delivery/push-target.ts';
+import { continueAfter } from '../delivery/received-position.ts';
 import { changesOrder, endOrder, needsOrder, startOrder } from '../order/ordering.ts';
 import { PriorityRule } from '../pull/priority-rule.ts';
 import { admitPull } from '../pull/pull-admission.ts';
@@ -42,6 +43,7 @@ import type {
   ConsumerProgress,
   DeadMessage,
   DeliveryTarget,
+  ReceivedPosition,
 } from '../types.ts';
 import { adviseLost, DeadMarks, unmarkDead } from './dead-marks.ts';
 import { Dispatcher } from './dispatcher.ts';
@@ -249,8 +251,10 @@ export class ConsumerCore {
   }
 
   /** See `ConsumerSet.withdrawPulls`. */
-  withdrawPulls(inbox: string): void {
+  withdrawPulls(inbox: string, received: ReceivedPosition | undefined): void {
     this.#pulls.withdraw(inbox);
+    if (received === undefined) return;
+    continueAfter(received, { ledger: this.ledger, source: this.#source, stream: this.#environment.stream });
   }
 
   /** Handles an ack whose kind is in payload[start, end). `reply` is empty if the client wants no answer. */

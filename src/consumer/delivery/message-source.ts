@@ -131,6 +131,16 @@ export class MessageSource {
     cursor.seek(cursor.view.seq);
   }
 
+  /** Continues after message `seq`. Returns false, without any effect, if that lies within the list or behind. */
+  skipThrough(seq: number): boolean {
+    if (seq < this.position || seq < (this.#listed?.last ?? 0)) return false;
+    this.#listed = undefined;
+    this.#position = seq + 1;
+    this.#cursor?.seek(this.#position as Seq);
+    this.recount();
+    return true;
+  }
+
   /** Message `seq` lies ahead, and must not be delivered. */
   leaveOut(seq: number): void {
     this.#leftOut ??= new ExhaustedMessages();

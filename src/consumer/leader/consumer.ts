@@ -21,6 +21,7 @@ import type {
   ConsumerProgress,
   DeliveryTarget,
   Outlet,
+  ReceivedPosition,
 } from '../types.ts';
 import type { DeadlineQueue, Due } from './deadline-queue.ts';
 import type { Delivering, DeliveryBudget, DeliveryTurns } from './delivery-turns.ts';
@@ -174,8 +175,8 @@ export class Consumer implements Delivering, Due, Recorded {
     this.#carryOut();
   }
 
-  withdrawPulls(reply: string): void {
-    this.#core.withdrawPulls(reply);
+  withdrawPulls(reply: string, received: ReceivedPosition | undefined): void {
+    this.#core.withdrawPulls(reply, received);
     this.#carryOut();
   }
 

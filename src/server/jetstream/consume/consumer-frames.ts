@@ -5,14 +5,16 @@
  * A message is `u32 length | u16 account | u16 subject | u16 reply | u32 headers | account | subject | reply | headers
  * | payload`. All numbers are big-endian. `length` counts the whole message, the others the bytes of their part.
  *
- * A message without a subject is a note about the next one, with the payload `u8 flags | f64 term`. Earlier versions
- * ignore it, because it names no consumer.
+ * A message without a subject is a note about the next one, with the payload `u8 flags | f64 term`, and perhaps
+ * `f64 seq | f64 consumerSeq | f64 timeUs`. Earlier versions ignore it, because it names no consumer.
  */
 import { enlarged, lastingCopy } from '../../../base/bytes/byte-writing.ts';
+import type { ReceivedPosition } from '../../../consumer/index.ts';
 import type { Publisher } from '../../router/types.ts';
 
 const PREFIX_BYTES = 14;
 const NOTE_BYTES = 9;
+const RECEIVED_BYTES = 24;
 const KEPT = 1;
 const REPLACES = 2;
 /** The writer reuses a buffer up to this size. */
@@ -39,6 +41,8 @@ export interface MessageNote {
   readonly isKept: boolean;
   /** True if the leader must first withdraw the pull requests with the same reply subject. */
   readonly replaces: boolean;
+  /** With `replaces`: the last message that has reached the client, if any. */
+  readonly received?: ReceivedPosition | undefined;
 }
 
 /** A message for a stream's consumer, on its way to the stream's leader. */
@@ -83,13 +87,17 @@ export class ConsumerFrameWriter {
     this.#bytes += length;
   }
 
-  #addNote({ term, isKept, replaces }: MessageNote): void {
-    const length = PREFIX_BYTES + NOTE_BYTES;
+  #addNote({ term, isKept, replaces, received }: MessageNote): void {
+    const length = PREFIX_BYTES + NOTE_BYTES + (received === undefined ? 0 : RECEIVED_BYTES);
     this.#reserve(length);
     const at = this.#bytes + PREFIX_BYTES;
     this.#buffer.fill(0, this.#buffer.writeUInt32BE(length, this.#bytes), at);
     this.#buffer[at] = (isKept ? KEPT : 0) | (replaces ? REPLACES : 0);
     this.#bytes = this.#buffer.writeDoubleBE(term, at + 1);
+    if (received === undefined) return;
+    for (const number of [received.seq, received.consumerSeq, received.timeUs]) {
+      this.#bytes = this.#buffer.writeDoubleBE(number, this.#bytes);
+    }
   }
 
   /** Returns the frame, and starts an empty one. */
@@ -135,10 +143,19 @@ export function* messagesOf(frame: Buffer, relayed: boolean): Generator<Consumer
 function noteIn({ buffer, payloadStart, payloadEnd }: ForwardedParts): MessageNote | undefined {
   if (payloadEnd - payloadStart < NOTE_BYTES) return undefined;
   const flags = buffer[payloadStart]!;
+  const at = payloadStart + NOTE_BYTES;
   return {
     term: buffer.readDoubleBE(payloadStart + 1),
     isKept: (flags & KEPT) !== 0,
     replaces: (flags & REPLACES) !== 0,
+    received:
+      payloadEnd - at < RECEIVED_BYTES
+        ? undefined
+        : {
+            seq: buffer.readDoubleBE(at),
+            consumerSeq: buffer.readDoubleBE(at + 8),
+            timeUs: buffer.readDoubleBE(at + 16),
+          },
   };
 }
 

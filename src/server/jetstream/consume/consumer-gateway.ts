@@ -219,7 +219,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   #handleHere({ account, parts, note }: ConsumerMessage): boolean {
     const address = this.#addresses.read(parts, account);
     const assignment = address && this.#cluster.catalogue.stream(account, address.stream);
-    return assignment !== undefined && this.#local.handle(assignment.group, address!, parts, note?.replaces);
+    return assignment !== undefined && this.#local.handle(assignment.group, address!, parts, note);
   }
 
   #groupOf({ account, parts }: ConsumerMessage): GroupId | undefined {
@@ -337,7 +337,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     const isWaiting = this.#waitingIn(relayed ? this.#relayedLanes : this.#lanes, group) !== undefined;
     if (isWaiting || this.#takerOf(group) !== this.#cluster.node) this.#wait(group, address, message);
     else if (this.#isLeftToSender(message)) return;
-    else if (!this.#local.handle(group, address, parts, message.note?.replaces)) this.#refuse(message);
+    else if (!this.#local.handle(group, address, parts, message.note)) this.#refuse(message);
   }
 
   /** Tells the publisher that no node handles the message, or that none did in time. */

@@ -6,11 +6,15 @@
  * the sums exact even if the leader served the requests in another order.
  */
 import type { NodeId } from '../../../base/brand.ts';
-import type { PullRequestBody, Unfilled } from '../../../consumer/index.ts';
+import type { PullRequestBody, ReceivedPosition, Unfilled } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { ForwardedParts } from './consumer-frames.ts';
 
 const NS_PER_MS = 1e6;
+/** An ack subject has the time in nanoseconds, which a number can't hold exactly. */
+const NS_DIGITS = 3;
+const DOT = 0x2e;
+const ZERO = 0x30;
 
 /** Where pull requests go, and where their messages arrive. `subject` and `inbox` are byte strings. */
 export interface PullAddress {
@@ -59,6 +63,7 @@ export class InboxPulls {
   isMoving = false;
   /** The pin that the client has learned from its messages; empty if none. */
   pinId = '';
+  readonly #received = { seq: 0, consumerSeq: 0, timeUs: 0 };
   /** Ordered by expiry. */
   #pulls: OpenPull[] = [];
 
@@ -77,6 +82,21 @@ export class InboxPulls {
   /** True if a request belongs to a priority group, and so may be given a pin. */
   get mayBePinned(): boolean {
     return (this.#pulls[0]?.body.group?.name ?? '') !== '';
+  }
+
+  /** The last message that has reached the inbox. */
+  get received(): ReceivedPosition | undefined {
+    return this.#received.seq > 0 ? this.#received : undefined;
+  }
+
+  /** Reads the ack subject in `buffer[start, end)`, which ends with `.<seq>.<consumerSeq>.<time>.<pending>`. */
+  noteReceived(buffer: Buffer, start: number, end: number): void {
+    const timeEnd = dotBefore(buffer, start, end);
+    const consumerSeqEnd = dotBefore(buffer, start, timeEnd);
+    const seqEnd = dotBefore(buffer, start, consumerSeqEnd);
+    this.#received.timeUs = numberAt(buffer, consumerSeqEnd + 1, timeEnd - NS_DIGITS);
+    this.#received.consumerSeq = numberAt(buffer, seqEnd + 1, consumerSeqEnd);
+    this.#received.seq = numberAt(buffer, dotBefore(buffer, start, seqEnd) + 1, seqEnd);
   }
 
   unsent(): OpenPull[] {
@@ -148,6 +168,19 @@ export class InboxPulls {
       payloadEnd: buffer.length,
     };
   }
+}
+
+/** Returns a position before `start` if there is no dot. */
+function dotBefore(buffer: Buffer, start: number, end: number): number {
+  let at = end - 1;
+  while (at >= start && buffer[at] !== DOT) at--;
+  return at;
+}
+
+function numberAt(buffer: Buffer, start: number, end: number): number {
+  let value = 0;
+  for (let at = start; at < end; at++) value = value * 10 + (buffer[at]! - ZERO);
+  return value;
 }
 
 function isSent(pull: OpenPull): boolean {

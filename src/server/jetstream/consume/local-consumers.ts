@@ -2,7 +2,7 @@
 import type { ConsumerSet } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { ConsumerAddress, ReplyAddress } from './consumer-address.ts';
-import type { ForwardedParts } from './consumer-frames.ts';
+import type { ForwardedParts, MessageNote } from './consumer-frames.ts';
 
 const NO_PAYLOAD: Buffer = Buffer.alloc(0);
 
@@ -30,8 +30,8 @@ export class LocalConsumers {
     return this.#consumersOf(group)?.serving === true;
   }
 
-  /** Returns false if there is no such consumer. `replaces`: see `MessageNote`. */
-  handle(group: GroupId, address: ConsumerAddress, parts: ForwardedParts, replaces = false): boolean {
+  /** Returns false if there is no such consumer. */
+  handle(group: GroupId, address: ConsumerAddress, parts: ForwardedParts, note?: MessageNote): boolean {
     const consumers = this.#consumersOf(group);
     if (consumers === undefined) return false;
     const { buffer } = parts;
@@ -40,7 +40,7 @@ export class LocalConsumers {
       case 'ack':
         return this.#handleAck(consumers, address, parts, reply);
       case 'next':
-        if (replaces) consumers.withdrawPulls(address.consumer, reply);
+        if (note?.replaces === true) consumers.withdrawPulls(address.consumer, reply, note.received);
         return consumers.pull(address.consumer, {
           reply,
           headers: Buffer.from(buffer.subarray(parts.headersStart, parts.headersEnd)),

@@ -86,6 +86,7 @@ export class OpenPulls implements InboxWatcher {
     if (pulls.mayBePinned) pulls.pinId = headerValue(headersOf(message), 'Nats-Pin-Id') ?? '';
     const before = pulls.size;
     const { subjectStart, subjectEnd, replyStart, replyEnd, bodyBytes } = message;
+    pulls.noteReceived(message.replyBuffer, replyStart, replyEnd);
     pulls.take(1, subjectEnd - subjectStart + replyEnd - replyStart + bodyBytes);
     this.#shrunk(pulls, before);
   }

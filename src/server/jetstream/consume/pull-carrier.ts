@@ -189,7 +189,8 @@ export class PullCarrier {
   #send(pulls: InboxPulls, pull: OpenPull, leader: NodeId, parts: ForwardedParts): SendResult {
     const { account, group } = pulls.address;
     const term = this.#options.cluster.termOf(group);
-    const note = { term, isKept: true, replaces: pulls.isRecalled };
+    const replaces = pulls.isRecalled;
+    const note = { term, isKept: true, replaces, received: replaces ? pulls.received : undefined };
     // Set first: a consumer on this node may answer at once.
     pulls.leader = leader;
     pulls.term = term;
