@@ -49,6 +49,8 @@ class Bench {
   readonly silent = new Set<NodeId>();
   /** The statuses that the client has received. */
   readonly statuses: string[] = [];
+  /** The ack subjects of the messages that it has received. */
+  readonly acks: string[] = [];
   /** What the last request has said about the client's last message. */
   received: ReceivedPosition | undefined;
   /** Each answers a question for the last messages of a former leader. */
@@ -96,7 +98,8 @@ class Bench {
       memoryBudget: { limitBytes: Infinity },
       localConsumers: () => undefined,
     });
-    this.unsubscribe = router.subscribe('A', 'in', ({ headers }) => {
+    this.unsubscribe = router.subscribe('A', 'in', ({ headers, reply }) => {
+      if (reply !== '') this.acks.push(reply);
       if (headers[8] === 0x20) this.statuses.push(headers.toString().slice(9).trimEnd());
     });
   }
@@ -118,8 +121,8 @@ class Bench {
     await this.pass(0);
   }
 
-  deliver(jobs: number, { ack = ACK, headers = '' } = {}): void {
-    for (let job = 0; job < jobs; job++) this.#receive(OLD, messageOf('job', ack, headers, 'x'), Buffer.from('in'));
+  deliver(jobs: number, { ack = ACK, headers = '', from = OLD } = {}): void {
+    for (let job = 0; job < jobs; job++) this.#receive(from, messageOf('job', ack, headers, 'x'), Buffer.from('in'));
   }
 
   async status(from: NodeId, line: string): Promise<void> {
@@ -256,6 +259,17 @@ test('the next leader learns which message the client has received last', async 
   bench.deliver(1, { ack: '$JS.ACK.S.C.1.345.12.1798301234567891000.7' });
   await bench.failOver();
   assert.deepEqual(bench.received, { seq: 345, consumerSeq: 12, timeUs: 1798301234567891 });
+});
+
+test("a former leader's late message is withheld only if the client has had its consumer sequence", async () => {
+  const bench = new Bench();
+  const ack = (number: number): string => `$JS.ACK.S.C.1.${number}.${number}.1000.0`;
+  await bench.pull(10);
+  await bench.failOver();
+  for (const number of [5, 6]) bench.deliver(1, { ack: ack(number), from: NEW });
+  for (const number of [5, 4]) bench.deliver(1, { ack: ack(number) });
+  await bench.pass(0);
+  assert.deepEqual(bench.acks, [5, 6, 4].map(ack));
 });
 
 test('the messages of two consumers for one inbox are told apart', async () => {

@@ -15,10 +15,7 @@ export function passesWatcher(
   sender: NodeId | undefined,
 ): boolean {
   if (watcher?.isWatching !== true) return true;
-  if (message.routedByOther) {
-    watcher.delivered(account, message);
-    return true;
-  }
+  if (message.routedByOther) return watcher.admitsDelivery(account, message, sender);
   const { buffer, headersStart, headersEnd, payloadStart, payloadEnd } = message;
   const hasStatus = headersEnd - headersStart > VERSION_BYTES && buffer[headersStart + VERSION_BYTES] === SPACE;
   return !hasStatus || payloadEnd > payloadStart || watcher.admitsStatus(account, message, sender);

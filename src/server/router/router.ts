@@ -210,7 +210,8 @@ export class SubjectRouter implements Router {
     message.setReply(reply, 0, replyBytes);
     message.setBody(stored.buffer, stored.headersStart, stored.payloadStart, stored.end);
     message.setRoute(route.subjectBytes, 0, route.subjectBytes.length);
-    if (this.#inboxWatcher?.isWatching === true) this.#inboxWatcher.delivered(route.account.name, message);
+    // This node only delivers while it leads, so the watcher withholds nothing.
+    passesWatcher(this.#inboxWatcher, route.account.name, message, undefined);
     // The account's own source also serves the messages that receivers publish meanwhile, which need no receipt.
     const taken = wantsReceipt
       ? this.#deliverWithReceipt(new Source('server', route.account), route.match, message)

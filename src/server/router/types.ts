@@ -115,8 +115,8 @@ export interface InPlaceReceiver {
 export interface InboxWatcher {
   /** False: there is nothing to follow at the moment. */
   readonly isWatching: boolean;
-  delivered(account: string, message: Message): void;
-  /** Returns false to withhold a status from its receivers. `sender` undefined: this node. */
+  /** Both return false to withhold the message from its receivers. `sender` undefined: this node. */
+  admitsDelivery(account: string, message: Message, sender: NodeId | undefined): boolean;
   admitsStatus(account: string, message: Message, sender: NodeId | undefined): boolean;
 }
 

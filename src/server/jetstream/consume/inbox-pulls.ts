@@ -64,6 +64,8 @@ export class InboxPulls {
   /** The pin that the client has learned from its messages; empty if none. */
   pinId = '';
   readonly #received = { seq: 0, consumerSeq: 0, timeUs: 0 };
+  /** The inbox has received each consumer sequence from this one to that of its last message. */
+  #gaplessFrom = 1;
   /** Ordered by expiry. */
   #pulls: OpenPull[] = [];
 
@@ -89,14 +91,23 @@ export class InboxPulls {
     return this.#received.seq > 0 ? this.#received : undefined;
   }
 
-  /** Reads the ack subject in `buffer[start, end)`, which ends with `.<seq>.<consumerSeq>.<time>.<pending>`. */
-  noteReceived(buffer: Buffer, start: number, end: number): void {
+  /**
+   * Notes a message by its ack subject in `buffer[start, end)`, which ends with `.<seq>.<consumerSeq>.<time>.<pending>`.
+   * `isLate`: it comes from a former leader. Returns false if the inbox has had a message with that consumer sequence:
+   * the late one is then a duplicate, or was never recorded, so that the current leader delivers it as well.
+   */
+  noteReceived(buffer: Buffer, start: number, end: number, isLate: boolean): boolean {
+    const received = this.#received;
     const timeEnd = dotBefore(buffer, start, end);
     const consumerSeqEnd = dotBefore(buffer, start, timeEnd);
     const seqEnd = dotBefore(buffer, start, consumerSeqEnd);
-    this.#received.timeUs = numberAt(buffer, consumerSeqEnd + 1, timeEnd - NS_DIGITS);
-    this.#received.consumerSeq = numberAt(buffer, seqEnd + 1, consumerSeqEnd);
-    this.#received.seq = numberAt(buffer, dotBefore(buffer, start, seqEnd) + 1, seqEnd);
+    const consumerSeq = numberAt(buffer, seqEnd + 1, consumerSeqEnd);
+    if (isLate && consumerSeq >= this.#gaplessFrom && consumerSeq <= received.consumerSeq) return false;
+    if (consumerSeq !== received.consumerSeq + 1) this.#gaplessFrom = consumerSeq;
+    received.consumerSeq = consumerSeq;
+    received.timeUs = numberAt(buffer, consumerSeqEnd + 1, timeEnd - NS_DIGITS);
+    received.seq = numberAt(buffer, dotBefore(buffer, start, seqEnd) + 1, seqEnd);
+    return true;
   }
 
   unsent(): OpenPull[] {

@@ -1,6 +1,7 @@
 /**
  * Owns the list of the pull requests that clients of this node have open, by inbox. It sees every message and status
- * for these inboxes, counts them, and withholds the statuses that only say that the leader has changed.
+ * for these inboxes, counts them, and withholds the statuses that only say that the leader has changed, and
+ * the duplicates that a former leader sends when it wakes up.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { headerValue } from '../../../base/headers/header-block.ts';
@@ -79,16 +80,18 @@ export class OpenPulls implements InboxWatcher {
     return ended;
   }
 
-  delivered(account: string, message: Message): void {
+  admitsDelivery(account: string, message: Message, sender: NodeId | undefined): boolean {
     const candidates = this.#byInbox.get(this.#inboxOf(message));
     const pulls = candidates?.length === 1 ? candidates[0] : candidates && deliveredBy(candidates, account, message);
-    if (pulls?.address.account !== account) return;
+    if (pulls?.address.account !== account) return true;
+    const { subjectStart, subjectEnd, replyBuffer, replyStart, replyEnd, bodyBytes } = message;
+    const isLate = sender !== undefined && sender !== pulls.leader;
+    if (!pulls.noteReceived(replyBuffer, replyStart, replyEnd, isLate)) return false;
     if (pulls.mayBePinned) pulls.pinId = headerValue(headersOf(message), 'Nats-Pin-Id') ?? '';
     const before = pulls.size;
-    const { subjectStart, subjectEnd, replyStart, replyEnd, bodyBytes } = message;
-    pulls.noteReceived(message.replyBuffer, replyStart, replyEnd);
     pulls.take(1, subjectEnd - subjectStart + replyEnd - replyStart + bodyBytes);
     this.#shrunk(pulls, before);
+    return true;
   }
 
   admitsStatus(account: string, message: Message, sender: NodeId | undefined): boolean {
