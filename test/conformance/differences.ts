@@ -408,6 +408,16 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
+    what: 'The delay of a nak keeps its end when `ack_wait` is changed.',
+    why: 'The reference server stores it as a shifted delivery time, so the message comes early or late.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'After a crash, an ack for a delivery that was not recorded yet is accepted.',
+    why: 'Otherwise a finished job runs again, and its confirmed ack never gets an answer.',
+  },
+  {
+    topic: 'Consumers',
     what: '`last_active` survives a restart and a change of leader.',
     why: 'The reference server forgets it, and checks of a healthy consumer fail.',
   },
