@@ -408,6 +408,16 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
+    what: "Open pull requests go on at the next leader, and get neither `409 Leadership Change` nor another server's `409 Server Shutdown`.",
+    why: 'With their defaults, client libraries pull again only half a minute after these statuses.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'In a cluster, a `503` for a pull request that found no leader names its unfilled messages and bytes.',
+    why: 'The client then pulls again at once.',
+  },
+  {
+    topic: 'Consumers',
     what: 'The delay of a nak keeps its end when `ack_wait` is changed.',
     why: 'The reference server stores it as a shifted delivery time, so the message comes early or late.',
   },
