@@ -54,6 +54,17 @@ test('handshakes that take too long are ended', { skip: needsProc }, () =>
   }),
 );
 
+test('the log names the address that a proxy forwards for, and nothing else from that header', async () => {
+  for (const header of ['2001:db8::7, 10.0.0.1', 'not an address']) {
+    const client = await RawWebSocket.open(port, { 'X-Forwarded-For': header });
+    client.send(frame(header.startsWith('not') ? 'PUB a 99999999\r\n' : 'NONSENSE\r\n'));
+    await waitFor('an error', () => client.text.includes('-ERR'));
+    client.end();
+  }
+  await waitFor('the first address', async () => (await servers.first.log()).includes('[2001:db8::7]/127.0.0.1:'));
+  assert.doesNotMatch(await servers.first.log(), /not an address/);
+});
+
 test('a request with endless headers is refused', async () => {
   const client = await RawWebSocket.open(port, { Cookie: 'x'.repeat(20_000) });
   assert.equal(client.status, 431);

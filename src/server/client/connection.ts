@@ -60,6 +60,8 @@ export interface ConnectionOrigin {
   readonly connectionId: number;
   readonly host: string;
   readonly port: number;
+  /** The client's address according to a proxy. Anybody can claim one, so it is only for the log. */
+  readonly forwardedFor?: string | undefined;
   /** Tells the listener that the other side has logged in, or needs no login. */
   readonly admitted?: (() => void) | undefined;
   /** Set if the client has already received its INFO, with this nonce. */
@@ -84,6 +86,7 @@ export class ClientConnection implements SessionConnection, Flushable {
   readonly givenCredentials: Partial<Credentials> | undefined;
   readonly admitted: ConnectionOrigin['admitted'];
   readonly #port: number;
+  readonly #forwardedFor: string | undefined;
   readonly #context: ConnectionContext;
   readonly #transport: Duplex;
   readonly #parser: ProtocolParser;
@@ -113,6 +116,7 @@ export class ClientConnection implements SessionConnection, Flushable {
     this.host = origin.host;
     this.givenCredentials = origin.credentials;
     this.#port = origin.port;
+    this.#forwardedFor = origin.forwardedFor;
     this.admitted = origin.admitted;
     this.#context = context;
     this.#transport = transport;
@@ -172,7 +176,7 @@ export class ClientConnection implements SessionConnection, Flushable {
   get label(): string {
     const { connectionType } = this.#context;
     const address = { host: this.host, port: this.#port, connectionId: this.connectionId, connectionType };
-    return clientLabel(address, this.#session);
+    return clientLabel({ ...address, forwardedFor: this.#forwardedFor }, this.#session);
   }
 
   /** Sends INFO and starts reading. */

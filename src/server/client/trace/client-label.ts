@@ -9,13 +9,15 @@ export function clientLabel(
   address: {
     readonly host: string;
     readonly port: number;
+    readonly forwardedFor: string | undefined;
     readonly connectionId: number;
     readonly connectionType: ConnectionType;
   },
   session: { readonly connected: boolean; readonly options: ConnectOptions; readonly identity: Identity },
 ): string {
   const kind = address.connectionType === 'WEBSOCKET' ? 'wid' : 'cid';
-  const label = `${formatAddress(address)} - ${kind}:${address.connectionId}`;
+  const proxied = address.forwardedFor === undefined ? '' : `${address.forwardedFor}/`;
+  const label = `${proxied}${formatAddress(address)} - ${kind}:${address.connectionId}`;
   if (!session.connected) return label;
   const { version, lang, name, credentials } = session.options;
   const program = [version === '' ? '' : `v${version}`, lang, name].filter((part) => part !== '').join(':');

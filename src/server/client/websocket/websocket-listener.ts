@@ -3,6 +3,7 @@
  * HTTP requests.
  */
 import { createServer, type IncomingMessage, type Server, STATUS_CODES } from 'node:http';
+import { isIPv4, isIPv6 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { LimitedLog } from '../../../base/limited-log.ts';
 import type { Logger } from '../../../base/logger.ts';
@@ -140,7 +141,8 @@ export class WebSocketListener {
       link = admitLeaf(stream, origin);
       return;
     }
-    stream.user = this.#parts.accept(stream, { ...origin, credentials: answer.credentials }, hasRoom);
+    const facts = { credentials: answer.credentials, forwardedFor: forwardedFor(request) };
+    stream.user = this.#parts.accept(stream, { ...origin, ...facts }, hasRoom);
   }
 
   #answer(request: IncomingMessage): HandshakeAnswer {
@@ -179,4 +181,12 @@ export class WebSocketListener {
     const cause = { kind: 'handshake', source: host };
     this.#log.write('warn', cause, () => `${host}:${port} - websocket handshake error: ${printable(reason)}`);
   }
+}
+
+/** Returns the first address in `X-Forwarded-For`, as the log shows it. Undefined: there is no valid one. */
+function forwardedFor({ headers }: IncomingMessage): string | undefined {
+  const address = String(headers['x-forwarded-for'] ?? '')
+    .split(/[,%]/, 1)[0]!
+    .trim();
+  return isIPv6(address) ? `[${address}]` : isIPv4(address) ? address : undefined;
 }
