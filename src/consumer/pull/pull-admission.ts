@@ -3,7 +3,7 @@
  * order.
  */
 import { isSupportedLevel } from '../../base/api-level.ts';
-import { headerValue } from '../../base/headers/header-block.ts';
+import { HeaderCursor } from '../../base/headers/header-cursor.ts';
 import type { ConsumerConfig } from '../types.ts';
 import { groupRefusal } from './priority-rule.ts';
 import { parsePullRequest, type PullRequestBody } from './pull-request.ts';
@@ -79,6 +79,7 @@ function refused(status: Buffer): PullAdmission {
 }
 
 function levelSuffices(headers: Buffer): boolean {
-  const level = headerValue(headers, LEVEL_HEADER);
-  return level === undefined || isSupportedLevel(level);
+  // As in the reference server, a blank after the number makes it invalid.
+  const header = new HeaderCursor().open(headers);
+  return !header.find(LEVEL_HEADER) || isSupportedLevel(headers.toString('latin1', header.valueStart, header.valueEnd));
 }
