@@ -26,6 +26,8 @@ export interface Publisher extends Stallable {
   mayPublish?(subject: string): boolean;
   /** Output that waits for the publisher, if it is a client. */
   readonly outputBytes?: number | undefined;
+  /** True once the client's connection has ended. */
+  readonly closed?: boolean;
   /** The linked server, if the publisher is a leaf link. */
   readonly leaf?: { readonly isHub: boolean; readonly spokeCluster: string } | undefined;
   /** Facts about the publisher for API audit and monitoring, ready for JSON. */

@@ -9,6 +9,8 @@ import { maxBatchBytes } from '../../../kv/index.ts';
 import type { ApiRequest } from '../../api/index.ts';
 
 const POLL_MS = 5;
+/** After this wait the sender has probably given up, and a large answer would only delay newer requests. */
+const LATE_MS = 10_000;
 /** Reserved for an answer with one message, or with the description of a stream or consumer. */
 const ANSWER_BYTES = 1024 * 1024;
 const DIRECT_GET_PREFIX = '$JS.API.DIRECT.GET.';
@@ -49,12 +51,13 @@ export class AnswerTurns {
   }
 
   /** Runs `answer` when `bytes` are reserved for it: at once if there is room. */
-  async run<T>(receiver: AnswerReceiver, bytes: number, answer: () => Promise<T>): Promise<T> {
+  async run<T>(receiver: AnswerReceiver, bytes: number, answer: (isLate: boolean) => Promise<T>): Promise<T> {
+    const lateMs = this.#runtime.monotonicMs() + LATE_MS;
     const mayStart = !this.#lacksRoom && !this.#queues.has(receiver.key) && this.#share.hasRoomFor(bytes);
     if (mayStart && !receiver.mustWait()) this.#share.reserve(bytes);
     else await this.#wait(receiver, bytes);
     try {
-      return await answer();
+      return await answer(this.#runtime.monotonicMs() > lateMs);
     } finally {
       this.#share.release(bytes);
       this.#reviewSoon();

@@ -190,7 +190,9 @@ export class ApiGateway implements ServiceHandler {
     if (!this.#api.onlyReads(request.subject)) return this.#ask(node, request);
     const budget = this.#budget;
     const receiver = { key: publisher.connectionId, mustWait: () => budget.outputMustWait(publisher.outputBytes ?? 0) };
-    return this.#turns.run(receiver, answerBytes(request, budget), () => this.#ask(node, request));
+    return this.#turns.run<ApiResponse | undefined>(receiver, answerBytes(request, budget), (isLate) =>
+      isLate && publisher.closed === true ? Promise.resolve({ kind: 'none' }) : this.#ask(node, request),
+    );
   }
 
   /** Resolves with undefined if the node could not handle the request. Rejects with `UnavailableError` if it failed. */

@@ -281,6 +281,8 @@ export class NodeBackend implements ApiBackend {
       key: from,
       mustWait: () => this.#cluster.pendingTraffic(from) > budget.shares.peerAnswers.limitBytes,
     };
-    return this.#peerTurns.run(receiver, answerBytes(request, budget), () => this.api.handle(request));
+    return this.#peerTurns.run<ApiResponse>(receiver, answerBytes(request, budget), (isLate) =>
+      isLate ? Promise.resolve({ kind: 'leaderless' }) : this.api.handle(request),
+    );
   }
 }
