@@ -228,6 +228,8 @@ class Host implements RaftHost, GroupHost<Group> {
       others: options.others,
       logger: this.logger,
     });
+    // The leader sends such a replica all that it lacks, so it counts once, however many records that are.
+    if (recovered?.isDamaged === true) this.metrics.recordRepaired();
     const group = new Group(this, options, storage, this.#amnesia.stateOf(options, recovered, membership));
     group.put((batch) => {
       // Both writes go into one batch: if one of them is missing later, the group is damaged.

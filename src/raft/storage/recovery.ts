@@ -16,6 +16,8 @@ import { NO_POINT, type LastingPoint } from './lasting-store.ts';
 export interface RecoveredGroup {
   readonly state: RecoveredState;
   readonly repairing: boolean;
+  /** True if this start has found a defect in the group's files. */
+  readonly isDamaged: boolean;
   /**
    * False if the group's description is missing and must be stored again. Otherwise the next start would consider the
    * group damaged, too.
@@ -84,6 +86,7 @@ export async function recoverGroup(
   return {
     state: { hardState, snapshot, log: found.log, memberships: found.memberships, commitIndex: snapshot.index },
     repairing,
+    isDamaged: storage.storage === 'file' && defects.length > 0,
     isDescribed: info !== undefined,
     hasCheckpoint: typeof root === 'object',
   };
