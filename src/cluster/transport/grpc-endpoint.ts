@@ -100,7 +100,8 @@ export class GrpcEndpoint implements Endpoint {
       { greet: GREET, attach: ATTACH },
       {
         greet: (call: grpc.ServerUnaryCall<Buffer, Buffer>, reply: grpc.sendUnaryData<Buffer>) => {
-          answerGreet(call, reply, handler);
+          const socket = this.#sockets.get(call.getPeer());
+          if (answerGreet(call, reply, handler) && socket !== undefined) this.#strangers.release(socket);
         },
         attach: (call: grpc.ServerWritableStream<Buffer, Buffer>) => {
           const socket = this.#sockets.get(call.getPeer());
@@ -196,15 +197,18 @@ export class GrpcEndpoint implements Endpoint {
   }
 }
 
+/** Returns false if the peer was refused. */
 function answerGreet(
   call: grpc.ServerUnaryCall<Buffer, Buffer>,
   reply: grpc.sendUnaryData<Buffer>,
   handler: EndpointHandler,
-): void {
+): boolean {
   try {
     reply(null, handler.greeted(helloOf(call.metadata), remoteHost(call.getPeer())));
+    return true;
   } catch (error) {
     reply(refusalStatus(error));
+    return false;
   }
 }
 
