@@ -40,13 +40,15 @@ function settles(name: string, replicas: number): Step {
   };
 }
 
-/**
- * Makes a call with the name of the stream's leader in its body. With the leader, no other member has to be looked up.
- */
-function answersAboutLeader(name: string, call: string, body: (leader: string) => object, expected: object): Step {
+/** Evacuates the stream's leader, and waits for another one. At first, the old one may not know of the change. */
+function leavesLeader(name: string): Step {
   return async (client) => {
-    const { cluster } = await info(client, name);
-    await answers(call, body(cluster.leader!), expected)(client);
+    const peer = (await info(client, name)).cluster.leader!;
+    await answers(`STREAM.PEER.EVACUATE.${name}`, { peer }, { success: true })(client);
+    await waitFor(
+      `another leader of ${name}`,
+      async () => ((await info(client, name)).cluster.leader ?? peer) !== peer,
+    );
   };
 }
 
@@ -148,7 +150,7 @@ export const MEMBERSHIP_SCENARIOS: readonly Scenario[] = [
     ['EVAC'],
     [
       singleStream('EVAC'),
-      answersAboutLeader('EVAC', 'STREAM.PEER.EVACUATE.EVAC', (peer) => ({ peer }), { success: true }),
+      leavesLeader('EVAC'),
       settles('EVAC', 1),
       fails('STREAM.CANCEL_MOVE.EVAC', '', 400, 10129, 'stream reconfiguration not in progress'),
       fails('STREAM.CANCEL_MOVE.NOSUCH', '', 404, 10059, NOT_FOUND),
