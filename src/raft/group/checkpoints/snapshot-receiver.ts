@@ -32,6 +32,8 @@ interface Reception {
   readonly digest: number;
   /** The entries that were requested. They arrive in order, without those that the sender no longer has. */
   readonly missing: IndexRanges;
+  /** True if entries of the checkpoint are stored already, from this transfer or an earlier one. */
+  isStaged: boolean;
   next: number;
   lastHeardMs: number;
   bytes: number;
@@ -64,7 +66,8 @@ export class SnapshotReceiver {
     // A later checkpoint needs no committed entry that this replica has deleted.
     missing.remove(1, Math.min(core.commitIndex, core.durableIndex));
     const lastHeardMs = this.#node.runtime.monotonicMs();
-    const reception = { from, term, transfer, point, digest, missing, next: 0, lastHeardMs, bytes: 0, complete: false };
+    const progress = { isStaged: this.#storage.staged !== undefined, next: 0, lastHeardMs, bytes: 0, complete: false };
+    const reception = { from, term, transfer, point, digest, missing, ...progress };
     // Two receptions would write the same pages and restore the same state machine: the leader must try again later.
     if (this.#reception?.complete === true || isReplacing) return [this.#reply(reception, 'refused', 0)];
     this.giveUp();
@@ -97,11 +100,17 @@ export class SnapshotReceiver {
       {
         kind: 'write',
         change: (batch) => {
-          if (this.#reception === reception) this.#store(batch, chunk.items, entries, reception);
+          if (this.#reception === reception && !this.#hasLostEntries(reception))
+            this.#store(batch, chunk.items, entries, reception);
         },
         durable: () => (this.#reception === reception ? this.#stored(reception, chunk) : NO_ACTIONS),
       },
     ];
+  }
+
+  /** An append that waited for the disk deletes the stored entries after its own (found by a random simulation run). */
+  #hasLostEntries({ isStaged }: Reception): boolean {
+    return isStaged && this.#storage.staged === undefined;
   }
 
   #store(batch: WriteBatch, items: readonly SnapshotItem[], entries: readonly Entry[], reception: Reception): void {
@@ -112,6 +121,7 @@ export class SnapshotReceiver {
     const [start = 1] = reception.missing.first ?? [];
     staged.addRange(start, entries.at(-1)?.index ?? 0);
     storage.stage(batch, { index: reception.point.index, entries: staged });
+    reception.isStaged = true;
     for (const item of items) {
       if (item.kind !== 'page') continue;
       storage.checkpoints.put(item.key, item.value);
@@ -124,6 +134,10 @@ export class SnapshotReceiver {
   }
 
   #stored(reception: Reception, chunk: SnapshotChunk): Actions {
+    if (this.#hasLostEntries(reception)) {
+      this.giveUp();
+      return [this.#reply(reception, 'refused', chunk.number)];
+    }
     if (!chunk.last) return [this.#reply(reception, 'progress', chunk.number)];
     reception.complete = true;
     this.#node.metrics.snapshotReceived(reception.bytes);
