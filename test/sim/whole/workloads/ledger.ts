@@ -17,6 +17,8 @@ export interface Published {
   /** The highest sequence that any client knew before the first attempt. */
   readonly knownSeq: number;
   attempts: number;
+  /** Time until the acknowledgement. */
+  waitedMs?: number;
   /** `refused`: the only attempt was answered with an error, so the message must never appear. */
   state: 'open' | 'acknowledged' | 'refused';
   seq?: number;
@@ -74,6 +76,7 @@ export class Ledger {
       if (outcome.kind === 'done') {
         history.check(!isFirst || outcome.value.duplicate !== true, () => `${id} was sent once, and is a duplicate`);
         message.state = 'acknowledged';
+        message.waitedMs = world.nowMs - message.sentMs;
         this.#place(message, outcome.value.seq);
         return message;
       }

@@ -2,10 +2,11 @@
 import { api, readStream, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { OrderedConsumer } from '../clients/ordered-consumer.ts';
 import type { Stage, Workload } from '../stage.ts';
-import { Ledger, markOf } from './ledger.ts';
+import { Ledger, markOf, type Published } from './ledger.ts';
 
 /** The longest time for an erasure that docs/guarantees.md allows. */
 const ERASURE_MS = 60_000;
+const FASTEST_REPLACEMENT_MS = 300;
 
 export const streams: Workload = async (stage) => {
   const { random, world, operator } = stage;
@@ -37,11 +38,15 @@ function publisher(stage: Stage, ledger: Ledger): () => Promise<unknown> {
   return stage.repeat(client.name, 400, () => Promise.all(Array.from({ length: random.pick([1, 1, 2, 6]) }, publish)));
 }
 
+/** Further copies of a publish are not erased. Its client may have repeated it, or its node, if the leader was replaced. */
+function wasSentOnce({ attempts, waitedMs = Infinity }: Published): boolean {
+  return attempts === 1 && waitedMs < FASTEST_REPLACEMENT_MS;
+}
+
 function eraser(stage: Stage, ledger: Ledger): () => Promise<unknown> {
   const client = stage.client('eraser');
   return stage.repeat(client.name, 2000, async () => {
-    // The copy of a message that was refused as a duplicate is not erased.
-    const candidates = ledger.acknowledged().filter(({ attempts, deletion }) => attempts === 1 && !deletion);
+    const candidates = ledger.acknowledged().filter((message) => wasSentOnce(message) && !message.deletion);
     if (candidates.length === 0) return;
     const message = stage.random.pick(candidates);
     message.deletion = 'asked';
