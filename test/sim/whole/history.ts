@@ -29,6 +29,10 @@ export class History {
     this.#lines.push([this.#time.nowMs, actor, event, fields]);
   }
 
+  hasNoted(event: string, sinceMs: number): boolean {
+    return (this.#lines.findLast((line) => line[2] === event || line[0] < sinceMs)?.[0] ?? -Infinity) >= sinceMs;
+  }
+
   count(what: string): void {
     this.counts.set(what, (this.counts.get(what) ?? 0) + 1);
   }

@@ -7,6 +7,8 @@ import { ATTEMPT_MS, outcomeOf, type PubAck } from '../clients/jetstream.ts';
 import type { Stage } from '../stage.ts';
 
 const RETRY_MS = 200;
+/** A node without a replica may hear of a new leader this much later than those with one. */
+const NEWS_MS = 200;
 
 export interface Published {
   readonly id: string;
@@ -17,8 +19,8 @@ export interface Published {
   /** The highest sequence that any client knew before the first attempt. */
   readonly knownSeq: number;
   attempts: number;
-  /** Time until the acknowledgement. */
-  waitedMs?: number;
+  /** True if a leader changed while it was open, so that its node may have repeated it. */
+  metElection?: boolean;
   /** `refused`: the only attempt was answered with an error, so the message must never appear. */
   state: 'open' | 'acknowledged' | 'refused';
   seq?: number;
@@ -76,7 +78,7 @@ export class Ledger {
       if (outcome.kind === 'done') {
         history.check(!isFirst || outcome.value.duplicate !== true, () => `${id} was sent once, and is a duplicate`);
         message.state = 'acknowledged';
-        message.waitedMs = world.nowMs - message.sentMs;
+        message.metElection = history.hasNoted('group.leader', message.sentMs - NEWS_MS);
         this.#place(message, outcome.value.seq);
         return message;
       }

@@ -6,7 +6,6 @@ import { Ledger, markOf, type Published } from './ledger.ts';
 
 /** The longest time for an erasure that docs/guarantees.md allows. */
 const ERASURE_MS = 60_000;
-const FASTEST_REPLACEMENT_MS = 300;
 
 export const streams: Workload = async (stage) => {
   const { random, world, operator } = stage;
@@ -39,8 +38,8 @@ function publisher(stage: Stage, ledger: Ledger): () => Promise<unknown> {
 }
 
 /** Further copies of a publish are not erased. Its client may have repeated it, or its node, if the leader was replaced. */
-function wasSentOnce({ attempts, waitedMs = Infinity }: Published): boolean {
-  return attempts === 1 && waitedMs < FASTEST_REPLACEMENT_MS;
+function wasSentOnce({ attempts, metElection }: Published): boolean {
+  return attempts === 1 && metElection === false;
 }
 
 function eraser(stage: Stage, ledger: Ledger): () => Promise<unknown> {
