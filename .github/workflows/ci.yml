@@ -32,7 +32,6 @@ jobs:
     timeout-minutes: 45
     permissions:
       contents: write
-      packages: write
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -47,21 +46,19 @@ jobs:
             exit 1
           fi
           echo "VERSION=$version" >>"$GITHUB_ENV"
-          echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}:$version" >>"$GITHUB_ENV"
       - name: Build the package
         run: npm ci --no-audit && npm pack
       - uses: docker/setup-qemu-action@v3
       - uses: docker/setup-buildx-action@v3
-      - uses: docker/login-action@v3
-        with:
-          registry: ghcr.io
-          username: ${{ github.actor }}
-          password: ${{ github.token }}
-      - name: Build and push the image
-        run: docker buildx build --platform linux/amd64,linux/arm64 --tag "$IMAGE" --push .
+      - name: Build the images, as archives for `docker load`
+        run: |
+          for arch in amd64 arm64; do
+            docker buildx build --platform "linux/$arch" --tag "millrace:$VERSION" \
+              --output "type=docker,dest=$RUNNER_TEMP/millrace-image-$VERSION-$arch.tar" .
+          done
       - name: Publish the release
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
           awk -v version="$VERSION" '/^## / { inside = $2 == version; next } inside' CHANGELOG.md >notes.md
-          gh release create "$GITHUB_REF_NAME" "millrace-$VERSION.tgz" --notes-file notes.md
+          gh release create "$GITHUB_REF_NAME" "millrace-$VERSION.tgz" "$RUNNER_TEMP"/millrace-image-*.tar --notes-file notes.md
