@@ -356,6 +356,7 @@ export class ReferenceStream implements Origin {
         });
         return;
       }
+      case 'inherit':
       case 'identify':
         return;
       case 'startAgain':

@@ -6,7 +6,8 @@
  *    the next new one that matches the filter, unless `max_ack_pending` messages wait for their acks. With order by
  *    key, a new message whose key is busy is deferred, and deferred ones whose key is free come before new ones.
  * 2. There is a client for it. Pull requests take turns, one message each, as far as the priority policy and the
- *    limits of workers allow. A request whose client reads too slowly is skipped. A push consumer needs a subscriber that answers flow control.
+ *    limits of workers allow. A request whose client reads too slowly is skipped. A push consumer needs a subscriber
+ *    that answers flow control.
  * 3. The rate limits and the replay policy allow the message now.
  * 4. Not too much earlier progress waits to be recorded.
  *

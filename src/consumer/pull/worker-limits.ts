@@ -70,9 +70,9 @@ export class WorkerLimits {
   }
 
   /**
-   * How long a request may stay open after a message, if its worker is at its limit then. Some clients return a batch only when it is
-   * complete, and can't ack before that, so the request must end well within the ack wait. Clients that ask for
-   * heartbeats hand each message on as it arrives.
+   * How long a request may stay open after a message, if its worker is at its limit then. Some clients return a batch
+   * only when it is complete, and can't ack before that, so the request must end well within the ack wait. Clients that
+   * ask for heartbeats hand each message on as it arrives.
    */
   patienceMs(request: WaitingPull): number {
     const mayCollect = request.heartbeatMs === 0 && request.expiresAtMs !== Infinity;

@@ -62,7 +62,10 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   pending = new AckPending();
   /** The pinned client; an empty id if none. */
   pin: { readonly id: string; readonly sinceUs: TimestampUs } = NO_PIN;
-  /** Messages that used up their delivery attempts, with the number of attempts. They are neither pending nor done. A message with 0 attempts expired beyond the position, and waits for its removal. */
+  /**
+   * Messages that used up their delivery attempts, with the number of attempts. They are neither pending nor done. A
+   * message with 0 attempts expired beyond the position, and waits for its removal.
+   */
   readonly exhausted = new ExhaustedMessages();
   /** Inboxes of waiting pull requests, which the next leader notifies of the change. */
   readonly waiting = new Set<string>();

@@ -202,7 +202,10 @@ export interface ApiBackend {
   isResponsive(node: NodeId): boolean;
   /** All known nodes, including this one. */
   nodes(): readonly Pick<NodeInfo, 'node' | 'up' | 'tags' | 'lastContactMs' | 'limits' | 'jetstream'>[];
-  /** True if every member of the cluster is known to apply the settings in the metadata of streams and consumers. `level`: the apply level of later settings. */
+  /**
+   * True if every member of the cluster is known to apply the settings in the metadata of streams and consumers.
+   * `level`: the apply level of later settings.
+   */
   knowsSettings(level?: number): boolean;
   /** See `ClusterNode.place`. */
   place(wish: PlacementWish): PlacementResult;

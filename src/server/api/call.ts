@@ -136,8 +136,8 @@ export function clampOffset(offset: number | undefined, total: number): number {
 const PAGE_BYTES = 1024 * 1024;
 
 /**
- * Returns those of at most `limit` candidates that fit into a page, and the `limit` to answer with. Some clients add `limit` to their
- * offset, so a page that ends early reports its own length.
+ * Returns those of at most `limit` candidates that fit into a page, and the `limit` to answer with. Some clients add
+ * `limit` to their offset, so a page that ends early reports its own length.
  */
 export function pageOf<T extends { readonly config: unknown }>(
   candidates: readonly T[],

@@ -200,8 +200,8 @@ export class LeaderRoute {
 
 /**
  * A queue of tasks for the leader of one group. The lane starts them in the order in which they arrived. After a
- * refusal, or when there is a new leader, it starts no further task until all tasks under way were answered or given up. Then it
- * repeats refused tasks before it starts later ones.
+ * refusal, or when there is a new leader, it starts no further task until all tasks under way were answered or given
+ * up. Then it repeats refused tasks before it starts later ones.
  */
 export class Lane {
   readonly group: GroupId;

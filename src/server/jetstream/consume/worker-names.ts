@@ -42,6 +42,8 @@ export class WorkerNames {
   /** Empty for a leaf link, which doesn't tell its clients apart. */
   #nameOf(publisher: Publisher): string {
     if (publisher instanceof ImportedPublisher) return this.#nameOf(publisher.origin);
-    return publisher.leaf === undefined && publisher.connectionId > 0 ? this.#runToken + publisher.connectionId : '';
+    return publisher.leaf === undefined && publisher.connectionId > 0
+      ? `${this.#runToken}${publisher.connectionId}`
+      : '';
   }
 }

@@ -114,8 +114,8 @@ export class MemoryGuard {
   }
 
   /**
-   * Runs `task`, which needs about `bytes`, of which `heapBytes` are on the heap. Returns undefined instead if the pressure isn't normal, or if
-   * the tasks in progress could together make it critical.
+   * Runs `task`, which needs about `bytes`, of which `heapBytes` are on the heap. Returns undefined instead if the
+   * pressure isn't normal, or if the tasks in progress could together make it critical.
    */
   lend<T>(bytes: number, task: () => Promise<T>, heapBytes = 0): Promise<T> | undefined {
     if (bytes < SMALL_BYTES) return task();
