@@ -13,7 +13,7 @@ interface Node<T> {
 
 /**
  * Finds the values whose filters match a subject without testing each filter: a tree of subject tokens, and a cache of
- * recent answers.
+ * recent answers. A filter may have thousands of tokens, so no method recurses.
  */
 export class FilterIndex<T> {
   #nodes = 0;
@@ -45,7 +45,7 @@ export class FilterIndex<T> {
     const tokens = byteString(filter).split('.');
     const open = tokens.at(-1) === '>';
     if (open) tokens.pop();
-    if (this.#removeFrom(this.#root, tokens, 0, open, value)) this.#filters--;
+    if (this.#removeAt(tokens, open, value)) this.#filters--;
     this.#forgetAnswers();
   }
 
@@ -57,8 +57,7 @@ export class FilterIndex<T> {
     const subject = buffer.toString('latin1', start, end);
     const known = this.#cache.get(subject);
     if (known !== undefined) return known;
-    const found: Found<T> = { key: '', sets: [] };
-    this.#collect(this.#root, subject.split('.'), 0, found);
+    const found = this.#collect(subject.split('.'));
     if (this.#cache.size >= MAX_CACHED_SUBJECTS) this.#cache.clear();
     const answer = this.#answerOf(found);
     this.#cache.set(subject, answer);
@@ -85,25 +84,38 @@ export class FilterIndex<T> {
     return { number: this.#nodes++, children: new Map(), exact: new Set(), rest: new Set() };
   }
 
-  #collect(node: Node<T>, tokens: readonly string[], depth: number, found: Found<T>): void {
-    if (depth === tokens.length) {
-      note(found, node.exact, `${node.number}.`);
-      return;
+  #collect(tokens: readonly string[]): Found<T> {
+    const found: Found<T> = { key: '', sets: [] };
+    let reached = [this.#root];
+    for (const token of tokens) {
+      const next: Node<T>[] = [];
+      for (const { number, children, rest } of reached) {
+        if (rest.size > 0) note(found, rest, `${number}>`);
+        const literal = children.get(token);
+        const any = token === '*' ? undefined : children.get('*');
+        if (literal !== undefined) next.push(literal);
+        if (any !== undefined) next.push(any);
+      }
+      reached = next;
     }
-    note(found, node.rest, `${node.number}>`);
-    const token = tokens[depth]!;
-    const literal = node.children.get(token);
-    if (literal !== undefined) this.#collect(literal, tokens, depth + 1, found);
-    const any = token === '*' ? undefined : node.children.get('*');
-    if (any !== undefined) this.#collect(any, tokens, depth + 1, found);
+    for (const { number, exact } of reached) if (exact.size > 0) note(found, exact, `${number}.`);
+    return found;
   }
 
-  #removeFrom(node: Node<T>, tokens: readonly string[], depth: number, open: boolean, value: T): boolean {
-    if (depth === tokens.length) return (open ? node.rest : node.exact).delete(value);
-    const token = tokens[depth]!;
-    const child = node.children.get(token);
-    if (child === undefined || !this.#removeFrom(child, tokens, depth + 1, open, value)) return false;
-    if (child.children.size + child.exact.size + child.rest.size === 0) node.children.delete(token);
+  /** Also removes the nodes that have become empty. Returns false if the value was not there. */
+  #removeAt(tokens: readonly string[], open: boolean, value: T): boolean {
+    const path = [this.#root];
+    for (const token of tokens) {
+      const child = path.at(-1)!.children.get(token);
+      if (child === undefined) return false;
+      path.push(child);
+    }
+    if (!path.at(-1)![open ? 'rest' : 'exact'].delete(value)) return false;
+    for (let depth = tokens.length; depth > 0; depth--) {
+      const { children, exact, rest } = path[depth]!;
+      if (children.size + exact.size + rest.size > 0) break;
+      path[depth - 1]!.children.delete(tokens[depth - 1]!);
+    }
     return true;
   }
 }
@@ -115,7 +127,6 @@ interface Found<T> {
 }
 
 function note<T>(found: Found<T>, set: ReadonlySet<T>, name: string): void {
-  if (set.size === 0) return;
   found.key += name;
   found.sets.push(set);
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { treeOf } from '../../src/base/matching/subject-tree.ts';
 import fc from '../harness/properties.ts';
 import { AckPending } from '../../src/consumer/acks/ack-pending.ts';
 import { AckReplyWriter, parseAckTokens, writeDigits } from '../../src/consumer/acks/ack-subject.ts';
@@ -240,4 +241,15 @@ test('durations are parsed in the form in which clients write them, such as 1.5s
     -1e9,
     1000,
   ]);
+});
+
+test('a filter with thousands of tokens is found and removed without exhausting the stack', () => {
+  const filter = `k${'.a'.repeat(20_000)}`;
+  const subject = Buffer.from(filter);
+  const index = new FilterIndex<string>();
+  index.add(filter, 'deep');
+  assert.deepEqual(index.match(subject, 0, subject.length), ['deep']);
+  index.remove(filter, 'deep');
+  assert.ok(index.empty);
+  assert.ok(treeOf([filter]).matches(filter));
 });

@@ -105,14 +105,21 @@ function covering<T>(nodes: readonly Node<T>[], token: string): Node<T>[] {
   return next;
 }
 
-/** True if a pattern below `node` matches the rest of `subject` from `start` on. */
-function matchesBelow<T>(node: Node<T>, subject: string, start: number): boolean {
-  if (node.open.length > 0) return true;
-  const dot = subject.indexOf('.', start);
-  const end = dot < 0 ? subject.length : dot;
-  const any = node.children.get('*');
-  const same = node.children.get(subject.slice(start, end));
-  if (dot < 0) return (same?.ending.length ?? 0) > 0 || (any?.ending.length ?? 0) > 0;
-  if (same !== undefined && same !== any && matchesBelow(same, subject, dot + 1)) return true;
-  return any !== undefined && matchesBelow(any, subject, dot + 1);
+/**
+ * True if a pattern below `top` matches the rest of `subject` from `from` on. A pattern may have thousands of tokens, so
+ * it only recurses where the tree forks.
+ */
+function matchesBelow<T>(top: Node<T>, subject: string, from: number): boolean {
+  let start = from;
+  for (let node: Node<T> | undefined = top; node !== undefined;) {
+    if (node.open.length > 0) return true;
+    const dot = subject.indexOf('.', start);
+    const any: Node<T> | undefined = node.children.get('*');
+    const same: Node<T> | undefined = node.children.get(subject.slice(start, dot < 0 ? subject.length : dot));
+    if (dot < 0) return (same?.ending.length ?? 0) > 0 || (any?.ending.length ?? 0) > 0;
+    start = dot + 1;
+    if (same !== undefined && any !== undefined && same !== any && matchesBelow(same, subject, start)) return true;
+    node = any ?? same;
+  }
+  return false;
 }
