@@ -354,3 +354,19 @@ test('a client that never authenticates is sent away when its time is up', async
   assert.equal(withoutInfo(client.received), "<INFO>-ERR 'Authentication Timeout'\r\n");
   assert.deepEqual([...frontEnd.router.accounts()], []);
 });
+
+test('the subscriptions of a closed connection leave the router over several turns, and get no message meanwhile', async () => {
+  const server = startServer();
+  const [crowded, member] = [await TestClient.connected(server), await TestClient.connected(server)];
+  const subscriptions = Array.from({ length: 20_000 }, (_, sid) => `SUB device.${sid} ${sid}\r\n`);
+  await crowded.roundTrip(`${subscriptions.join('')}SUB jobs workers last\r\n`);
+  await member.roundTrip('SUB jobs workers 1\r\n');
+  const account = server.frontEnd.router.account('$G');
+  crowded.transport.destroy();
+  await until('the first subscriptions have left', () => account.subscriptions < 20_000);
+  const output = await member.roundTrip('PUB jobs 0\r\n\r\n'.repeat(20));
+  assert.ok(account.subscriptions > 1, 'the others leave later');
+  assert.equal(output.split('MSG jobs').length - 1, 20);
+  await until('all subscriptions have left', () => account.subscriptions === 1);
+  await server.frontEnd.close();
+});

@@ -134,7 +134,10 @@ export class ClientSession implements OperationHandler {
     this.#identity = context.authenticator.anonymous ?? NOBODY;
     const account = this.#identity === NOBODY ? context.router.nobody : context.router.account(this.#identity.account);
     this.#source = new Source('client', account, connection);
-    this.subscriptions = new ConnectionSubscriptions(connection, this.#account, context.memory.budget);
+    this.subscriptions = new ConnectionSubscriptions(connection, this.#account, {
+      budget: context.memory.budget,
+      runtime: context.runtime,
+    });
   }
 
   get #account(): AccountSubjects {

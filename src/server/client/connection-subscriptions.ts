@@ -1,5 +1,7 @@
 /** Owns keeping a connection's subscriptions by the ids that the client chose, and registering them with the router. */
 import type { MemoryBudget } from '../../base/memory-budget.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { runInSlices, type Sliced } from '../../base/slices.ts';
 import { type AccountSubjects, type Subscriber, Subscription } from '../router/index.ts';
 
 /** Memory of a subscription with a short subject. */
@@ -13,6 +15,8 @@ const TOKEN_BYTES = 1024;
  */
 const FEW_SUBSCRIPTIONS_BYTES = 64 * 1024;
 const INBOXES_BYTES = 4 * 1024;
+/** Subscriptions of a closed connection that leave the router in one turn. */
+const REMOVED_PER_SLICE = 512;
 
 export interface SubscriptionTerms {
   readonly subject: string;
@@ -24,11 +28,13 @@ export class ConnectionSubscriptions {
   readonly #subscriber: Subscriber;
   readonly #bySid = new Map<string, Subscription>();
   readonly #budget: MemoryBudget;
+  readonly #runtime: Runtime;
   #account: AccountSubjects;
   #bytes = 0;
 
-  constructor(subscriber: Subscriber, account: AccountSubjects, budget: MemoryBudget) {
-    this.#budget = budget;
+  constructor(subscriber: Subscriber, account: AccountSubjects, node: { budget: MemoryBudget; runtime: Runtime }) {
+    this.#budget = node.budget;
+    this.#runtime = node.runtime;
     this.#subscriber = subscriber;
     this.#account = account;
   }
@@ -81,10 +87,21 @@ export class ConnectionSubscriptions {
     this.#account.unsubscribe(subscription);
   }
 
+  /** The subscriptions get no further message. If they are many, they leave the router over several turns. */
   removeAll(): void {
-    for (const subscription of this.#bySid.values()) this.#account.unsubscribe(subscription);
+    const subscriptions = [...this.#bySid.values()];
+    for (const subscription of subscriptions) subscription.closed = true;
+    void runInSlices(this.#leave(this.#account, subscriptions, this.#bytes), this.#runtime);
     this.#bySid.clear();
-    this.#release(this.#bytes);
+    this.#bytes = 0;
+  }
+
+  *#leave(account: AccountSubjects, subscriptions: readonly Subscription[], bytes: number): Sliced<void> {
+    for (const [at, subscription] of subscriptions.entries()) {
+      if (at > 0 && at % REMOVED_PER_SLICE === 0) yield;
+      account.unsubscribe(subscription);
+    }
+    this.#budget.kept.release(bytes);
   }
 
   #release(bytes: number): void {
