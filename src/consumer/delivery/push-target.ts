@@ -4,6 +4,7 @@
  */
 import { byteString } from '../../base/byte-string.ts';
 import { randomToken } from '../../base/random-token.ts';
+import { CONGESTION_CHECK_MESSAGES, congestionWeight } from '../core/congestion.ts';
 import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { PullReadiness } from '../pull/pull-queue.ts';
@@ -14,9 +15,6 @@ import type { ConsumerConfig, DeliveryTarget } from '../types.ts';
 const MAX_WINDOW_BYTES = 32 * 1024 * 1024;
 const FIRST_WINDOW_BYTES = MAX_WINDOW_BYTES / 16;
 const FLOW_TOKEN_LENGTH = 4;
-const CONGESTION_CHECK_MESSAGES = 32;
-/** Between two checks for congestion, a large message counts once more for each of these. */
-const CONGESTION_MESSAGE_BYTES = 2048;
 /**
  * Time after a delivery at which an idle client is asked to confirm it. Confirmed deliveries aren't repeated by a new
  * leader.
@@ -71,7 +69,7 @@ export class PushTarget {
 
   /** Counts a message of `bytes` (reply subject, headers and payload) that was sent. */
   charge(bytes: number, nowMs: number): void {
-    this.#uncheckedMessages += 1 + Math.floor(bytes / CONGESTION_MESSAGE_BYTES);
+    this.#uncheckedMessages += congestionWeight(bytes);
     if (this.#config.idleHeartbeatMs > 0) this.#heartbeatAtMs = nowMs + this.#config.idleHeartbeatMs;
     if (!this.#config.flowControl) return;
     const size = this.target.subject.length + bytes;

@@ -2,6 +2,7 @@
  * Owns the waiting pull requests of one consumer: which one gets the next message, and how a request ends. The first
  * request gets a message and, if it wants more, moves to the end of the queue.
  */
+import { CONGESTION_CHECK_MESSAGES, congestionWeight } from '../core/congestion.ts';
 import { RECORD_ENDED_PULLS_MS, type ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
@@ -19,14 +20,6 @@ import {
 } from './status-messages.ts';
 import { isUnwilling, timeoutStatus, unfilled, type WaitingPull } from './waiting-pull.ts';
 import type { WorkerLimits, WorkerVerdict } from './worker-limits.ts';
-
-/**
- * Messages sent to a request between two checks whether its client reads too slowly. This bounds the output queued for
- * it.
- */
-const CONGESTION_CHECK_MESSAGES = 32;
-/** A large message counts once more for each of these. */
-const CONGESTION_MESSAGE_BYTES = 2048;
 
 const MESSAGE_AT_HAND = (): boolean => true;
 
@@ -211,7 +204,7 @@ export class PullQueue {
   charge(request: WaitingPull, bytes: number, nowMs: number): void {
     request.remaining--;
     request.delivered++;
-    request.uncheckedMessages += 1 + Math.floor(bytes / CONGESTION_MESSAGE_BYTES);
+    request.uncheckedMessages += congestionWeight(bytes);
     if (request.heartbeatMs > 0) request.heartbeatAtMs = nowMs + request.heartbeatMs;
     if (request.hasBudget) request.bytesLeft -= bytes;
     if (request.remaining === 0) {

@@ -33,6 +33,40 @@ export interface ForwardedParts {
   readonly payloadEnd: number;
 }
 
+/** Lays out a message in a new buffer. `subject`, `reply` and `headers` are byte strings. */
+export function joinParts(
+  { subject, reply, headers }: Readonly<Record<'subject' | 'reply' | 'headers', string>>,
+  payload: Buffer,
+): ForwardedParts {
+  const replyEnd = subject.length + reply.length;
+  const headersEnd = replyEnd + headers.length;
+  const buffer = Buffer.allocUnsafe(headersEnd + payload.length);
+  buffer.write(subject + reply + headers, 'latin1');
+  buffer.set(payload, headersEnd);
+  return {
+    buffer,
+    subjectStart: 0,
+    subjectEnd: subject.length,
+    replyStart: subject.length,
+    replyEnd,
+    headersStart: replyEnd,
+    headersEnd,
+    payloadStart: headersEnd,
+    payloadEnd: buffer.length,
+  };
+}
+
+/** Copies a message, with other `headers` if they are given. */
+export function copyParts(
+  parts: ForwardedParts,
+  headers = parts.buffer.toString('latin1', parts.headersStart, parts.headersEnd),
+): ForwardedParts {
+  const { buffer } = parts;
+  const subject = buffer.toString('latin1', parts.subjectStart, parts.subjectEnd);
+  const reply = buffer.toString('latin1', parts.replyStart, parts.replyEnd);
+  return joinParts({ subject, reply, headers }, buffer.subarray(parts.payloadStart, parts.payloadEnd));
+}
+
 /** What the sending node says about a message. */
 export interface MessageNote {
   /** The term whose leader the message is meant for. */

@@ -8,7 +8,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { PullRequestBody, ReceivedPosition, Unfilled } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
-import type { ForwardedParts } from './consumer-frames.ts';
+import { type ForwardedParts, joinParts } from './consumer-frames.ts';
 
 const NS_PER_MS = 1e6;
 /** An ack subject has the time in nanoseconds, which a number can't hold exactly. */
@@ -164,20 +164,8 @@ export class InboxPulls {
   /** Returns a request for what is left of `pull`, which must not have expired. */
   rest(pull: OpenPull, nowMs: number): ForwardedParts {
     const { subject, inbox } = this.address;
-    const head = Buffer.from(subject + inbox + pull.headers, 'latin1');
-    const buffer = Buffer.concat([head, Buffer.from(restOfBody(pull, this.pinId, nowMs))]);
-    const replyEnd = subject.length + inbox.length;
-    return {
-      buffer,
-      subjectStart: 0,
-      subjectEnd: subject.length,
-      replyStart: subject.length,
-      replyEnd,
-      headersStart: replyEnd,
-      headersEnd: head.length,
-      payloadStart: head.length,
-      payloadEnd: buffer.length,
-    };
+    const body = Buffer.from(restOfBody(pull, this.pinId, nowMs));
+    return joinParts({ subject, reply: inbox, headers: pull.headers }, body);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Owns a message for a stream's consumer that waits for the stream's leader, or was lost on the way there. */
 import type { NodeId } from '../../../base/brand.ts';
 import { LeaderTask, type Lane } from '../leader-route.ts';
-import type { ConsumerMessage, ForwardedParts } from './consumer-frames.ts';
+import { type ConsumerMessage, copyParts } from './consumer-frames.ts';
 
 /** The memory that a message needs in addition to its bytes. */
 const OVERHEAD_BYTES = 200;
@@ -27,7 +27,7 @@ export class WaitingMessage extends LeaderTask {
   /** Copies the message. */
   constructor(message: ConsumerMessage, options: { readonly mayRepeat: boolean; readonly outcomes: MessageOutcomes }) {
     super();
-    const parts = copyOf(message.parts);
+    const parts = copyParts(message.parts);
     this.#message = { ...message, parts };
     this.#outcomes = options.outcomes;
     this.bytes = parts.buffer.length + OVERHEAD_BYTES;
@@ -51,25 +51,4 @@ export class WaitingMessage extends LeaderTask {
   lose(): void {
     this.#outcomes.lose(this.#message);
   }
-}
-
-function copyOf(parts: ForwardedParts): ForwardedParts {
-  const { buffer } = parts;
-  const subject = buffer.subarray(parts.subjectStart, parts.subjectEnd);
-  const reply = buffer.subarray(parts.replyStart, parts.replyEnd);
-  const headers = buffer.subarray(parts.headersStart, parts.headersEnd);
-  const payload = buffer.subarray(parts.payloadStart, parts.payloadEnd);
-  const replyEnd = subject.length + reply.length;
-  const headersEnd = replyEnd + headers.length;
-  return {
-    buffer: Buffer.concat([subject, reply, headers, payload]),
-    subjectStart: 0,
-    subjectEnd: subject.length,
-    replyStart: subject.length,
-    replyEnd,
-    headersStart: replyEnd,
-    headersEnd,
-    payloadStart: headersEnd,
-    payloadEnd: headersEnd + payload.length,
-  };
 }

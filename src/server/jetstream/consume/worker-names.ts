@@ -4,6 +4,7 @@ import type { Runtime } from '../../../base/runtime.ts';
 import { withWorker } from '../../../base/worker-header.ts';
 import { ImportedPublisher } from '../../router/index.ts';
 import type { Publication, Publisher } from '../../router/types.ts';
+import { copyParts } from './consumer-frames.ts';
 
 /** Length of the part of a name that differs between nodes, and between the runs of a node. */
 const RUN_TOKEN_LENGTH = 8;
@@ -17,26 +18,8 @@ export class WorkerNames {
 
   /** Returns a copy of the pull request with the worker's header. */
   named(pull: Publication, publisher: Publisher): Publication {
-    const { buffer } = pull;
-    const subject = buffer.toString('latin1', pull.subjectStart, pull.subjectEnd);
-    const reply = buffer.toString('latin1', pull.replyStart, pull.replyEnd);
-    const headers = withWorker(buffer.toString('latin1', pull.headersStart, pull.headersEnd), this.#nameOf(publisher));
-    const replyEnd = subject.length + reply.length;
-    const headersEnd = replyEnd + headers.length;
-    const copy = Buffer.allocUnsafe(headersEnd + pull.payloadEnd - pull.payloadStart);
-    copy.write(subject + reply + headers, 'latin1');
-    buffer.copy(copy, headersEnd, pull.payloadStart, pull.payloadEnd);
-    return {
-      buffer: copy,
-      subjectStart: 0,
-      subjectEnd: subject.length,
-      replyStart: subject.length,
-      replyEnd,
-      headersStart: replyEnd,
-      headersEnd,
-      payloadStart: headersEnd,
-      payloadEnd: copy.length,
-    };
+    const headers = pull.buffer.toString('latin1', pull.headersStart, pull.headersEnd);
+    return copyParts(pull, withWorker(headers, this.#nameOf(publisher)));
   }
 
   /** Empty for a leaf link, which doesn't tell its clients apart. */

@@ -1,0 +1,10 @@
+/** Owns how often a consumer checks whether its client reads too slowly. That bounds the output queued for the client. */
+
+/** Messages sent to a client between two checks. */
+export const CONGESTION_CHECK_MESSAGES = 32;
+const BYTES_PER_MESSAGE = 2048;
+
+/** Returns for how many messages one of this size counts. */
+export function congestionWeight(bytes: number): number {
+  return 1 + Math.floor(bytes / BYTES_PER_MESSAGE);
+}
