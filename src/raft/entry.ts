@@ -24,3 +24,10 @@ export interface Entry {
   /** The part of `record` after the header. */
   readonly body: Buffer;
 }
+
+/** The body of an entry, as buffer[start, end). Readers reuse one object. */
+export interface BodySpan {
+  buffer: Buffer;
+  start: number;
+  end: number;
+}

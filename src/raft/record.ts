@@ -18,7 +18,7 @@
  */
 import { appendChecksum, crc32c } from '../base/bytes/checksum.ts';
 import { readSafeInteger, writeSafeInteger } from '../base/bytes/safe-integer.ts';
-import type { BodySpan, Entry, EntryKind, GroupId, LogIndex, Term } from './types.ts';
+import type { BodySpan, Entry, EntryKind, GroupId, LogIndex, Term } from './entry.ts';
 
 export const RECORD_HEADER_BYTES = 40;
 /** Room for the largest message and its batch. A longer record is damaged or malicious. */

@@ -3,10 +3,28 @@
  * and their host. The algorithm is in core/; timers, disk and network belong to the host.
  */
 import type { NodeId } from '../base/brand.ts';
-import type { Entry, GroupId, LogIndex, Term } from './entry.ts';
+import type { BodySpan, Entry, GroupId, LogIndex, Term } from './entry.ts';
 import type { KeptRecords } from './kept-records.ts';
+import type { FormerFormat, LastingPages, PageReader, Pages, PageSink } from './storage/format/pages.ts';
+import type { OtherHolders } from './storage/format/stored-state.ts';
 
-export * from './entry.ts';
+export {
+  type BodySpan,
+  type Entry,
+  type EntryKind,
+  type GroupId,
+  type LogIndex,
+  META_GROUP,
+  type Term,
+} from './entry.ts';
+export {
+  BULK_PAGES,
+  type FormerFormat,
+  type LastingPages,
+  type PageReader,
+  type Pages,
+  type PageSink,
+} from './storage/format/pages.ts';
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader' | 'learner';
 
@@ -49,54 +67,10 @@ export interface PeerStatus {
   readonly catchingUp: boolean;
 }
 
-/**
- * Receives the pages of a state machine's checkpoint: small values by key, and only those that changed since the last
- * one.
- */
-export interface PageSink {
-  put(key: Buffer, value: Buffer): void;
-  delete(key: Buffer): void;
-}
-
-/** Pages whose keys begin with this byte or a higher one hold no data of users, and may be many and large. */
-export const BULK_PAGES = 0x80;
-
-/**
- * Reads a page of the last durable checkpoint, synchronously; undefined if it has no such page. For a page that has
- * changed since, the result is not defined while the next checkpoint is being written.
- * @throws {StorageError} if the page is damaged, which also stops the node
- */
-export type PageReader = (key: Buffer) => Buffer | undefined;
-
-export type Pages = AsyncIterable<readonly [Buffer, Buffer]>;
-
-/** The pages that a state machine had before store format 4. `restore` must still accept them. */
-export interface FormerFormat {
-  /** First bytes of the keys of pages that are no longer written. The next checkpoint replaces them all. */
-  readonly retiredPages: { readonly first: number; readonly last: number };
-  /** Converts the pages of a checkpoint, which come in key order, for a replica that only knows the former format. */
-  convert(pages: Pages): Pages;
-}
-
-/** The body of an entry, as buffer[start, end). Readers reuse one object. */
-export interface BodySpan {
-  buffer: Buffer;
-  start: number;
-  end: number;
-}
-
 /** Entries that are stored together, and their size. */
 export interface PackSpan {
   readonly last: LogIndex;
   readonly bytes: number;
-}
-
-/** Changes of a memory group's pages that survive the loss of all memory. */
-export interface LastingPages {
-  /** True if `pages` is complete: all other pages are deleted. */
-  readonly isWhole: boolean;
-  /** A page without a value is deleted. */
-  readonly pages: readonly (readonly [key: Buffer, value: Buffer | undefined])[];
 }
 
 /**
@@ -335,11 +309,7 @@ export interface GroupOptions {
    * Other nodes that hold the group, as far as the caller knows. If the log doesn't mention them, it may have lost the
    * entry that added them, and this node must not continue alone. Default: none.
    */
-  readonly others?: {
-    readonly nodes: readonly NodeId[];
-    /** True if these nodes are certainly members. Otherwise they may be members, or may only be about to join. */
-    readonly areMembers: boolean;
-  };
+  readonly others?: OtherHolders;
   readonly machine: StateMachineFactory;
 }
 

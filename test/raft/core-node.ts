@@ -5,8 +5,9 @@
 import type { NodeId } from '../../src/base/brand.ts';
 import { RaftCore } from '../../src/raft/core/core.ts';
 import { Effects } from '../../src/raft/core/effects.ts';
-import type { CoreOptions, HardState, RaftInput, SnapshotPoint } from '../../src/raft/core/input.ts';
-import { decodeMembership, makeMembership, type Membership } from '../../src/raft/core/membership.ts';
+import type { CoreOptions, RaftInput } from '../../src/raft/core/input.ts';
+import type { HardState, SnapshotPoint } from '../../src/raft/storage/format/stored-state.ts';
+import { decodeMembership, makeMembership, type Membership } from '../../src/raft/storage/format/membership.ts';
 import type { PeerMessage } from '../../src/raft/messages.ts';
 import { chainChecksum } from '../../src/raft/record.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../../src/raft/types.ts';

@@ -8,7 +8,7 @@ import {
   encodeOffer,
   encodeAnswer,
 } from '../../src/raft/group/checkpoints/snapshot-offer.ts';
-import { makeMembership } from '../../src/raft/core/membership.ts';
+import { makeMembership } from '../../src/raft/storage/format/membership.ts';
 import type { InstallSnapshot } from '../../src/raft/messages.ts';
 import { IndexRanges } from '../../src/raft/storage/index-ranges.ts';
 import type { LogIndex, Term } from '../../src/raft/types.ts';

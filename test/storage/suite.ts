@@ -5,7 +5,7 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { NodeStorage, type GroupId, type KeyValueDisk, type LogIndex, type Term } from '../../src/raft/index.ts';
-import { makeMembership } from '../../src/raft/core/membership.ts';
+import { makeMembership } from '../../src/raft/storage/format/membership.ts';
 import { allocateRecord, chainChecksum, openRecord, sealRecord } from '../../src/raft/record.ts';
 import { GroupStorage } from '../../src/raft/storage/group-storage.ts';
 import { groupRange } from '../../src/raft/storage/keys.ts';

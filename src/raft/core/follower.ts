@@ -4,7 +4,7 @@ import type { AppendEntries, AppendEntriesReply } from '../messages.ts';
 import { chainChecksum, chains } from '../record.ts';
 import type { Entry, LogIndex, Term } from '../types.ts';
 import type { Effects } from './effects.ts';
-import { decodeMembership } from './membership.ts';
+import { decodeMembership } from '../storage/format/membership.ts';
 import type { MemberState } from './member-state.ts';
 
 const NONE = 0 as LogIndex;

@@ -1,16 +1,10 @@
-/** Owns the inputs of a core, and the options and stored state that it starts from. */
+/** Owns the inputs of a core, and the options that it starts from. */
 import type { NodeId } from '../../base/brand.ts';
 import type { PeerMessage } from '../messages.ts';
+import type { HardState, RecoveredState, SnapshotPoint } from '../storage/format/stored-state.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../types.ts';
-import type { Membership, MembershipChange } from './membership.ts';
-
-/** State besides the log that must survive a restart. It is on disk before any message that depends on it is sent. */
-export interface HardState {
-  readonly term: Term;
-  readonly votedFor: NodeId | undefined;
-  /** A replica that lost data may have voted in any term up to this one, and doesn't vote in them again. Usually 0. */
-  readonly voteFloor: Term;
-}
+import type { Membership } from '../storage/format/membership.ts';
+import type { MembershipChange } from './membership.ts';
 
 /** When a node was last heard from, in milliseconds on the core's clock; undefined if never. */
 export type NodeContact = (node: NodeId) => number | undefined;
@@ -74,35 +68,6 @@ export type RaftInput =
   | { readonly kind: 'continueAlone' }
   | { readonly kind: 'hibernate' }
   | { readonly kind: 'wake' };
-
-/** The last entry that a checkpoint covers. The log starts after it. */
-export interface SnapshotPoint {
-  readonly index: LogIndex;
-  readonly term: Term;
-  /** `chainChecksum` of the entry at `index`; 0 at index 0. */
-  readonly checksum: number;
-  /** Membership in effect at `index`. */
-  readonly membership: Membership;
-}
-
-/** Metadata of a stored entry, which a node keeps in memory without the body. */
-export interface StoredEntry {
-  readonly index: LogIndex;
-  readonly term: Term;
-  /** `chainChecksum` of the entry. */
-  readonly checksum: number;
-}
-
-export interface RecoveredState {
-  readonly hardState: HardState;
-  readonly snapshot: SnapshotPoint;
-  /** Every entry after the snapshot, in order, without gaps. */
-  readonly log: readonly StoredEntry[];
-  /** The membership entries in `log`. */
-  readonly memberships: readonly { readonly index: LogIndex; readonly membership: Membership }[];
-  /** A committed index, at most the last one; the snapshot's index is enough. */
-  readonly commitIndex: LogIndex;
-}
 
 export interface CoreOptions {
   readonly node: NodeId;

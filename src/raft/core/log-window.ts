@@ -5,7 +5,7 @@
 import { invariant, InvariantError } from '../../base/errors.ts';
 import { chainChecksum } from '../record.ts';
 import type { Entry, LogIndex, Term } from '../types.ts';
-import type { RecoveredState } from './input.ts';
+import type { RecoveredState } from '../storage/format/stored-state.ts';
 
 const INITIAL_CHECKSUMS = 64;
 

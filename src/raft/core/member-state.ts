@@ -8,22 +8,11 @@ import type { PeerMessage } from '../messages.ts';
 import { sealRecord } from '../record.ts';
 import type { Entry, EntryKind, GroupId, LogIndex, Term } from '../types.ts';
 import type { Effects } from './effects.ts';
-import {
-  DEFAULT_LIMITS,
-  type CommitRule,
-  type CoreLimits,
-  type CoreOptions,
-  type HardState,
-  type SnapshotPoint,
-} from './input.ts';
+import { type CommitRule, type CoreLimits, type CoreOptions, DEFAULT_LIMITS } from './input.ts';
+import type { HardState, SnapshotPoint } from '../storage/format/stored-state.ts';
 import { LogWindow } from './log-window.ts';
-import {
-  decodeMembership,
-  makeMembership,
-  MembershipHistory,
-  membershipRecord,
-  type Membership,
-} from './membership.ts';
+import { decodeMembership, makeMembership, type Membership } from '../storage/format/membership.ts';
+import { MembershipHistory, membershipRecord } from './membership.ts';
 
 /** Lease as a part of the shortest election timeout. The rest allows for clocks that run at different rates. */
 const LEASE_PART = 0.8;

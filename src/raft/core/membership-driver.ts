@@ -8,15 +8,8 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Effects } from './effects.ts';
-import {
-  isJoint,
-  makeMembership,
-  members,
-  membershipRecord,
-  sameMembership,
-  type Membership,
-  type MembershipChange,
-} from './membership.ts';
+import { isJoint, members, type MembershipChange, membershipRecord, sameMembership } from './membership.ts';
+import { makeMembership, type Membership } from '../storage/format/membership.ts';
 import type { Progress } from './progress.ts';
 import type { MemberState } from './member-state.ts';
 

@@ -3,7 +3,8 @@
  * actions. The group carries them out in order, because only it knows the core, the disk and the host.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { RaftInput, SnapshotPoint } from '../core/input.ts';
+import type { RaftInput } from '../core/input.ts';
+import type { SnapshotPoint } from '../storage/format/stored-state.ts';
 import type { BatchChange } from './group-disk.ts';
 import type { PeerMessage } from '../messages.ts';
 import type { LogIndex } from '../types.ts';

@@ -3,7 +3,8 @@
  * that may be members.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { isJoint, isVoter, members, type Membership } from '../core/membership.ts';
+import { isJoint, isVoter, members } from '../core/membership.ts';
+import type { Membership } from '../storage/format/membership.ts';
 import type { NodeView } from './node-view.ts';
 
 export class GroupMembers {

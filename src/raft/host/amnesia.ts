@@ -6,7 +6,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { CoreOptions } from '../core/input.ts';
-import type { Membership } from '../core/membership.ts';
+import type { Membership } from '../storage/format/membership.ts';
 import type { Peers } from './peers.ts';
 import type { NodeStorage } from '../storage/node-storage.ts';
 import { emptyState, type RecoveredGroup } from '../storage/recovery.ts';

@@ -16,7 +16,7 @@ import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/check
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
 import { worthReleasing } from '../group/upkeep/log-budget.ts';
 import { TidyLanes } from '../group/upkeep/tidy-lanes.ts';
-import { makeMembership } from '../core/membership.ts';
+import { makeMembership } from '../storage/format/membership.ts';
 import { FirstElections } from './first-elections.ts';
 import { FrameIntake } from './frame-intake.ts';
 import { Group } from '../group/group.ts';

@@ -5,10 +5,11 @@
  * live pages, so that a missing page, or an old version that reappears, is detected.
  */
 import { StorageError } from '../../base/errors.ts';
-import { decodeMembership, encodeMembership } from '../core/membership.ts';
-import type { SnapshotPoint } from '../core/input.ts';
+import { decodeMembership, encodeMembership } from './format/membership.ts';
+import type { SnapshotPoint } from './format/stored-state.ts';
 import { writeSafeInteger } from '../../base/bytes/safe-integer.ts';
-import type { FormerFormat, GroupId, PageReader, Pages, PageSink } from '../types.ts';
+import type { FormerFormat, PageReader, Pages, PageSink } from './format/pages.ts';
+import type { GroupId } from '../entry.ts';
 import { latestRootKey, pageKey, pagesFrom, pagesRange, partsOfPageKey, rootKey } from './keys.ts';
 import type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
 import { checksumOfValue, openJson, openValue, sealJson, sealValue } from './sealed-value.ts';

@@ -4,7 +4,7 @@
  * came later, from another replica.
  */
 import { openRecord, RECORD_HEADER_BYTES } from '../record.ts';
-import type { Entry, GroupId, LogIndex } from '../types.ts';
+import type { Entry, GroupId, LogIndex } from '../entry.ts';
 import type { IndexRanges } from './index-ranges.ts';
 import { glanceAt, type DiskBatch, type KeyValueDisk } from './key-value-disk.ts';
 import { entryKey, entryRange, indexOfEntryKey, type Pack } from './keys.ts';

@@ -3,10 +3,10 @@
  * in memory, and the rest on disk like other groups.
  */
 import { StorageError } from '../../base/errors.ts';
-import type { HardState } from '../core/input.ts';
-import { decodeMembership, encodeMembership, type Membership } from '../core/membership.ts';
+import type { HardState } from './format/stored-state.ts';
+import { decodeMembership, encodeMembership, type Membership } from './format/membership.ts';
 import { chainChecksum, chains, openRecord } from '../record.ts';
-import type { Entry, GroupId, LogIndex } from '../types.ts';
+import type { Entry, GroupId, LogIndex } from '../entry.ts';
 import { CheckpointStore } from './checkpoint-store.ts';
 import { ColdRecords, type Replacement } from './cold-records.ts';
 import { INITIAL_HARD_STATE, putHardState } from './hard-state.ts';

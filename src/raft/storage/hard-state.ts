@@ -1,8 +1,8 @@
 /** Owns the encoding of a group's hard state: `u64 term | u64 voteFloor | u8 flags (1 repairing) | votedFor`. */
 import type { NodeId } from '../../base/brand.ts';
-import type { HardState } from '../core/input.ts';
+import type { HardState } from './format/stored-state.ts';
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
-import type { GroupId, Term } from '../types.ts';
+import type { GroupId, Term } from '../entry.ts';
 import { hardStateKey } from './keys.ts';
 import type { DiskBatch } from './key-value-disk.ts';
 import { openValue, sealValue } from './sealed-value.ts';

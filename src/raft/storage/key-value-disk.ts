@@ -2,7 +2,7 @@
  * Owns the interface between a node's storage and the place where its data is kept. It is implemented by LevelDB, by
  * memory, and by the simulator's disk, which can crash. All code above it is the same for each.
  */
-import type { GroupId } from '../types.ts';
+import type { GroupId } from '../entry.ts';
 import type { IndexRanges } from './index-ranges.ts';
 
 /** Facts about a value that save the disk some work. */

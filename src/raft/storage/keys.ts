@@ -20,7 +20,8 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
-import { BULK_PAGES, type GroupId, type LogIndex } from '../types.ts';
+import { BULK_PAGES } from './format/pages.ts';
+import type { GroupId, LogIndex } from '../entry.ts';
 import type { KeyRange } from './key-value-disk.ts';
 
 const NODE_SPACE = 0;

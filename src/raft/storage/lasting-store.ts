@@ -3,8 +3,9 @@
  * memory. The group then starts again from them. The pages belong to one position of the log, so that members can find
  * the latest ones.
  */
-import type { GroupId, LastingPages, LogIndex, Term } from '../types.ts';
-import type { SnapshotPoint } from '../core/input.ts';
+import type { GroupId, LogIndex, Term } from '../entry.ts';
+import type { LastingPages } from './format/pages.ts';
+import type { SnapshotPoint } from './format/stored-state.ts';
 import { lastingPageKey, lastingPagesRange, lastingPointKey, pageOfLastingKey } from './keys.ts';
 import type { DiskBatch, KeyValueDisk } from './key-value-disk.ts';
 import { openJson, openValue, sealJson, sealValue } from './sealed-value.ts';

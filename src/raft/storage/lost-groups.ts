@@ -3,7 +3,7 @@
  * groups ascend, so these are all below one id. The note outlives the process that found the loss, because that process
  * may end before it has opened all its groups again.
  */
-import type { GroupId } from '../types.ts';
+import type { GroupId } from '../entry.ts';
 import type { KeyValueDisk } from './key-value-disk.ts';
 import { LOST_GROUPS_KEY } from './keys.ts';
 import { openValue, sealValue } from './sealed-value.ts';

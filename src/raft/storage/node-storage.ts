@@ -9,7 +9,7 @@ import type { VolumeSpace } from '../../base/file-system.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
-import type { GroupId } from '../types.ts';
+import type { GroupId } from '../entry.ts';
 import { openHardState, putHardState } from './hard-state.ts';
 import { Journal, type JournalGap } from './journal.ts';
 import {

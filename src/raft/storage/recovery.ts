@@ -4,10 +4,10 @@
  */
 import type { Logger } from '../../base/logger.ts';
 import { StorageError } from '../../base/errors.ts';
-import type { HardState, RecoveredState, SnapshotPoint, StoredEntry } from '../core/input.ts';
-import { decodeMembership, type Membership } from '../core/membership.ts';
+import type { HardState, OtherHolders, RecoveredState, SnapshotPoint, StoredEntry } from './format/stored-state.ts';
+import { decodeMembership, type Membership } from './format/membership.ts';
 import { chainChecksum, chains, isCompacted, openRecord } from '../record.ts';
-import type { GroupOptions, LogIndex, Term } from '../types.ts';
+import type { LogIndex, Term } from '../entry.ts';
 import type { GroupStorage } from './group-storage.ts';
 import { INITIAL_HARD_STATE, openHardState } from './hard-state.ts';
 import { hardStateKey } from './keys.ts';
@@ -42,7 +42,7 @@ interface LogFinding {
  */
 export async function recoverGroup(
   storage: GroupStorage,
-  options: { readonly bootstrap: Membership; readonly others?: GroupOptions['others']; readonly logger: Logger },
+  options: { readonly bootstrap: Membership; readonly others?: OtherHolders | undefined; readonly logger: Logger },
 ): Promise<RecoveredGroup | undefined> {
   if (!storage.hasAnything) return undefined;
   const defects: string[] = [];

@@ -20,7 +20,6 @@ import type { GroupId, LogIndex, Term } from '../../raft/index.ts';
 import type { RedrivePorts } from '../../redrive/index.ts';
 import type { OriginInfo } from '../../sourcing/index.ts';
 import type { StreamInstance } from '../../stream/index.ts';
-import type { AccountJetStreamOptions } from '../config/index.ts';
 
 /** An API call, as a client sent it or another node forwarded it. */
 export interface ApiRequest {
@@ -86,8 +85,20 @@ export interface ApiStream {
   readonly leaderSinceUs: TimestampUs | undefined;
 }
 
-/** An account's limits, as configured. */
-export type AccountLimits = AccountJetStreamOptions;
+/** An account's limits, as configured. -1: no limit. */
+export interface AccountLimits {
+  readonly maxMemoryBytes: number;
+  readonly maxStorageBytes: number;
+  readonly maxStreams: number;
+  /** Most consumers per stream. */
+  readonly maxConsumers: number;
+  readonly maxAckPending: number;
+  readonly memoryMaxStreamBytes: number;
+  readonly storageMaxStreamBytes: number;
+  readonly maxBytesRequired: boolean;
+  /** Limits for streams by their number of replicas, as `R1` or `R3`, in place of all limits above. */
+  readonly tiers?: Readonly<Record<string, AccountLimits>>;
+}
 
 /** Limits of the server, for all accounts; 0 means unlimited. */
 export interface ServerLimits {

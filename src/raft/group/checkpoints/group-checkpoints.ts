@@ -6,7 +6,7 @@ import { isCorruption } from '../../../base/errors.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { Applier } from '../applier.ts';
 import type { Effects } from '../../core/effects.ts';
-import type { Membership } from '../../core/membership.ts';
+import type { Membership } from '../../storage/format/membership.ts';
 import type { GroupView } from '../group-view.ts';
 import type { InstallSnapshot, InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';

@@ -4,7 +4,8 @@
  */
 import { NO_ACTIONS, type Actions } from '../actions.ts';
 import type { Applier } from '../applier.ts';
-import { sameMembership, type Membership } from '../../core/membership.ts';
+import { sameMembership } from '../../core/membership.ts';
+import type { Membership } from '../../storage/format/membership.ts';
 import type { GroupView } from '../group-view.ts';
 import type { GroupStorage } from '../../storage/group-storage.ts';
 import type { StateMachine } from '../../types.ts';

@@ -2,8 +2,8 @@
  * Owns the offer with which the transfer of a checkpoint starts, and the answer that names what the receiver lacks.
  * Both are JSON in the body of a message.
  */
-import type { SnapshotPoint } from '../../core/input.ts';
-import { decodeMembership, encodeMembership } from '../../core/membership.ts';
+import type { SnapshotPoint } from '../../storage/format/stored-state.ts';
+import { decodeMembership, encodeMembership } from '../../storage/format/membership.ts';
 import type { InstallSnapshot } from '../../messages.ts';
 import { IndexRanges } from '../../storage/index-ranges.ts';
 

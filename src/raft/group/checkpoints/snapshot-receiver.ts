@@ -5,7 +5,7 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
-import type { SnapshotPoint } from '../../core/input.ts';
+import type { SnapshotPoint } from '../../storage/format/stored-state.ts';
 import type { GroupView } from '../group-view.ts';
 import type { InstallSnapshot, InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';

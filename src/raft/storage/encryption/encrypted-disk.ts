@@ -3,7 +3,7 @@
  * and numbers (see keys.ts), and contain no user data.
  */
 import { invariant } from '../../../base/errors.ts';
-import type { GroupId } from '../../types.ts';
+import type { GroupId } from '../../entry.ts';
 import type { IndexRanges } from '../index-ranges.ts';
 import {
   glanceAt,

@@ -7,7 +7,7 @@
  */
 import { StorageError } from '../../../base/errors.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
-import type { GroupId } from '../../types.ts';
+import type { GroupId } from '../../entry.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
 import { placeOf, type Change } from './batch-record.ts';
 import { IndexRanges } from '../index-ranges.ts';

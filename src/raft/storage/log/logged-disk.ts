@@ -7,7 +7,7 @@
 import { invariant, StorageError } from '../../../base/errors.ts';
 import { cacheBytes } from '../../../base/platform/memory-limit.ts';
 import { type Runtime, SystemRuntime } from '../../../base/runtime.ts';
-import type { GroupId } from '../../types.ts';
+import type { GroupId } from '../../entry.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
 import { type Change, type Place } from './batch-record.ts';
 import type { IndexRanges } from '../index-ranges.ts';

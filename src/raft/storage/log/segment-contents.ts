@@ -5,7 +5,7 @@
  * a part of it is unreadable, that part may hold any entry, which is stored as a range of group 0.
  */
 import { readSafeInteger, writeSafeInteger } from '../../../base/bytes/safe-integer.ts';
-import type { GroupId } from '../../types.ts';
+import type { GroupId } from '../../entry.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
 import { entriesOfKey, type EntrySpan } from '../keys.ts';
 import type { ValueIndex } from './value-index.ts';

@@ -2,7 +2,7 @@
  * Owns the cache of recent records, shared by all groups of a node and limited in bytes and age, so that consumers at the
  * end of a stream need no disk access.
  */
-import type { LogIndex } from '../../types.ts';
+import type { LogIndex } from '../../entry.ts';
 
 export type CachedGroup = Map<LogIndex, Slot>;
 

@@ -19,7 +19,7 @@ import {
   RECORD_HEADER_BYTES,
   sealRecord,
 } from '../../record.ts';
-import type { BodySpan, Entry, GroupId, LogIndex, Term } from '../../types.ts';
+import type { BodySpan, Entry, GroupId, LogIndex, Term } from '../../entry.ts';
 
 const PLAIN = 0;
 const BROTLI = 1;

@@ -3,7 +3,7 @@
  * the list is read from the keys, when it is first needed.
  */
 import { lowerBound } from '../../../base/lower-bound.ts';
-import type { GroupId, LogIndex } from '../../types.ts';
+import type { GroupId, LogIndex } from '../../entry.ts';
 import type { DiskBatch, KeyValueDisk } from '../key-value-disk.ts';
 import { packKey, packOfKey, packsRange, type Pack } from '../keys.ts';
 import { openValue, sealValue } from '../sealed-value.ts';
