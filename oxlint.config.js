@@ -9,12 +9,16 @@ const MAY_IMPORT = {
   base: [],
   archive: ['base'],
   redrive: ['base'],
-  raft: ['base'],
+  console: [],
+  protocol: ['base'],
+  storage: ['base'],
+  raft: ['base', 'storage'],
   cluster: ['base', 'raft'],
   stream: ['base', 'raft'],
   consumer: ['base', 'raft', 'stream'],
   kv: ['base', 'stream'],
   sourcing: ['base', 'raft', 'stream'],
+  api: ['base', 'raft', 'cluster', 'stream', 'consumer', 'kv', 'sourcing', 'redrive'],
 };
 const FOLDERS = [...Object.keys(MAY_IMPORT), 'server', 'tool'];
 
@@ -25,26 +29,24 @@ const FOLDERS = [...Object.keys(MAY_IMPORT), 'server', 'tool'];
  */
 const SERVER_MAY_IMPORT = {
   config: [],
-  protocol: [],
   cli: ['config'],
   logging: ['config'],
   tls: ['config'],
-  api: ['config'],
-  router: ['protocol'],
+  router: [],
   accounts: ['config', 'router'],
-  client: ['config', 'protocol', 'logging', 'tls', 'router'],
-  jetstream: ['protocol', 'api', 'router', 'client'],
-  claims: ['config', 'protocol', 'client'],
-  login: ['config', 'protocol', 'tls', 'client', 'claims'],
-  leafnode: ['config', 'protocol', 'logging', 'tls', 'router', 'accounts', 'client', 'login'],
-  callout: ['config', 'protocol', 'tls', 'router', 'client', 'claims', 'login'],
-  operator: ['config', 'protocol', 'tls', 'router', 'accounts', 'client', 'claims', 'login'],
-  monitoring: ['config', 'protocol', 'tls', 'api', 'router', 'client', 'leafnode', 'jetstream'],
-  system: ['config', 'protocol', 'router', 'accounts', 'client', 'callout', 'leafnode', 'jetstream', 'monitoring'],
+  client: ['config', 'logging', 'tls', 'router'],
+  jetstream: ['router', 'client'],
+  claims: ['config', 'client'],
+  login: ['config', 'tls', 'client', 'claims'],
+  leafnode: ['config', 'logging', 'tls', 'router', 'accounts', 'client', 'login'],
+  callout: ['config', 'tls', 'router', 'client', 'claims', 'login'],
+  operator: ['config', 'tls', 'router', 'accounts', 'client', 'claims', 'login'],
+  monitoring: ['config', 'tls', 'router', 'client', 'leafnode', 'jetstream'],
+  system: ['config', 'router', 'accounts', 'client', 'callout', 'leafnode', 'jetstream', 'monitoring'],
 };
 
 /** The folders of src/raft/, lowest first. None imports a later one. */
-const RAFT_FOLDERS = ['core', 'storage', 'wire', 'group', 'host'];
+const RAFT_FOLDERS = ['core', 'wire', 'group', 'host'];
 
 /** Every folder has one door, index.ts (base is a leaf whose files are imported one by one). */
 function importDirection(folder, allowed) {

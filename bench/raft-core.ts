@@ -8,10 +8,10 @@ import { performance } from 'node:perf_hooks';
 import type { NodeId } from '../src/base/brand.ts';
 import { RaftCore } from '../src/raft/core/core.ts';
 import { Effects } from '../src/raft/core/effects.ts';
-import { makeMembership } from '../src/raft/storage/format/membership.ts';
+import { makeMembership } from '../src/storage/format/membership.ts';
 import { decodeFrame, encodeFrame } from '../src/raft/wire/frame.ts';
 import type { PeerMessage } from '../src/raft/messages.ts';
-import { allocateRecord, RECORD_HEADER_BYTES } from '../src/raft/record.ts';
+import { allocateRecord, RECORD_HEADER_BYTES } from '../src/storage/format/record.ts';
 import type { GroupId, LogIndex, Term } from '../src/raft/types.ts';
 
 const GROUP = 1 as GroupId;

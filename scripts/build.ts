@@ -14,7 +14,7 @@ import { BANNER, checkOrder, toCommonJs } from './common-js.ts';
 const root = resolve(import.meta.dirname, '..');
 const output = join(root, 'dist');
 const commit = commitOf(root);
-const CONSOLE_PAGE = 'src/server/monitoring/console/page';
+const CONSOLE_PAGE = 'src/console';
 
 /** Packages with native code. They are installed beside the bundle. */
 const NATIVE = ['level', '@node-rs/crc32', 'snappy'];

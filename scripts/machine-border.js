@@ -8,7 +8,7 @@ export const BEYOND_BORDER = [
   // The real machine.
   'base/platform/**',
   'base/runtime.ts',
-  'raft/storage/{system-devices,denied-access,log/level-disk}.ts',
+  'storage/{system-devices,denied-access,log/level-disk}.ts',
   'cluster/transport/{grpc-endpoint,peer-credentials}.ts',
   'server/assembly/machine.ts',
   'server/client/{client-listener,client-urls,shared-reads}.ts',

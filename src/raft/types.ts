@@ -3,10 +3,10 @@
  * and their host. The algorithm is in core/; timers, disk and network belong to the host.
  */
 import type { NodeId } from '../base/brand.ts';
-import type { BodySpan, Entry, GroupId, LogIndex, Term } from './entry.ts';
+import type { BodySpan, Entry, GroupId, LogIndex, Term } from '../storage/format/entry.ts';
 import type { KeptRecords } from './kept-records.ts';
-import type { FormerFormat, LastingPages, PageReader, Pages, PageSink } from './storage/format/pages.ts';
-import type { OtherHolders } from './storage/format/stored-state.ts';
+import type { FormerFormat, LastingPages, PageReader, Pages, PageSink } from '../storage/format/pages.ts';
+import type { OtherHolders } from '../storage/format/stored-state.ts';
 
 export {
   type BodySpan,
@@ -16,7 +16,7 @@ export {
   type LogIndex,
   META_GROUP,
   type Term,
-} from './entry.ts';
+} from '../storage/format/entry.ts';
 export {
   BULK_PAGES,
   type FormerFormat,
@@ -24,7 +24,7 @@ export {
   type PageReader,
   type Pages,
   type PageSink,
-} from './storage/format/pages.ts';
+} from '../storage/format/pages.ts';
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader' | 'learner';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { UnavailableError } from '../../src/base/errors.ts';
-import { AccountTurns } from '../../src/server/api/account-turns.ts';
+import { AccountTurns } from '../../src/api/account-turns.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 import { Random } from '../sim/random.ts';
 

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { UnavailableError } from '../../src/base/errors.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { ConsumerInfo } from '../../src/consumer/index.ts';
-import { Api, findEndpoint, peerId } from '../../src/server/api/index.ts';
+import { Api, findEndpoint, peerId } from '../../src/api/index.ts';
 import { FakeCluster, SEEN_INDEX, UNLIMITED } from './fake-node.ts';
 
 const NOTHING = Buffer.alloc(0);

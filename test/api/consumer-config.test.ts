@@ -9,9 +9,9 @@ import {
   normaliseConsumerConfig,
 } from '../../src/consumer/index.ts';
 import type { ConsumerConfig, ConsumerContext } from '../../src/consumer/index.ts';
-import { toConsumerConfigRequest } from '../../src/server/api/consumers/consumer-wire.ts';
-import type { ConsumerConfigJson } from '../../src/server/api/consumers/consumer-wire.ts';
-import { toStreamConfigRequest } from '../../src/server/api/streams/stream-wire.ts';
+import { toConsumerConfigRequest } from '../../src/api/consumers/consumer-wire.ts';
+import type { ConsumerConfigJson } from '../../src/api/consumers/consumer-wire.ts';
+import { toStreamConfigRequest } from '../../src/api/streams/stream-wire.ts';
 
 const STREAM = { ...toStreamConfigRequest({ name: 'S', subjects: ['s.>'] }), numReplicas: 3, placement: undefined };
 

@@ -17,8 +17,8 @@ import {
   uint64,
 } from '../../src/base/api-decoder.ts';
 import { parseJson } from '../../src/base/json.ts';
-import { CONSUMER_CREATE_REQUEST } from '../../src/server/api/consumers/consumer-wire.ts';
-import { STREAM_CONFIG_REQUEST } from '../../src/server/api/streams/stream-wire.ts';
+import { CONSUMER_CREATE_REQUEST } from '../../src/api/consumers/consumer-wire.ts';
+import { STREAM_CONFIG_REQUEST } from '../../src/api/streams/stream-wire.ts';
 
 const SCHEMA = {
   rootType: 'Thing',

@@ -16,7 +16,7 @@ import type {
 } from '../../src/cluster/index.ts';
 import type { ConsumerSet } from '../../src/consumer/index.ts';
 import type { GroupId, GroupStatus, LogIndex, Term } from '../../src/raft/index.ts';
-import { Api, assignedConfig } from '../../src/server/api/index.ts';
+import { Api, assignedConfig } from '../../src/api/index.ts';
 import type {
   AccountLimits,
   ApiBackend,
@@ -25,7 +25,7 @@ import type {
   JsonResponse,
   ApiStream,
   ServerLimits,
-} from '../../src/server/api/index.ts';
+} from '../../src/api/index.ts';
 import { overlapWith, type StreamInstance, type StreamState } from '../../src/stream/index.ts';
 
 export const UNLIMITED: AccountLimits = {

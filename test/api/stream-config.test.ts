@@ -11,12 +11,8 @@ import {
   overlapWith,
 } from '../../src/stream/index.ts';
 import type { StreamConfig, StreamConfigLimits, StreamConfigRequest } from '../../src/stream/index.ts';
-import {
-  streamConfigJson,
-  toStreamConfigRequest,
-  STREAM_CONFIG_REQUEST,
-} from '../../src/server/api/streams/stream-wire.ts';
-import type { StreamConfigJson } from '../../src/server/api/streams/stream-wire.ts';
+import { streamConfigJson, toStreamConfigRequest, STREAM_CONFIG_REQUEST } from '../../src/api/streams/stream-wire.ts';
+import type { StreamConfigJson } from '../../src/api/streams/stream-wire.ts';
 
 const LIMITS: StreamConfigLimits = {
   clustered: true,

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '../../src/base/brand.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
-import { RECORD_HEADER_BYTES } from '../../src/raft/record.ts';
+import { RECORD_HEADER_BYTES } from '../../src/storage/format/record.ts';
 import type {
   Entry,
   GroupHandle,

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import { connect } from 'nats';
-import { spaceMarks } from '../../src/raft/storage/disk-space.ts';
+import { spaceMarks } from '../../src/storage/disk-space.ts';
 import { startServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { SmallDisk } from '../storage/small-disk.ts';

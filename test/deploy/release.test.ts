@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { commitOf } from '../../scripts/commit.ts';
 import { ROOT } from '../../scripts/manifest-inputs.ts';
 import { PROTOCOL_VERSION } from '../../src/cluster/wire.ts';
-import { ENCRYPTED_FORMAT } from '../../src/raft/storage/identity.ts';
+import { ENCRYPTED_FORMAT } from '../../src/storage/identity.ts';
 import { APPLY_LEVEL } from '../../src/stream/index.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 

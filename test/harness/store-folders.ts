@@ -3,8 +3,8 @@ import { statfsSync } from 'node:fs';
 import { mkdir, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { spaceMarks } from '../../src/raft/storage/disk-space.ts';
-import { UNFINISHED_FILE } from '../../src/raft/storage/identity.ts';
+import { spaceMarks } from '../../src/storage/disk-space.ts';
+import { UNFINISHED_FILE } from '../../src/storage/identity.ts';
 
 const MEMORY_FOLDER = '/dev/shm';
 /** Containers often have far less. A server derives its default limits from the free space. */

@@ -11,7 +11,7 @@ import { UnavailableError } from '../../src/base/errors.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { ClusterNode } from '../../src/cluster/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
-import type { ApiResponse } from '../../src/server/api/index.ts';
+import type { ApiResponse } from '../../src/api/index.ts';
 import { LeaderRoute } from '../../src/server/jetstream/leader-route.ts';
 import { ApiGateway } from '../../src/server/jetstream/requests/api-gateway.ts';
 import { encodeApiResponse } from '../../src/server/jetstream/requests/api-frames.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { decodeRequest, int, list, subjectText } from '../../src/base/api-decoder.ts';
 import { MemoryBudget } from '../../src/base/memory-budget.ts';
-import { pageOf } from '../../src/server/api/call.ts';
+import { pageOf } from '../../src/api/call.ts';
 import { AnswerTurns } from '../../src/server/jetstream/requests/answer-turns.ts';
 import { SenderQuota } from '../../src/server/jetstream/sender-quota.ts';
 import type { Publisher } from '../../src/server/router/types.ts';

@@ -8,7 +8,7 @@ import type { GroupId } from '../../src/raft/index.ts';
 import { messagesOf } from '../../src/server/jetstream/consume/consumer-frames.ts';
 import { ConsumerGateway } from '../../src/server/jetstream/consume/consumer-gateway.ts';
 import { LeaderRoute, PATIENCE_MS } from '../../src/server/jetstream/leader-route.ts';
-import { Message } from '../../src/server/protocol/index.ts';
+import { Message } from '../../src/protocol/index.ts';
 import { SubjectRouter, TurnEnd } from '../../src/server/router/index.ts';
 import { FrameBuilder } from '../../src/server/router/nodes/routed-frame.ts';
 import { ManualRuntime } from '../protocol/manual-runtime.ts';

@@ -9,7 +9,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { readAccount } from '../../src/server/claims/index.ts';
 import type { AuthenticationOutcome } from '../../src/server/client/rights/connection-auth.ts';
 import { Doors } from '../../src/server/login/index.ts';
-import { DEFAULT_OPTIONS } from '../../src/server/protocol/index.ts';
+import { DEFAULT_OPTIONS } from '../../src/protocol/index.ts';
 import { load, problemsOf } from '../config/fixture.ts';
 import { ManualRuntime } from '../protocol/manual-runtime.ts';
 import { Keyring } from './keyring.ts';

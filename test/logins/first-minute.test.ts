@@ -6,7 +6,7 @@ import { createUser } from '@nats-io/nkeys';
 import { connect, jwtAuthenticator } from '@nats-io/transport-node';
 import { silentLogger } from '../../src/base/logger.ts';
 import { decodeClaims } from '../../src/base/nats-jwt.ts';
-import { DEFAULT_OPTIONS } from '../../src/server/protocol/index.ts';
+import { DEFAULT_OPTIONS } from '../../src/protocol/index.ts';
 import { credentialsFor } from '../../src/server/leafnode/credentials.ts';
 import { type CalloutService, Doors } from '../../src/server/login/index.ts';
 import { load } from '../config/fixture.ts';

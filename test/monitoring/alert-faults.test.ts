@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { AckPolicy, connect, DiscardPolicy, type ConnectionOptions, type NatsConnection, type NatsError } from 'nats';
-import { spaceMarks } from '../../src/raft/storage/disk-space.ts';
+import { spaceMarks } from '../../src/storage/disk-space.ts';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
 import { startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';

@@ -1,13 +1,8 @@
 /** The parts of the console's page that need no browser: payloads, and the fields of the editor. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  headerLines,
-  hexDump,
-  indentedJson,
-  readable,
-} from '../../src/server/monitoring/console/page/parts/payload.ts';
-import { readSetting, writeSetting } from '../../src/server/monitoring/console/page/parts/settings.ts';
+import { headerLines, hexDump, indentedJson, readable } from '../../src/console/parts/payload.ts';
+import { readSetting, writeSetting } from '../../src/console/parts/settings.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 

@@ -1,5 +1,5 @@
 /** The web console over HTTP: its page and data without a browser, and the actions of logged-in users. */
-import type { StreamRow, View } from '../../src/server/monitoring/console/shapes.ts';
+import type { StreamRow, View } from '../../src/console/shapes.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '../../src/base/logger.ts';
@@ -9,7 +9,7 @@ import type { ConsoleOptions } from '../../src/server/config/index.ts';
 import { ConsoleEntry, MonitoringEndpoints, type MonitoringSources } from '../../src/server/monitoring/index.ts';
 import { ACTIONS } from '../../src/server/monitoring/console/actions/index.ts';
 import type { ConsolePeers } from '../../src/server/monitoring/console/gathering.ts';
-import type { MessagePage } from '../../src/server/monitoring/console/shapes.ts';
+import type { MessagePage } from '../../src/console/shapes.ts';
 import { MonitoringServer } from '../../src/server/monitoring/http.ts';
 import type { LedStreams } from '../../src/server/monitoring/led-streams.ts';
 import { ServerMetrics } from '../../src/server/monitoring/metrics.ts';

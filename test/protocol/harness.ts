@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type Duplex, duplexPair } from 'node:stream';
 import { silentLogger } from '../../src/base/logger.ts';
 import { createFrontEnd, type FrontEnd, type LoneFrontEndOptions } from '../../src/server/client/front-end.ts';
-import type { ServerInfo } from '../../src/server/protocol/index.ts';
+import type { ServerInfo } from '../../src/protocol/index.ts';
 import { ManualRuntime } from './manual-runtime.ts';
 
 /**

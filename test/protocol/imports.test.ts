@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { NodeId } from '../../src/base/brand.ts';
-import { type Message, subjectMatches } from '../../src/server/protocol/index.ts';
+import { type Message, subjectMatches } from '../../src/protocol/index.ts';
 import type { Publication, Publisher } from '../../src/server/router/types.ts';
 import { ReplyTable } from '../../src/server/router/imports/reply-table.ts';
 import {

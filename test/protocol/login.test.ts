@@ -7,7 +7,7 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import type { AuthenticationOutcome, Authenticator } from '../../src/server/client/rights/connection-auth.ts';
 import { Doors } from '../../src/server/login/index.ts';
 import { LoginTurns, type PasswordCheck } from '../../src/server/login/login-turns.ts';
-import { DEFAULT_OPTIONS } from '../../src/server/protocol/index.ts';
+import { DEFAULT_OPTIONS } from '../../src/protocol/index.ts';
 import { load } from '../config/fixture.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { startServer, TestClient, until, withoutInfo } from './harness.ts';

@@ -1,12 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../harness/properties.ts';
-import {
-  type Message,
-  type OperationHandler,
-  type ParseFailure,
-  ProtocolParser,
-} from '../../src/server/protocol/index.ts';
+import { type Message, type OperationHandler, type ParseFailure, ProtocolParser } from '../../src/protocol/index.ts';
 
 const TERMS = { maxPayload: 1000, headersAllowed: true, connectRequired: false };
 const MAX_CONTROL_LINE = 200;

@@ -8,7 +8,7 @@ import fc from '../harness/properties.ts';
 import { treeOf } from '../../src/base/matching/subject-tree.ts';
 import type { PermissionOptions } from '../../src/server/config/index.ts';
 import { UserPermissions } from '../../src/server/client/rights/permissions.ts';
-import { subjectMatches } from '../../src/server/protocol/index.ts';
+import { subjectMatches } from '../../src/protocol/index.ts';
 
 /** `z` stands for all tokens that no pattern contains. */
 const TOKENS = ['a', 'b', 'z'];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Message } from '../../src/server/protocol/index.ts';
+import { Message } from '../../src/protocol/index.ts';
 import { FrameBuilder, RoutedFrameReader } from '../../src/server/router/nodes/routed-frame.ts';
 
 /** All that the first version looks at before it takes a frame, and the flags that it knows. */

@@ -5,7 +5,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { Writable } from 'node:stream';
 import test, { type TestContext } from 'node:test';
 import { withSharedReads } from '../../src/server/client/shared-reads.ts';
-import { ChunkPool, ProtocolParser, ProtocolWriter, type Message } from '../../src/server/protocol/index.ts';
+import { ChunkPool, ProtocolParser, ProtocolWriter, type Message } from '../../src/protocol/index.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 async function socketPair(t: TestContext): Promise<{ client: Socket; accepted: Socket }> {

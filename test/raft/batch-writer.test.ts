@@ -4,7 +4,7 @@ import { SystemRuntime } from '../../src/base/runtime.ts';
 import { BatchWriter } from '../../src/raft/host/batch-writer.ts';
 import type { Group } from '../../src/raft/group/group.ts';
 import { NO_METRICS } from '../../src/raft/host-metrics.ts';
-import type { NodeStorage } from '../../src/raft/storage/node-storage.ts';
+import type { NodeStorage } from '../../src/storage/node-storage.ts';
 
 /**
  * A group that always has something to write. It records when each of its batches is begun and when it is told that the

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Checkpointer } from '../../src/raft/group/checkpoints/checkpointer.ts';
-import type { SnapshotPoint } from '../../src/raft/storage/format/stored-state.ts';
-import type { GroupStorage } from '../../src/raft/storage/group-storage.ts';
-import type { DiskBatch } from '../../src/raft/storage/key-value-disk.ts';
+import type { SnapshotPoint } from '../../src/storage/format/stored-state.ts';
+import type { GroupStorage } from '../../src/storage/group-storage.ts';
+import type { DiskBatch } from '../../src/storage/key-value-disk.ts';
 import type { LogIndex, StateMachine } from '../../src/raft/types.ts';
 import { ManualRuntime } from '../protocol/manual-runtime.ts';
 

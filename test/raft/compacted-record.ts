@@ -5,7 +5,7 @@ import {
   previousChecksum,
   RECORD_HEADER_BYTES,
   sealRecord,
-} from '../../src/raft/record.ts';
+} from '../../src/storage/format/record.ts';
 import type { Entry, GroupId } from '../../src/raft/types.ts';
 
 /** The entry with another body, as it comes out of a pack. */

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { PeerMessage } from '../../src/raft/messages.ts';
-import { chainChecksum } from '../../src/raft/record.ts';
+import { chainChecksum } from '../../src/storage/format/record.ts';
 import type { Entry } from '../../src/raft/types.ts';
 import type { CoreNode } from './core-node.ts';
 

@@ -6,10 +6,10 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { RaftCore } from '../../src/raft/core/core.ts';
 import { Effects } from '../../src/raft/core/effects.ts';
 import type { CoreOptions, RaftInput } from '../../src/raft/core/input.ts';
-import type { HardState, SnapshotPoint } from '../../src/raft/storage/format/stored-state.ts';
-import { decodeMembership, makeMembership, type Membership } from '../../src/raft/storage/format/membership.ts';
+import type { HardState, SnapshotPoint } from '../../src/storage/format/stored-state.ts';
+import { decodeMembership, makeMembership, type Membership } from '../../src/storage/format/membership.ts';
 import type { PeerMessage } from '../../src/raft/messages.ts';
-import { chainChecksum } from '../../src/raft/record.ts';
+import { chainChecksum } from '../../src/storage/format/record.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../../src/raft/types.ts';
 
 export const GROUP = 7 as GroupId;

@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { CommitRule } from '../../src/raft/core/input.ts';
-import { makeMembership } from '../../src/raft/storage/format/membership.ts';
+import { makeMembership } from '../../src/storage/format/membership.ts';
 import { decodeFrame, encodeFrame } from '../../src/raft/wire/frame.ts';
 import type { PeerMessage } from '../../src/raft/messages.ts';
-import { allocateRecord, RECORD_HEADER_BYTES } from '../../src/raft/record.ts';
+import { allocateRecord, RECORD_HEADER_BYTES } from '../../src/storage/format/record.ts';
 import { CoreChecks } from './core-checks.ts';
 import { CoreStalls } from './core-stalls.ts';
 import { CoreNode, ELECTION_TIMEOUT_MIN_MS, GROUP, NO_HARD_STATE } from './core-node.ts';

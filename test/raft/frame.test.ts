@@ -4,7 +4,7 @@ import fc from '../harness/properties.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { decodeFrame, encodedBytes, encodeFrame } from '../../src/raft/wire/frame.ts';
 import type { GroupMessage, PeerMessage } from '../../src/raft/messages.ts';
-import { allocateRecord, chainChecksum, RECORD_HEADER_BYTES, sealRecord } from '../../src/raft/record.ts';
+import { allocateRecord, chainChecksum, RECORD_HEADER_BYTES, sealRecord } from '../../src/storage/format/record.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../../src/raft/types.ts';
 
 const link = { from: 'a' as NodeId, to: 'b' as NodeId };

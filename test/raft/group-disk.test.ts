@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import type { Checkpointer } from '../../src/raft/group/checkpoints/checkpointer.ts';
 import { Effects } from '../../src/raft/core/effects.ts';
 import { GroupDisk } from '../../src/raft/group/group-disk.ts';
-import type { GroupStorage } from '../../src/raft/storage/group-storage.ts';
-import type { WriteBatch } from '../../src/raft/storage/write-batch.ts';
+import type { GroupStorage } from '../../src/storage/group-storage.ts';
+import type { WriteBatch } from '../../src/storage/write-batch.ts';
 
 test('if one batch both ends a repair and reports a new loss of data, the group stays marked as needing repair', () => {
   const marks: boolean[] = [];

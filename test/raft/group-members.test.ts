@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import type { Membership } from '../../src/raft/storage/format/membership.ts';
+import type { Membership } from '../../src/storage/format/membership.ts';
 import { GroupMembers } from '../../src/raft/group/group-members.ts';
 import type { NodeView } from '../../src/raft/group/node-view.ts';
 

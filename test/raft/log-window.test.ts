@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LogWindow } from '../../src/raft/core/log-window.ts';
-import { allocateRecord, chainChecksum, sealRecord } from '../../src/raft/record.ts';
+import { allocateRecord, chainChecksum, sealRecord } from '../../src/storage/format/record.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../../src/raft/types.ts';
 import { Random } from '../sim/random.ts';
 

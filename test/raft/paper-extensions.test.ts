@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { decodeMembership, encodeMembership, makeMembership } from '../../src/raft/storage/format/membership.ts';
+import { decodeMembership, encodeMembership, makeMembership } from '../../src/storage/format/membership.ts';
 import type { PeerMessage } from '../../src/raft/messages.ts';
 import { CoreCluster, ledByFirst } from './core-cluster.ts';
 

@@ -8,7 +8,7 @@ import {
   openRecord,
   RECORD_HEADER_BYTES,
   sealRecord,
-} from '../../src/raft/record.ts';
+} from '../../src/storage/format/record.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../../src/raft/types.ts';
 import { compacted } from './compacted-record.ts';
 

@@ -8,9 +8,9 @@ import {
   encodeOffer,
   encodeAnswer,
 } from '../../src/raft/group/checkpoints/snapshot-offer.ts';
-import { makeMembership } from '../../src/raft/storage/format/membership.ts';
+import { makeMembership } from '../../src/storage/format/membership.ts';
 import type { InstallSnapshot } from '../../src/raft/messages.ts';
-import { IndexRanges } from '../../src/raft/storage/index-ranges.ts';
+import { IndexRanges } from '../../src/storage/index-ranges.ts';
 import type { LogIndex, Term } from '../../src/raft/types.ts';
 
 function messageWith(body: Buffer): InstallSnapshot {

@@ -5,7 +5,7 @@
 import { apiError } from '../../src/base/api-errors.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { DeliveryTarget } from '../../src/consumer/index.ts';
-import { encodeError } from '../../src/server/api/answer-envelope.ts';
+import { encodeError } from '../../src/api/answer-envelope.ts';
 import type { UpstreamDelivery, DeliveryReceiver, UpstreamPort, UpstreamRequest } from '../../src/sourcing/index.ts';
 import type { StoredMessage } from '../../src/stream/index.ts';
 import { answerConsumerCall, UNAVAILABLE, type ApiAnswer } from './consumer-calls.ts';

@@ -2,14 +2,14 @@
 import type { Runtime } from '../../src/base/runtime.ts';
 import { apiError } from '../../src/base/api-errors.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
-import { envelope } from '../../src/server/api/answer-envelope.ts';
-import { failure, type Answer, type Endpoint, type StreamCall } from '../../src/server/api/call.ts';
+import { envelope } from '../../src/api/answer-envelope.ts';
+import { failure, type Answer, type Endpoint, type StreamCall } from '../../src/api/call.ts';
 import {
   CONSUMER_CREATE,
   CONSUMER_CREATE_FILTERED,
   CONSUMER_CREATE_NAMED,
-} from '../../src/server/api/consumers/consumer-create.ts';
-import { CONSUMER_DELETE } from '../../src/server/api/consumers/consumer-delete.ts';
+} from '../../src/api/consumers/consumer-create.ts';
+import { CONSUMER_DELETE } from '../../src/api/consumers/consumer-delete.ts';
 import type { UpstreamRequest } from '../../src/sourcing/index.ts';
 import type { OpenStream } from './simulated-node.ts';
 

@@ -1,8 +1,8 @@
 /** Owns the check that no value on a node's disk holds a message that was erased. */
 import type { GroupId } from '../../src/raft/index.ts';
-import { entriesOfKey, packOfKey } from '../../src/raft/storage/keys.ts';
-import { decodePack } from '../../src/raft/storage/packs/pack-format.ts';
-import { openValue } from '../../src/raft/storage/sealed-value.ts';
+import { entriesOfKey, packOfKey } from '../../src/storage/keys.ts';
+import { decodePack } from '../../src/storage/packs/pack-format.ts';
+import { openValue } from '../../src/storage/sealed-value.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 
 /** The payloads among `erased` that are still in a record or pack of the group. */

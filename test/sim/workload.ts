@@ -5,7 +5,7 @@
 import type { NodeId } from '../../src/base/brand.ts';
 import type { JobSettings } from '../../src/consumer/index.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
-import { chainChecksum, isCompacted } from '../../src/raft/record.ts';
+import { chainChecksum, isCompacted } from '../../src/storage/format/record.ts';
 import {
   subjectFilter,
   type StreamConfig,

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { describeDeniedAccess } from '../../src/raft/storage/denied-access.ts';
+import { describeDeniedAccess } from '../../src/storage/denied-access.ts';
 
 test('a volume of another user is named, and the advice changes the owner of the store alone', async (t) => {
   const volume = mkdtempSync(join(tmpdir(), 'millrace-denied-'));

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { connect, type JetStreamClient, type JetStreamManager, type NatsConnection } from 'nats';
-import { spaceMarks } from '../../src/raft/storage/disk-space.ts';
+import { spaceMarks } from '../../src/storage/disk-space.ts';
 import { startServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { SmallDisk } from './small-disk.ts';

@@ -18,11 +18,11 @@ import {
   type LogIndex,
   type NodeStorage,
 } from '../../src/raft/index.ts';
-import { EncryptedDisk } from '../../src/raft/storage/encryption/encrypted-disk.ts';
-import { entryKey, hardStateKey, holdsRecords } from '../../src/raft/storage/keys.ts';
-import { LoggedDisk } from '../../src/raft/storage/log/logged-disk.ts';
-import { newStoreKey } from '../../src/raft/storage/encryption/store-lock.ts';
-import { ValueCipher } from '../../src/raft/storage/encryption/value-cipher.ts';
+import { EncryptedDisk } from '../../src/storage/encryption/encrypted-disk.ts';
+import { entryKey, hardStateKey, holdsRecords } from '../../src/storage/keys.ts';
+import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';
+import { newStoreKey } from '../../src/storage/encryption/store-lock.ts';
+import { ValueCipher } from '../../src/storage/encryption/value-cipher.ts';
 import { fastTemporaryFolder } from '../harness/store-folders.ts';
 import { storedTexts } from '../harness/stored-text.ts';
 import { Random } from '../sim/random.ts';

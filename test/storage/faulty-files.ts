@@ -2,10 +2,10 @@
  * Owns simulating files and a database that lose power. Of unsynced data, any pages of a file and any batches of the
  * database may survive, even later ones without earlier ones.
  */
-import { MemoryDisk } from '../../src/raft/storage/memory/memory-disk.ts';
+import { MemoryDisk } from '../../src/storage/memory/memory-disk.ts';
 import type { DiskBatch, KeyRange } from '../../src/raft/index.ts';
-import type { SegmentFile, SegmentFiles } from '../../src/raft/storage/log/segment-files.ts';
-import type { IndexDatabase } from '../../src/raft/storage/log/value-index.ts';
+import type { SegmentFile, SegmentFiles } from '../../src/storage/log/segment-files.ts';
+import type { IndexDatabase } from '../../src/storage/log/value-index.ts';
 
 const PAGE = 4096;
 

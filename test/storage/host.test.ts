@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
-import { entryKey, groupInfoKey } from '../../src/raft/storage/keys.ts';
+import { entryKey, groupInfoKey } from '../../src/storage/keys.ts';
 import { LASTING, recordOf } from './counting-machine.ts';
 import { GROUP, HostCluster, type TestNode } from './host-cluster.ts';
 

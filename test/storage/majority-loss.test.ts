@@ -1,7 +1,7 @@
 /** Memory groups of which most replicas restart at about the same time, while others live on. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openRecord } from '../../src/raft/record.ts';
+import { openRecord } from '../../src/storage/format/record.ts';
 import { LASTING } from './counting-machine.ts';
 import { GROUP, HostCluster, type TestNode } from './host-cluster.ts';
 

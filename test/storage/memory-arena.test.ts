@@ -1,8 +1,8 @@
 /** Tests the memory of memory groups against a map. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { MemoryArena } from '../../src/raft/storage/memory/memory-arena.ts';
-import { MemoryDisk } from '../../src/raft/storage/memory/memory-disk.ts';
+import { MemoryArena } from '../../src/storage/memory/memory-arena.ts';
+import { MemoryDisk } from '../../src/storage/memory/memory-disk.ts';
 import { Random } from '../sim/random.ts';
 
 const MIB = 1024 * 1024;

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
-import { BLOCK_BYTES } from '../../src/raft/storage/log/batch-record.ts';
-import { entryKey, GROUPS_RANGE, indexOfEntryKey, holdsRecords } from '../../src/raft/storage/keys.ts';
-import { LoggedDisk } from '../../src/raft/storage/log/logged-disk.ts';
+import { BLOCK_BYTES } from '../../src/storage/log/batch-record.ts';
+import { entryKey, GROUPS_RANGE, indexOfEntryKey, holdsRecords } from '../../src/storage/keys.ts';
+import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';
 import { Random } from '../sim/random.ts';
 import { FaultyDatabase, FaultyFiles } from './faulty-files.ts';
 

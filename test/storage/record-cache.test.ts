@@ -3,9 +3,9 @@ import test from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { allocateRecord, type LogIndex } from '../../src/raft/index.ts';
-import { recordToKeep } from '../../src/raft/record.ts';
+import { recordToKeep } from '../../src/storage/format/record.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { RecordCache, type CachedGroup } from '../../src/raft/storage/memory/record-cache.ts';
+import { RecordCache, type CachedGroup } from '../../src/storage/memory/record-cache.ts';
 
 const MIB = 1024 * 1024;
 

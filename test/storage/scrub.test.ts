@@ -7,7 +7,7 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { IndexRanges, openNodeStorage, type GroupId, type LogIndex, type NodeStorage } from '../../src/raft/index.ts';
-import { entryKey } from '../../src/raft/storage/keys.ts';
+import { entryKey } from '../../src/storage/keys.ts';
 import { fastTemporaryFolder } from '../harness/store-folders.ts';
 
 const GROUP = 5 as GroupId;

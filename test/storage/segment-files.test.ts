@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import test from 'node:test';
-import { DirectoryFiles } from '../../src/raft/storage/log/segment-files.ts';
+import { DirectoryFiles } from '../../src/storage/log/segment-files.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 test('a sync does not count if the file system was shut down meanwhile, even if it reported success', async (t) => {

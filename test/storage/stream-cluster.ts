@@ -2,7 +2,7 @@
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { CheckpointPolicy } from '../../src/raft/index.ts';
-import { holdsRecords, packOfKey } from '../../src/raft/storage/keys.ts';
+import { holdsRecords, packOfKey } from '../../src/storage/keys.ts';
 import {
   createStream,
   ReadBudget,

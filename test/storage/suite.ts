@@ -5,12 +5,12 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { NodeStorage, type GroupId, type KeyValueDisk, type LogIndex, type Term } from '../../src/raft/index.ts';
-import { makeMembership } from '../../src/raft/storage/format/membership.ts';
-import { allocateRecord, chainChecksum, openRecord, sealRecord } from '../../src/raft/record.ts';
-import { GroupStorage } from '../../src/raft/storage/group-storage.ts';
-import { groupRange } from '../../src/raft/storage/keys.ts';
-import { RecordMemory } from '../../src/raft/storage/memory/record-memory.ts';
-import { recoverGroup, type RecoveredGroup } from '../../src/raft/storage/recovery.ts';
+import { makeMembership } from '../../src/storage/format/membership.ts';
+import { allocateRecord, chainChecksum, openRecord, sealRecord } from '../../src/storage/format/record.ts';
+import { GroupStorage } from '../../src/storage/group-storage.ts';
+import { groupRange } from '../../src/storage/keys.ts';
+import { RecordMemory } from '../../src/storage/memory/record-memory.ts';
+import { recoverGroup, type RecoveredGroup } from '../../src/storage/recovery.ts';
 import type { Entry } from '../../src/raft/types.ts';
 import { compacted } from '../raft/compacted-record.ts';
 

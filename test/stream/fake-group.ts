@@ -3,7 +3,7 @@
  * and applied.
  */
 import type { NodeId } from '../../src/base/brand.ts';
-import { pointAtBody, RECORD_HEADER_BYTES, sealRecord } from '../../src/raft/record.ts';
+import { pointAtBody, RECORD_HEADER_BYTES, sealRecord } from '../../src/storage/format/record.ts';
 import type {
   BodySpan,
   Entry,

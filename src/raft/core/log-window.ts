@@ -3,9 +3,9 @@
  * themselves. Older entries are on disk, and are loaded when a follower needs them.
  */
 import { invariant, InvariantError } from '../../base/errors.ts';
-import { chainChecksum } from '../record.ts';
+import { chainChecksum } from '../../storage/format/record.ts';
 import type { Entry, LogIndex, Term } from '../types.ts';
-import type { RecoveredState } from '../storage/format/stored-state.ts';
+import type { RecoveredState } from '../../storage/format/stored-state.ts';
 
 const INITIAL_CHECKSUMS = 64;
 

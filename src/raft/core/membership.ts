@@ -3,8 +3,8 @@
  * not (§6). If its entry is replaced, the previous one is in effect again.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { encodeMembership, type Membership, sortedUnique } from '../storage/format/membership.ts';
-import { allocateRecord, RECORD_HEADER_BYTES } from '../record.ts';
+import { encodeMembership, type Membership, sortedUnique } from '../../storage/format/membership.ts';
+import { allocateRecord, RECORD_HEADER_BYTES } from '../../storage/format/record.ts';
 import type { LogIndex } from '../types.ts';
 
 export interface MembershipChange {

@@ -5,7 +5,7 @@ import { COMPATIBLE_VERSION } from '../cli/index.ts';
 import type { ServerIdentity } from '../client/server-identity.ts';
 import { LISTENERS } from '../config/index.ts';
 import { connectUrls } from '../monitoring/node-sources.ts';
-import type { ServerInfo } from '../protocol/index.ts';
+import type { ServerInfo } from '../../protocol/index.ts';
 import type { Listeners } from './listeners.ts';
 import type { ServerState } from './server-state.ts';
 

@@ -7,7 +7,7 @@ import type { ServerOptions } from '../config/index.ts';
 import type { ServerLogger } from '../logging/log.ts';
 import { Doors } from '../login/index.ts';
 import { OperatorMode } from '../operator/index.ts';
-import type { ServerInfo } from '../protocol/index.ts';
+import type { ServerInfo } from '../../protocol/index.ts';
 import type { SubjectRouter } from '../router/index.ts';
 
 export interface Logins {

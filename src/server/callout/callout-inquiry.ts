@@ -11,7 +11,7 @@ import { randomToken } from '../../base/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { AuthenticationAttempt } from '../client/rights/connection-auth.ts';
 import type { CalloutAnswer, CalloutService, CalloutTerms } from '../login/index.ts';
-import type { ServerInfo } from '../protocol/index.ts';
+import type { ServerInfo } from '../../protocol/index.ts';
 import type { ServerIdentity } from '../client/server-identity.ts';
 import type { Router } from '../router/types.ts';
 import { CalloutBox } from './callout-box.ts';

@@ -3,7 +3,7 @@ import { BlockList, isIP } from 'node:net';
 import { CLAIM_FIELDS, fieldProblem, SCOPE, USER_TERMS } from '../../base/claim-fields.ts';
 import { flagIn, type JsonObject, numberIn, objectIn, textIn, textsIn } from '../../base/json-fields.ts';
 import { type Claims, untimely } from '../../base/nats-jwt.ts';
-import { ERR } from '../protocol/index.ts';
+import { ERR } from '../../protocol/index.ts';
 import type { Identity, IdentityExpiry } from '../client/rights/connection-auth.ts';
 import { UserPermissions } from '../client/rights/permissions.ts';
 import { CONNECTION_TYPES, type ConnectionType, type PermissionOptions } from '../config/index.ts';

@@ -5,7 +5,7 @@ import type { AccountClients } from './account-clients.ts';
 import type { ClientMemory } from './memory/client-memory.ts';
 import type { Authenticator } from './rights/connection-auth.ts';
 import type { ProtocolLog } from '../logging/protocol-log.ts';
-import type { ChunkPool, ServerInfo } from '../protocol/index.ts';
+import type { ChunkPool, ServerInfo } from '../../protocol/index.ts';
 import type { RefusalCounts } from './refusal-counts.ts';
 import type { SubjectRouter, TurnEnd } from '../router/index.ts';
 

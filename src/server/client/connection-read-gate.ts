@@ -4,7 +4,7 @@
  */
 import type { Readable } from 'node:stream';
 import type { Runtime } from '../../base/runtime.ts';
-import type { ProtocolWriter } from '../protocol/index.ts';
+import type { ProtocolWriter } from '../../protocol/index.ts';
 
 /** How long a publisher is paused when a receiver of its messages is about to be overrun. */
 const STALL_MS = 5;

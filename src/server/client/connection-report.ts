@@ -2,7 +2,7 @@
 import type { TimestampUs } from '../../base/brand.ts';
 import type { SignedUser } from '../../base/signed-user.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
-import type { CloseReason } from '../protocol/index.ts';
+import type { CloseReason } from '../../protocol/index.ts';
 
 /** How the client connects, as monitoring and events name it. */
 export type ClientType = 'nats' | 'websocket';

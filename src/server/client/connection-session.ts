@@ -22,7 +22,7 @@ import {
   publishViolation,
   replyViolation,
   subscriptionViolation,
-} from '../protocol/index.ts';
+} from '../../protocol/index.ts';
 import { quoted, quotedBytes } from '../logging/printable.ts';
 import {
   type AbsentClient,

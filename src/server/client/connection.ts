@@ -25,7 +25,7 @@ import {
   type OperationHandler,
   ProtocolParser,
   ProtocolWriter,
-} from '../protocol/index.ts';
+} from '../../protocol/index.ts';
 import { clientLabel } from './trace/client-label.ts';
 import { ClientTrace } from './trace/client-trace.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';

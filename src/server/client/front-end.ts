@@ -30,7 +30,7 @@ import { createRouting, type Routing, type RoutingOptions } from './routing.ts';
 import { RefusalCounts } from './refusal-counts.ts';
 import { withSharedReads } from './shared-reads.ts';
 import { TlsEntrance, type ClientTls, type Greeting } from './tls-entrance.ts';
-import { ChunkPool, type CloseReason, ERR, formatInfo, type ServerInfo } from '../protocol/index.ts';
+import { ChunkPool, type CloseReason, ERR, formatInfo, type ServerInfo } from '../../protocol/index.ts';
 import type { SubjectRouter, TurnEnd } from '../router/index.ts';
 
 /** Shortest and longest time between two checks of all connections for their timeouts. */

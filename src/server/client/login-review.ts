@@ -6,7 +6,7 @@ import type { SecurityOptions } from '../config/index.ts';
 import type { ClientConnection } from './connection.ts';
 import type { FrontEnd } from './front-end.ts';
 import type { RightsHolder } from './rights/rights-holder.ts';
-import { ERR } from '../protocol/index.ts';
+import { ERR } from '../../protocol/index.ts';
 
 export function reviewLogins(frontEnd: FrontEnd, { accounts, operator }: SecurityOptions): void {
   for (const holder of frontEnd.rightsHolders()) {

@@ -4,7 +4,7 @@
  * time.
  */
 import type { Runtime } from '../../base/runtime.ts';
-import type { Message } from '../protocol/index.ts';
+import type { Message } from '../../protocol/index.ts';
 
 /** Nearly all requests are answered within this time, and most clients do not wait much longer. */
 const ANSWER_PATIENCE_MS = 3_000;

@@ -3,7 +3,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { ClientConnection } from './connection.ts';
 import { QUIET_MS } from './open-questions.ts';
 import type { QueueDepartures } from './queue-departures.ts';
-import type { CloseReason } from '../protocol/index.ts';
+import type { CloseReason } from '../../protocol/index.ts';
 
 /**
  * How long the server waits for a moment without open requests, and serves the client meanwhile. A busy client may

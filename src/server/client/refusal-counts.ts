@@ -1,5 +1,5 @@
 /** Owns the reasons for refusing logins and publishes, and their counts for monitoring. */
-import type { CloseReason } from '../protocol/index.ts';
+import type { CloseReason } from '../../protocol/index.ts';
 
 export const LOGIN_REFUSALS = [
   'credentials',

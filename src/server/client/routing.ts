@@ -2,7 +2,7 @@
 import { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { NO_PROTOCOL_LOG, type ProtocolLog } from '../logging/protocol-log.ts';
-import type { Message, ServerInfo } from '../protocol/index.ts';
+import type { Message, ServerInfo } from '../../protocol/index.ts';
 import { type Announce, type RoutedTraffic, SubjectRouter, TurnEnd } from '../router/index.ts';
 import { ClientTrace } from './trace/client-trace.ts';
 

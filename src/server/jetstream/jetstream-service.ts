@@ -3,7 +3,7 @@
  * of the cluster, which need both. The server starts and stops all of that through this class.
  */
 import { META_GROUP } from '../../raft/index.ts';
-import { peersJson, replaceMember, shrinkTo } from '../api/index.ts';
+import { peersJson, replaceMember, shrinkTo } from '../../api/index.ts';
 import { AwaitedStreams } from './awaited-streams.ts';
 import { RequestSide } from './request-side.ts';
 import type { JetStreamServiceOptions } from './service-parts.ts';

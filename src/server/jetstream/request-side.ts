@@ -2,7 +2,7 @@
  * Owns the side of JetStream that takes the requests of clients, for streams on all nodes: publishes, acks and calls.
  */
 import type { Timer } from '../../base/runtime.ts';
-import type { Api, ApiMemory } from '../api/index.ts';
+import type { Api, ApiMemory } from '../../api/index.ts';
 import type { SharedParts } from './service-parts.ts';
 import type { StreamHolder } from './stream-holder.ts';
 import { AnswerTurns } from './requests/answer-turns.ts';

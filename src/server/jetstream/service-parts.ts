@@ -4,7 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { BatchLimits } from '../../stream/index.ts';
-import type { AccountLimits, ServerLimits } from '../api/index.ts';
+import type { AccountLimits, ServerLimits } from '../../api/index.ts';
 import type { RefusalCounts } from '../client/refusal-counts.ts';
 import type { TurnEnd } from '../router/index.ts';
 import type { Router } from '../router/types.ts';

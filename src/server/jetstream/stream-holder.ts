@@ -1,6 +1,6 @@
 /** Owns the side of JetStream that holds streams: the replicas on this node, and the disk and memory that they take. */
 import type { GroupId } from '../../raft/index.ts';
-import { assignedConfig } from '../api/index.ts';
+import { assignedConfig } from '../../api/index.ts';
 import type { SharedParts } from './service-parts.ts';
 import { StreamOpener } from './stream-opener.ts';
 import { AccountQuotas } from './upkeep/account-quotas.ts';

@@ -17,7 +17,7 @@ import {
   type StoreGate,
 } from '../../stream/index.ts';
 import { StreamSourcing } from '../../sourcing/index.ts';
-import { assignedConfig, replicasJson, replicasOf, type ReplicaJson } from '../api/index.ts';
+import { assignedConfig, replicasJson, replicasOf, type ReplicaJson } from '../../api/index.ts';
 import type { Router } from '../router/types.ts';
 import { newestRulesAreKnown } from './apply-rules.ts';
 import { RouterOutlet } from './consume/consumer-outlet.ts';

@@ -9,7 +9,7 @@ import {
   type Refusal,
 } from '../client/rights/connection-auth.ts';
 import { refusalText } from '../client/rights/refusal-text.ts';
-import { type CloseReason, ERR, parseConnectOptions } from '../protocol/index.ts';
+import { type CloseReason, ERR, parseConnectOptions } from '../../protocol/index.ts';
 import { quoted } from '../logging/printable.ts';
 import { readConnect, type LeafConnect } from './far-server.ts';
 import type { LinkAddress, LinkConnection } from './link-connection.ts';

@@ -13,7 +13,7 @@ import { closeSurplus } from '../client/login-review.ts';
 import type { Identity } from '../client/rights/connection-auth.ts';
 import { createNonce } from '../client/rights/nonce.ts';
 import type { Doors } from '../login/index.ts';
-import { ChunkPool, ERR } from '../protocol/index.ts';
+import { ChunkPool, ERR } from '../../protocol/index.ts';
 import type { TlsHandshakes } from '../tls/index.ts';
 import { agree, CompressedStream, type Compress } from './compression.ts';
 import type { LeafCompression, LeafNodeOptions, LeafUrl, ServerOptions } from '../config/index.ts';

@@ -11,7 +11,7 @@ import { ConnectionLiveness } from '../client/connection-liveness.ts';
 import { ConnectionReadGate } from '../client/connection-read-gate.ts';
 import type { Identity } from '../client/rights/connection-auth.ts';
 import { printable } from '../logging/printable.ts';
-import { type ChunkPool, type Message, ProtocolWriter } from '../protocol/index.ts';
+import { type ChunkPool, type Message, ProtocolWriter } from '../../protocol/index.ts';
 import type { Flushable, TurnEnd } from '../router/index.ts';
 import { CompressedStream } from './compression.ts';
 import type { FarServer } from './far-server.ts';

@@ -3,7 +3,7 @@
  * previous control line or its subject, a comparison of bytes shows that, and earlier look-ups can be reused.
  */
 import { copyBytes } from '../../base/bytes/byte-writing.ts';
-import { isBlank, isSeparator, Message, NO_BYTES, readSize } from '../protocol/index.ts';
+import { isBlank, isSeparator, Message, NO_BYTES, readSize } from '../../protocol/index.ts';
 
 export type LinkFailure = 'unknownOperation' | 'malformed' | 'controlLineTooLong' | 'payloadTooLarge';
 

@@ -6,7 +6,7 @@ import type { AuthenticationAttempt, Authenticator, Identity } from '../client/r
 import { refusalText } from '../client/rights/refusal-text.ts';
 import type { RightsHolder } from '../client/rights/rights-holder.ts';
 import { printable } from '../logging/printable.ts';
-import { classifySubject, ERR, subscriptionViolation } from '../protocol/index.ts';
+import { classifySubject, ERR, subscriptionViolation } from '../../protocol/index.ts';
 import type { LinkConnection } from './link-connection.ts';
 import { QueueRules } from './queue-rules.ts';
 import { LOOP_SUBJECTS } from './loop-guard.ts';

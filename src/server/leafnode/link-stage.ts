@@ -4,7 +4,7 @@
  */
 import type { LinkConnection } from './link-connection.ts';
 import type { LinkFailure, LinkOperations } from './link-parser.ts';
-import type { Message } from '../protocol/index.ts';
+import type { Message } from '../../protocol/index.ts';
 
 /** For each failure: the error for the other side, and the reason that monitoring shows. */
 const FAILURES: Record<LinkFailure, { readonly error: string | undefined; readonly reason: string }> = {

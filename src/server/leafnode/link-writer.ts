@@ -1,6 +1,6 @@
 /** Owns writing messages and interest to a leaf link. */
 import { copyBytes, writeDecimal } from '../../base/bytes/byte-writing.ts';
-import type { Message, ProtocolWriter } from '../protocol/index.ts';
+import type { Message, ProtocolWriter } from '../../protocol/index.ts';
 
 const SPACE = 0x20;
 const CR = 0x0d;

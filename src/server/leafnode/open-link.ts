@@ -6,7 +6,7 @@ import type { TimestampUs } from '../../base/brand.ts';
 import { byteString } from '../../base/byte-string.ts';
 import { parseObject } from '../../base/json-fields.ts';
 import { AllowedAnswers } from '../client/rights/allowed-answers.ts';
-import { classifySubject, type Message, NO_BYTES, publishViolation } from '../protocol/index.ts';
+import { classifySubject, type Message, NO_BYTES, publishViolation } from '../../protocol/index.ts';
 import {
   type AccountSubjects,
   type Choice,

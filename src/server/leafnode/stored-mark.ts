@@ -6,7 +6,7 @@
  *
  * The mark is the name of a queue group, which servers that don't know it ignore.
  */
-import type { Message } from '../protocol/index.ts';
+import type { Message } from '../../protocol/index.ts';
 import type { AccountSubjects } from '../router/index.ts';
 
 export const STORED_MARK = '$MILLRACE.STORED';

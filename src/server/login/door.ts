@@ -12,7 +12,7 @@ import type {
   Identity,
 } from '../client/rights/connection-auth.ts';
 import { createNonce } from '../client/rights/nonce.ts';
-import { ERR } from '../protocol/index.ts';
+import { ERR } from '../../protocol/index.ts';
 import { decide, shownName } from './decide.ts';
 import type { Accepted, Need, Refused } from './decision.ts';
 import type { KnownLogins } from './known-logins.ts';

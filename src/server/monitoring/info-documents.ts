@@ -2,7 +2,7 @@
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { WITHHELD } from '../../base/withheld.ts';
 import { jobSettingsOf, type ConsumerInfo } from '../../consumer/index.ts';
-import { consumerClusterJson, consumerInfoJson, dynamicMetadata, streamInfoJson } from '../api/index.ts';
+import { consumerClusterJson, consumerInfoJson, dynamicMetadata, streamInfoJson } from '../../api/index.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
 import type { RunningJetStream } from './node-parts.ts';
 import type { WireObject } from './sources.ts';

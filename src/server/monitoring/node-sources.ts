@@ -4,7 +4,7 @@
 import { API_LEVEL } from '../../base/api-level.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP, type GroupStatus } from '../../raft/index.ts';
-import { consumerGroupName, peerId } from '../api/index.ts';
+import { consumerGroupName, peerId } from '../../api/index.ts';
 import { type ClusterOptions, type ServerOptions, configuredListeners } from '../config/index.ts';
 import { GLOBAL_ACCOUNT } from '../config/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';

@@ -9,7 +9,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { OtherServers } from '../client/account-clients.ts';
 import type { FrontEnd } from '../client/front-end.ts';
-import { ERR } from '../protocol/index.ts';
+import { ERR } from '../../protocol/index.ts';
 
 const SERVICE = 'accounts.clients';
 const REPORT_TIMEOUT_MS = 5_000;

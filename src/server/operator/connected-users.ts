@@ -3,7 +3,7 @@ import type { AccountClaims, RefusalCause } from '../claims/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import { closeSurplus } from '../client/login-review.ts';
 import type { Doors } from '../login/index.ts';
-import { type CloseReason, ERR } from '../protocol/index.ts';
+import { type CloseReason, ERR } from '../../protocol/index.ts';
 
 const DISCONNECTIONS: Readonly<Record<RefusalCause, readonly [reason: CloseReason, error: string | undefined]>> = {
   revoked: ['Credentials Revoked', ERR.userRevoked],

@@ -1,7 +1,7 @@
 /**
  * Owns the interest in an account's subjects: the trie of filters, cached matches, and telling other nodes about it.
  */
-import { classifySubject } from '../protocol/index.ts';
+import { classifySubject } from '../../protocol/index.ts';
 import { StreamImports } from './imports/stream-imports.ts';
 import { Interest, type Members, type ToldMembers } from './interest.ts';
 import { DecidedPrefixes } from './match/decided-prefixes.ts';

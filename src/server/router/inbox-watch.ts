@@ -1,6 +1,6 @@
 /** Owns showing the messages and statuses of consumers to the node's `InboxWatcher`, before they are routed. */
 import type { NodeId } from '../../base/brand.ts';
-import type { Message } from '../protocol/index.ts';
+import type { Message } from '../../protocol/index.ts';
 import type { InboxWatcher } from './types.ts';
 
 /** Length of `NATS/1.0`. A status follows after a space. */

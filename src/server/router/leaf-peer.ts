@@ -1,5 +1,5 @@
 /** Owns a server at the other end of a leaf link, as the router sees it. */
-import type { Message } from '../protocol/index.ts';
+import type { Message } from '../../protocol/index.ts';
 import { type Origin, ORIGINS } from './origins.ts';
 import type { LinkPeer, Sender } from './subscription.ts';
 import type { Stallable } from './types.ts';

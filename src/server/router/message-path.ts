@@ -11,7 +11,7 @@
  * stream are part of the match, and get the message under the subject of their account.
  */
 import type { Runtime } from '../../base/runtime.ts';
-import { Message, SHARED_PAYLOAD_BYTES } from '../protocol/index.ts';
+import { Message, SHARED_PAYLOAD_BYTES } from '../../protocol/index.ts';
 import { mayReach } from './interest.ts';
 import type { FarMember, MatchedGroup, MatchResult } from './match/match-result.ts';
 import { type Origin, ORIGINS } from './origins.ts';

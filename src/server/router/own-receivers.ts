@@ -1,6 +1,6 @@
 /** Owns the receivers inside the server: streams, services, and the server's own subscriptions. */
 import type { Runtime } from '../../base/runtime.ts';
-import type { Message } from '../protocol/index.ts';
+import type { Message } from '../../protocol/index.ts';
 import { ImportedPublisher, withoutRequestInfo } from './imports/request-info.ts';
 import type { Handler, Sender, StreamImport, Subscriber, Subscription } from './subscription.ts';
 import type { CaptureHandler, InPlaceReceiver, ReceivedMessage, ServiceHandler } from './types.ts';

@@ -7,7 +7,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { REPLY_PREFIX_BYTES } from '../../base/reply-run.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { runInSlices, type Sliced } from '../../base/slices.ts';
-import { Message, NO_BYTES, noRespondersStatus } from '../protocol/index.ts';
+import { Message, NO_BYTES, noRespondersStatus } from '../../protocol/index.ts';
 import { AccountSubjects, type Announce } from './account-subjects.ts';
 import { ImportedPublisher, type ServerNames } from './imports/request-info.ts';
 import { ServiceImports, type ServiceTerms } from './imports/service-imports.ts';

@@ -1,5 +1,5 @@
 /** Owns one sender of messages in an account, such as a connection or a link, and the facts about its last subject. */
-import type { Message } from '../protocol/index.ts';
+import type { Message } from '../../protocol/index.ts';
 import type { AccountSubjects } from './account-subjects.ts';
 import type { MatchedGroup, MatchResult } from './match/match-result.ts';
 import { type Origin, type OriginName, ORIGINS } from './origins.ts';

@@ -8,7 +8,7 @@ import { byteString } from '../../base/byte-string.ts';
 import { compileSubjectTransform, type SubjectTransform } from '../../base/matching/subject-transform.ts';
 import { invariant } from '../../base/errors.ts';
 import { SubjectTree } from '../../base/matching/subject-tree.ts';
-import { Message } from '../protocol/index.ts';
+import { Message } from '../../protocol/index.ts';
 
 /** A mapping as configured. Subjects are text. */
 export interface AccountMapping {

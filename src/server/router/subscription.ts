@@ -5,7 +5,7 @@
 import { lastingCopy } from '../../base/bytes/byte-writing.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { SubjectTransform } from '../../base/matching/subject-transform.ts';
-import { type Message, NO_BYTES } from '../protocol/index.ts';
+import { type Message, NO_BYTES } from '../../protocol/index.ts';
 import type { Origin } from './origins.ts';
 import type { Publisher } from './types.ts';
 

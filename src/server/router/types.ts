@@ -1,9 +1,9 @@
 /** Owns the interface between the subject router and its users: connections, services and streams. */
 import type { SignedUser } from '../../base/signed-user.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
-import type { Message, Publication } from '../protocol/index.ts';
+import type { Message, Publication } from '../../protocol/index.ts';
 
-export type { Publication } from '../protocol/index.ts';
+export type { Publication } from '../../protocol/index.ts';
 
 /** The part of a publisher that slows it down. */
 export interface Stallable {

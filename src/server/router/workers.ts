@@ -8,7 +8,7 @@
 import { randomToken } from '../../base/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { combinedWorker, NO_WORKER, RECEIPT_PREFIX, UNKNOWN_WORKER } from '../../base/worker-receipt.ts';
-import { Message } from '../protocol/index.ts';
+import { Message } from '../../protocol/index.ts';
 import { AccountSubjects, type Announce } from './account-subjects.ts';
 import { Route } from './route.ts';
 import { Source } from './source.ts';

@@ -2,7 +2,7 @@
  * Owns `$SYS.DEBUG.SUBSCRIBERS`: the number of subscribers to a subject in the client's account, in the whole cluster.
  */
 import type { FrontEnd } from '../client/front-end.ts';
-import { subjectMatches } from '../protocol/index.ts';
+import { subjectMatches } from '../../protocol/index.ts';
 import type { AccountSubjects } from '../router/index.ts';
 import type { Publication, Publisher, ServiceHandler } from '../router/types.ts';
 

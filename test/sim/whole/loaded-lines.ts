@@ -13,9 +13,9 @@ import { parseArgs } from 'node:util';
 
 const WANTED_PERCENT = 85;
 const SOURCES = resolve(import.meta.dirname, '../../../src');
-/** Clients, generated code, monitoring, the configuration, the command line, TLS and gRPC. */
+/** Clients, generated code, monitoring and its console, the configuration, the command line, TLS and gRPC. */
 const LEFT_OUT =
-  /^(tool|redrive|cluster\/generated|server\/(monitoring|config|cli|tls))\/|grpc-|-tls|tls-|peer-credentials/;
+  /^(tool|redrive|console|cluster\/generated|server\/(monitoring|config|cli|tls))\/|grpc-|-tls|tls-|peer-credentials/;
 
 const { values } = parseArgs({ options: { seeds: { type: 'string', default: '20' } } });
 const session = new Session();

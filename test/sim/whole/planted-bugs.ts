@@ -1,9 +1,9 @@
 /** Owns bugs that are put into the real server, to show that the simulation of whole servers finds them. */
 import { ClusteredNode } from '../../../src/cluster/clustered-node.ts';
 import { KeyLanes } from '../../../src/consumer/order/key-lanes.ts';
-import { ActiveSegment } from '../../../src/raft/storage/log/active-segment.ts';
-import { LoggedDisk } from '../../../src/raft/storage/log/logged-disk.ts';
-import { LostGroups } from '../../../src/raft/storage/lost-groups.ts';
+import { ActiveSegment } from '../../../src/storage/log/active-segment.ts';
+import { LoggedDisk } from '../../../src/storage/log/logged-disk.ts';
+import { LostGroups } from '../../../src/storage/lost-groups.ts';
 import { PullCarrier } from '../../../src/server/jetstream/consume/pull-carrier.ts';
 import { Lane } from '../../../src/server/jetstream/leader-route.ts';
 import { ReadConfirmations } from '../../../src/server/jetstream/requests/read-confirmations.ts';

@@ -1,5 +1,5 @@
 /** Owns charging one connection to the memory budget: the connection itself, and the input that it holds. */
-import type { InputRoom, ProtocolWriter } from '../../protocol/index.ts';
+import type { InputRoom, ProtocolWriter } from '../../../protocol/index.ts';
 import type { ConnectionReadGate } from '../connection-read-gate.ts';
 import type { ClientMemory, MemoryHolder } from './client-memory.ts';
 import type { LargeSender } from './large-messages.ts';

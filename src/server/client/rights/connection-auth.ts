@@ -7,7 +7,7 @@ import {
   type ResponseOptions,
 } from '../../config/index.ts';
 import type { ClientCertificate, ConnectionSecurity } from '../../tls/index.ts';
-import type { CloseReason, ConnectOptions } from '../../protocol/index.ts';
+import type { CloseReason, ConnectOptions } from '../../../protocol/index.ts';
 
 /**
  * A user's rights to publish and subscribe. Subjects are byte strings. A user without permissions may do everything.

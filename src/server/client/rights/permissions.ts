@@ -7,7 +7,7 @@
 import { byteString } from '../../../base/byte-string.ts';
 import { SubjectTree, treeOf } from '../../../base/matching/subject-tree.ts';
 import type { PermissionOptions, SubjectRules } from '../../config/index.ts';
-import { isServerSubject, subjectMatches } from '../../protocol/index.ts';
+import { isServerSubject, subjectMatches } from '../../../protocol/index.ts';
 import type { Identity, Permissions } from './connection-auth.ts';
 
 /** Whether a user may publish to the subject in buffer[start, end), which is the one after the account's mappings. */

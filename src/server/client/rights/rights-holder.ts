@@ -1,5 +1,5 @@
 /** Owns the interface through which the server ends or changes the rights of a client or of a leaf link. */
-import type { CloseReason } from '../../protocol/index.ts';
+import type { CloseReason } from '../../../protocol/index.ts';
 import type { Identity } from './connection-auth.ts';
 
 export interface RightsHolder {

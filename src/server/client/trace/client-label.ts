@@ -2,7 +2,7 @@
 import { formatAddress } from '../../../base/address.ts';
 import type { Identity } from '../rights/connection-auth.ts';
 import type { ConnectionType } from '../../config/index.ts';
-import type { ConnectOptions } from '../../protocol/index.ts';
+import type { ConnectOptions } from '../../../protocol/index.ts';
 import { quoted } from '../../logging/printable.ts';
 
 export function clientLabel(

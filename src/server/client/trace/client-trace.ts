@@ -2,7 +2,7 @@
  * Owns what the log says about one client: its connecting and leaving, and every operation in both directions, in the
  * format of the reference server. Exists only while the log includes such lines.
  */
-import type { Message } from '../../protocol/index.ts';
+import type { Message } from '../../../protocol/index.ts';
 import { printable, quotedBytes } from '../../logging/printable.ts';
 import type { ProtocolLog } from '../../logging/protocol-log.ts';
 

@@ -1,6 +1,11 @@
 /** Owns logging what a client sends. While the protocol is logged, it is placed between the parser and the session. */
 import { printable } from '../../logging/printable.ts';
-import { type Message, type OperationHandler, type ParseFailure, parseConnectOptions } from '../../protocol/index.ts';
+import {
+  type Message,
+  type OperationHandler,
+  type ParseFailure,
+  parseConnectOptions,
+} from '../../../protocol/index.ts';
 import type { ClientTrace } from './client-trace.ts';
 
 const SECRET_FIELDS = new Set(['pass', 'auth_token', 'jwt', 'nkey', 'sig']);

@@ -1,5 +1,5 @@
 /** Owns the format of WebSocket frames (RFC 6455, section 5), and the meaning of their codes. */
-import type { CloseReason } from '../../protocol/index.ts';
+import type { CloseReason } from '../../../protocol/index.ts';
 
 export const OPCODE = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
 export const FINAL_BIT = 0x80;

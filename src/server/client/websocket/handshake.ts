@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { WebSocketOptions } from '../../config/index.ts';
-import type { Credentials } from '../../protocol/index.ts';
+import type { Credentials } from '../../../protocol/index.ts';
 
 /** Constant from RFC 6455, section 1.3. */
 const KEY_SUFFIX = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';

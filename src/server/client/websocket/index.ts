@@ -5,7 +5,7 @@ import type { ServerOptions, WebSocketOptions } from '../../config/index.ts';
 import type { TlsHandshakes } from '../../tls/index.ts';
 import type { FrontEnd } from '../front-end.ts';
 import type { Authenticator } from '../rights/connection-auth.ts';
-import type { ServerInfo } from '../../protocol/index.ts';
+import type { ServerInfo } from '../../../protocol/index.ts';
 import { type AdmitLeaf, WebSocketListener } from './websocket-listener.ts';
 
 export type { AdmitLeaf, WebSocketListener } from './websocket-listener.ts';

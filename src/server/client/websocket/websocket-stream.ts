@@ -6,7 +6,7 @@ import { Duplex } from 'node:stream';
 import type { Runtime } from '../../../base/runtime.ts';
 import { translateSocket } from '../../../base/translating-stream.ts';
 import type { Identity } from '../rights/connection-auth.ts';
-import type { CloseReason } from '../../protocol/index.ts';
+import type { CloseReason } from '../../../protocol/index.ts';
 import { deflateMessage, type InflateFailure, inflateSmall, Inflation, PIECE_BYTES } from './compression.ts';
 import { FrameDecoder, type FrameEvents, type FrameFailure } from './frame-decoder.ts';
 import { CLOSE_STATUS, closeFrame, closeFrameFor, frameHeader, OPCODE, withEmptyMask } from './frames.ts';

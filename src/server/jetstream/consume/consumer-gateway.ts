@@ -13,7 +13,7 @@ import type { Runtime } from '../../../base/runtime.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../../cluster/index.ts';
 import { ackKind, LEADERSHIP_CHANGE, type ConsumerSet } from '../../../consumer/index.ts';
 import { META_GROUP, type GroupId } from '../../../raft/index.ts';
-import { noRespondersStatus } from '../../protocol/index.ts';
+import { noRespondersStatus } from '../../../protocol/index.ts';
 import type { Flushable, TurnEnd } from '../../router/index.ts';
 import type { Publisher, Router, ServiceHandler } from '../../router/types.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import { emptyMessageView, readMessage, type StreamInstance } from '../../../stream/index.ts';
-import { assignedConfig } from '../../api/index.ts';
+import { assignedConfig } from '../../../api/index.ts';
 import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import { decodeBatch, decodeResults, encodeBatch, encodeResults } from './dead-letter-frames.ts';

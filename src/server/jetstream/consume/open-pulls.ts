@@ -7,7 +7,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { headerValue } from '../../../base/headers/header-block.ts';
 import { LEADERSHIP_CHANGE } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
-import type { Message } from '../../protocol/index.ts';
+import type { Message } from '../../../protocol/index.ts';
 import type { InboxWatcher } from '../../router/types.ts';
 import { InboxPulls, type OpenPull, type PullAddress } from './inbox-pulls.ts';
 

@@ -10,7 +10,7 @@ import type { Runtime } from '../../../base/runtime.ts';
 import { ECHO_SERVICE, type ClusterNode } from '../../../cluster/index.ts';
 import { parsePullRequest, requestTimeout, type Unfilled } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
-import { NO_BYTES } from '../../protocol/index.ts';
+import { NO_BYTES } from '../../../protocol/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
 import type { ConsumerAddress } from './consumer-address.ts';

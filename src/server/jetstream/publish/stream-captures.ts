@@ -9,7 +9,7 @@ import { waitAtMost, type Runtime } from '../../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { StreamConfig } from '../../../stream/index.ts';
-import { assignedConfig } from '../../api/index.ts';
+import { assignedConfig } from '../../../api/index.ts';
 import type { RefusalCounts } from '../../client/refusal-counts.ts';
 import type { Router } from '../../router/types.ts';
 import type { LeaderRoute } from '../leader-route.ts';

@@ -8,7 +8,7 @@ import type { ClusterNode } from '../../../cluster/index.ts';
 import { RedriveIntake } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { LetterPage, Range, RedrivePorts, ReturningJob, Selection } from '../../../redrive/index.ts';
-import type { RedriveStreams } from '../../api/index.ts';
+import type { RedriveStreams } from '../../../api/index.ts';
 import { callLeader } from '../leader-call.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import type { LocalStreams } from '../local-streams.ts';

@@ -6,7 +6,7 @@
 import type { MemoryBudget, MemoryShare } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { maxBatchBytes } from '../../../kv/index.ts';
-import type { ApiRequest } from '../../api/index.ts';
+import type { ApiRequest } from '../../../api/index.ts';
 
 const POLL_MS = 5;
 /** After this wait the sender has probably given up, and a large answer would only delay newer requests. */

@@ -9,7 +9,7 @@
 import { FrameReader, FrameWriter } from '../../../base/bytes/frame-fields.ts';
 import { holdsReplies } from '../../../base/reply-run.ts';
 import type { GroupId, LogIndex } from '../../../raft/index.ts';
-import type { ApiRequest, ApiResponse } from '../../api/index.ts';
+import type { ApiRequest, ApiResponse } from '../../../api/index.ts';
 
 const KINDS = ['json', 'messages', 'none', 'noResponders', 'leaderless'] as const;
 

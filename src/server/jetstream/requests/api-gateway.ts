@@ -6,7 +6,7 @@ import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import type { ClusterNode } from '../../../cluster/index.ts';
 import type { Logger } from '../../../base/logger.ts';
-import type { Api, ApiRequest, ApiResponse } from '../../api/index.ts';
+import type { Api, ApiRequest, ApiResponse } from '../../../api/index.ts';
 import type { Publication, Publisher, Router, ServiceHandler } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import { SenderQuota } from '../sender-quota.ts';

@@ -8,7 +8,7 @@
  */
 import type { Catalogue, ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
 import type { StreamConfig, StreamInstance, StreamSource } from '../../../stream/index.ts';
-import { assignedConfig } from '../../api/index.ts';
+import { assignedConfig } from '../../../api/index.ts';
 import type { LocalStream, LocalStreams } from '../local-streams.ts';
 
 const NO_MIRRORS: readonly StreamAssignment[] = [];

@@ -28,7 +28,7 @@ import {
   type SnapshotRequest,
   type StreamAction,
   Api,
-} from '../../api/index.ts';
+} from '../../../api/index.ts';
 import { LEVEL_3 } from '../../../stream/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';

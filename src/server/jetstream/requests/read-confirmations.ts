@@ -12,7 +12,7 @@ import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { ClusterNode } from '../../../cluster/index.ts';
 import type { GroupId, LogIndex } from '../../../raft/index.ts';
 import type { StreamInstance } from '../../../stream/index.ts';
-import type { ReadOutcome } from '../../api/index.ts';
+import type { ReadOutcome } from '../../../api/index.ts';
 import { callLeader } from '../leader-call.ts';
 import { PATIENCE_MS, type LeaderRoute } from '../leader-route.ts';
 

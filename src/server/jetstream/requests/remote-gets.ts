@@ -16,7 +16,7 @@ import type { Runtime } from '../../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
 import type { GroupId, LogIndex } from '../../../raft/index.ts';
 import type { StreamReader } from '../../../stream/index.ts';
-import { assignedConfig } from '../../api/index.ts';
+import { assignedConfig } from '../../../api/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { AnswerTurns } from './answer-turns.ts';
 import { callLeader } from '../leader-call.ts';

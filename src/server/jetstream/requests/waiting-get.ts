@@ -1,6 +1,6 @@
 /** Owns the copy of a direct get that waits for its confirmation, or for another node. The connection reuses the original's memory. */
 import { copyBytes } from '../../../base/bytes/byte-writing.ts';
-import type { ReadOutcome } from '../../api/index.ts';
+import type { ReadOutcome } from '../../../api/index.ts';
 import type { Publication, Publisher } from '../../router/types.ts';
 import type { WaitingRead } from './read-confirmations.ts';
 

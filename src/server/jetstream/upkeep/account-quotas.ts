@@ -6,7 +6,7 @@
 import { ACCOUNT_RESOURCES_EXCEEDED, NO_LIMITS_FOR_TIER } from '../../../base/api-errors.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { Shortage } from '../../../stream/index.ts';
-import { type AccountLimits, type AccountUsage, NO_USAGE, tierName } from '../../api/index.ts';
+import { type AccountLimits, type AccountUsage, NO_USAGE, tierName } from '../../../api/index.ts';
 import { ALL_STREAMS, type Storage, type StoreLedger } from './store-ledger.ts';
 
 /** Interval for fetching the usage from other nodes, as in the reference server. */

@@ -7,7 +7,7 @@ import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { StreamAssignment } from '../../../cluster/index.ts';
 import type { AbandonReason, StreamState } from '../../../stream/index.ts';
-import { peerId, streamStateJson, type ApiRequest, type StreamAction } from '../../api/index.ts';
+import { peerId, streamStateJson, type ApiRequest, type StreamAction } from '../../../api/index.ts';
 import type { Publisher, RouteHandle, Router } from '../../router/types.ts';
 
 const PREFIX = '$JS.EVENT.ADVISORY';

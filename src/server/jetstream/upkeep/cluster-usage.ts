@@ -1,6 +1,6 @@
 /** Owns adding up an account's stored bytes and consumers over the replicas on all nodes. */
 import type { ClusterNode } from '../../../cluster/index.ts';
-import { sumOfUsage, tierName, type AccountUsage } from '../../api/index.ts';
+import { sumOfUsage, tierName, type AccountUsage } from '../../../api/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
 import { summaryOf } from '../stream-summary.ts';
 

@@ -6,7 +6,7 @@ import type { MemoryPressure } from '../../../base/memory-pressure.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { ClusterNode } from '../../../cluster/index.ts';
 import { META_GROUP } from '../../../raft/index.ts';
-import type { ServerLimits } from '../../api/index.ts';
+import type { ServerLimits } from '../../../api/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
 import { summaryOf, sumByStorage } from '../stream-summary.ts';
 import type { Storage } from './store-ledger.ts';

@@ -8,7 +8,7 @@ import { INSUFFICIENT_RESOURCES } from '../../../base/api-errors.ts';
 import type { MemoryPressure } from '../../../base/memory-pressure.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { Shortage, StoreGate } from '../../../stream/index.ts';
-import type { ServerLimits } from '../../api/index.ts';
+import type { ServerLimits } from '../../../api/index.ts';
 import type { AccountQuotas } from './account-quotas.ts';
 import type { Storage, StoreLedger } from './store-ledger.ts';
 

@@ -5,7 +5,7 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
-import { assignedConfig, peerId } from '../../api/index.ts';
+import { assignedConfig, peerId } from '../../../api/index.ts';
 
 /** The most streams in one answer. */
 const MOST_STREAMS = 500;

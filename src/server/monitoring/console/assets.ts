@@ -30,7 +30,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 const PAGE = 'console.html';
 
 /** The build writes the page to dist/console. This file is in dist/shared, or a source file that a test has loaded. */
-const DIRECTORY = existsSync(join(import.meta.dirname, 'page'))
+const DIRECTORY = existsSync(join(import.meta.dirname, 'assets.ts'))
   ? join(import.meta.dirname, '..', '..', '..', '..', 'dist', 'console')
   : join(import.meta.dirname, '..', 'console');
 

@@ -3,7 +3,7 @@
  * first view after a start is sorted as well as any later one.
  */
 import type { ConsumerLoad, StreamLoad } from '../loads.ts';
-import type { Condition, RowState, Severity } from './shapes.ts';
+import type { Condition, RowState, Severity } from '../../../console/shapes.ts';
 
 /** Added to the rank of a row, so that trouble comes before the busiest rows. */
 export const RANKS: Readonly<Record<Severity | 'stopped', number>> = { good: 0, warn: 1e12, bad: 2e12, stopped: 3e12 };

@@ -1,6 +1,6 @@
 /** Owns views of the whole cluster: each server is asked for its part, and the parts are combined. */
 import { RANKS } from './conditions.ts';
-import type { RowState } from './shapes.ts';
+import type { RowState } from '../../../console/shapes.ts';
 import type { Row, ViewPart, ViewRequest } from './view-request.ts';
 import { firstRows, viewRequest } from './view-request.ts';
 import type { Views } from './views.ts';

@@ -7,7 +7,7 @@ import type { ConsumerLoad, ReplicaLoad, StreamLoad } from '../loads.ts';
 import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { consumerCondition, RANKS, secondsWithoutProgress, streamConditions } from './conditions.ts';
-import type { ConnectionRow, ConsumerRow, ReplicaRow, ServerRow, StreamRow } from './shapes.ts';
+import type { ConnectionRow, ConsumerRow, ReplicaRow, ServerRow, StreamRow } from '../../../console/shapes.ts';
 import type { Row } from './view-request.ts';
 
 const MAX_REASONS = 20;

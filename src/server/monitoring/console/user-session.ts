@@ -8,7 +8,7 @@ import type { Runtime } from '../../../base/runtime.ts';
 import { randomToken } from '../../../base/random-token.ts';
 import type { Authenticator, Identity, Refusal } from '../../client/rights/connection-auth.ts';
 import { mayPublish } from '../../client/rights/permissions.ts';
-import { DEFAULT_OPTIONS, type Credentials } from '../../protocol/index.ts';
+import { DEFAULT_OPTIONS, type Credentials } from '../../../protocol/index.ts';
 import type { Router } from '../../router/types.ts';
 import { ConsoleError } from './console-error.ts';
 

@@ -1,6 +1,6 @@
 /** Owns a request for a view of the console, and its form between servers. */
 import { stateOf } from './conditions.ts';
-import type { RowState, ViewName } from './shapes.ts';
+import type { RowState, ViewName } from '../../../console/shapes.ts';
 
 const VIEWS: readonly ViewName[] = [
   'servers',

@@ -7,7 +7,7 @@ import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { Watch } from '../watch.ts';
 import { connectionRow, consumerRow, serverRow, streamRow } from './rows.ts';
-import type { ConnectionDetails, HistoryRow, OutstandingMessage } from './shapes.ts';
+import type { ConnectionDetails, HistoryRow, OutstandingMessage } from '../../../console/shapes.ts';
 import { partOf, type Row, type ViewPart, type ViewRequest } from './view-request.ts';
 
 /** Length of the lists of a consumer's messages, pull requests and keys. */

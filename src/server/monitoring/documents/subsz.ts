@@ -1,5 +1,5 @@
 /** Owns `/subsz`: statistics of the subject router, and on request a list of subscriptions. */
-import { subjectMatches } from '../../protocol/index.ts';
+import { subjectMatches } from '../../../protocol/index.ts';
 import { LazyList } from '../document-text.ts';
 import { formatTime } from '../format.ts';
 import { BadParameter, type Query } from '../query.ts';

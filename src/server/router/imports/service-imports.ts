@@ -9,7 +9,7 @@
 import { byteString } from '../../../base/byte-string.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { SubjectTransform } from '../../../base/matching/subject-transform.ts';
-import { Message, NO_BYTES } from '../../protocol/index.ts';
+import { Message, NO_BYTES } from '../../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import type { MatchResult } from '../match/match-result.ts';
 import type { MessagePath } from '../message-path.ts';

@@ -6,7 +6,7 @@
  * again. If no subscription distinguishes such tokens, one entry serves all subjects with the prefix.
  */
 import { lastingCopy } from '../../../base/bytes/byte-writing.ts';
-import { equalBytes } from '../../protocol/index.ts';
+import { equalBytes } from '../../../protocol/index.ts';
 import type { MatchResult } from './match-result.ts';
 
 const INITIAL_SLOTS = 256;

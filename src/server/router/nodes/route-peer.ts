@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Runtime } from '../../../base/runtime.ts';
-import type { Message } from '../../protocol/index.ts';
+import type { Message } from '../../../protocol/index.ts';
 import type { NodePeer, Sender } from '../subscription.ts';
 import type { Publisher } from '../types.ts';
 import type { MatchResult } from '../match/match-result.ts';

@@ -21,7 +21,7 @@
  * A frame of a third version holds a subject filter instead of records (slow-readers.ts).
  */
 import { copyBytes, enlarged, writeVarint } from '../../../base/bytes/byte-writing.ts';
-import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
+import { equalBytes, type Message, NO_BYTES } from '../../../protocol/index.ts';
 
 const VERSION = 1;
 /** Version of frames whose messages must not be delivered. */

@@ -5,7 +5,7 @@
  */
 import type { Runtime } from '../../../base/runtime.ts';
 import { isSubjectSubset } from '../../../base/subjects.ts';
-import type { Message } from '../../protocol/index.ts';
+import type { Message } from '../../../protocol/index.ts';
 import type { MatchResult } from '../match/match-result.ts';
 
 /** The subscribers of one message are examined for so many bytes that arrive. */

@@ -3,7 +3,7 @@
  * node and subscribes again, and then gets its answers there.
  */
 import type { Runtime, Timer } from '../../../base/runtime.ts';
-import type { Message } from '../../protocol/index.ts';
+import type { Message } from '../../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import { StandIn, type AbsentClient } from './stand-in.ts';
 

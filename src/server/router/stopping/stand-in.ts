@@ -3,7 +3,7 @@
  * client's own subscriptions, and only for answers that the client waits for.
  */
 import { isSubjectSubset } from '../../../base/subjects.ts';
-import type { Message } from '../../protocol/index.ts';
+import type { Message } from '../../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import { Subscription, type Subscriber } from '../subscription.ts';
 

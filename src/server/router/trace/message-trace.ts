@@ -6,7 +6,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { withOnlyHeader, withoutHeaders } from '../../../base/headers/header-block.ts';
 import type { Runtime } from '../../../base/runtime.ts';
-import type { Message } from '../../protocol/index.ts';
+import type { Message } from '../../../protocol/index.ts';
 import type { Hop, Sender, StreamImport, Subscription, Trace } from '../subscription.ts';
 import type { Publisher } from '../types.ts';
 

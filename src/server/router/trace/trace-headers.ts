@@ -4,7 +4,7 @@
 import { fromByteString } from '../../../base/byte-string.ts';
 import { headersIn, headerValue } from '../../../base/headers/header-block.ts';
 import { HeaderCursor } from '../../../base/headers/header-cursor.ts';
-import { classifySubject } from '../../protocol/index.ts';
+import { classifySubject } from '../../../protocol/index.ts';
 
 const PREFIX = 'Nats-Trace-';
 const DESTINATION = 'Nats-Trace-Dest';

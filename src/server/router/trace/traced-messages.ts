@@ -1,7 +1,7 @@
 /** Owns publishing traced messages, and the traces that this node publishes for them. */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Runtime } from '../../../base/runtime.ts';
-import type { Message } from '../../protocol/index.ts';
+import type { Message } from '../../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import type { MessagePath } from '../message-path.ts';
 import type { Source } from '../source.ts';

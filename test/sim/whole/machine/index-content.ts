@@ -3,7 +3,7 @@
  * earlier one without the later ones, and it keeps replaced values in its files until they are compacted.
  */
 import type { KeyRange } from '../../../../src/raft/index.ts';
-import { SortedKeys } from '../../../../src/raft/storage/memory/sorted-keys.ts';
+import { SortedKeys } from '../../../../src/storage/memory/sorted-keys.ts';
 import type { Random } from '../../random.ts';
 
 /** The key is latin1, so that the order of strings is that of the bytes. `value` undefined deletes it. */

@@ -7,7 +7,7 @@ import type { Runtime } from '../../../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../../../cluster/index.ts';
 import { META_GROUP, type GroupId } from '../../../../raft/index.ts';
 import type { StreamConfig } from '../../../../stream/index.ts';
-import type { ApiBackend, ApiStream, RestoreRequest, SnapshotRequest } from '../../../api/index.ts';
+import type { ApiBackend, ApiStream, RestoreRequest, SnapshotRequest } from '../../../../api/index.ts';
 import type { Router } from '../../../router/types.ts';
 import type { Advisories } from '../../upkeep/advisories.ts';
 import type { LeaderRoute } from '../../leader-route.ts';

@@ -17,7 +17,7 @@ import {
   readLineage,
   storedMessageBytes,
 } from '../../../../stream/index.ts';
-import type { RestoreRequest } from '../../../api/index.ts';
+import type { RestoreRequest } from '../../../../api/index.ts';
 import type { ReceivedMessage, Router } from '../../../router/types.ts';
 import type { ArchivePart, RestoreTarget } from './restore-target.ts';
 

@@ -8,7 +8,7 @@ import { FrameReader, FrameWriter } from '../../../../base/bytes/frame-fields.ts
 import type { ClusterNode, StreamAssignment } from '../../../../cluster/index.ts';
 import type { GroupId } from '../../../../raft/index.ts';
 import { LEVEL_5, type Lineage } from '../../../../stream/index.ts';
-import { readArchivedConsumer, type ApiBackend } from '../../../api/index.ts';
+import { readArchivedConsumer, type ApiBackend } from '../../../../api/index.ts';
 import { callLeader } from '../../leader-call.ts';
 import type { LeaderRoute } from '../../leader-route.ts';
 import type { LocalStreams } from '../../local-streams.ts';

@@ -8,7 +8,7 @@ import type { Seq } from '../../../../base/brand.ts';
 import { type Runtime, type Timer, yieldToEventLoop } from '../../../../base/runtime.ts';
 import { ArchiveWriter, S2Encoder } from '../../../../archive/index.ts';
 import { lineageOfBackup, type StreamCursor } from '../../../../stream/index.ts';
-import { archivedConsumerJson, streamStateJson, type ApiStream, type SnapshotRequest } from '../../../api/index.ts';
+import { archivedConsumerJson, streamStateJson, type ApiStream, type SnapshotRequest } from '../../../../api/index.ts';
 import type { Router } from '../../../router/types.ts';
 
 /** Time limit for the receiver to subscribe. */

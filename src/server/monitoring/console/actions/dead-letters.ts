@@ -2,7 +2,7 @@
 import { parseRfc3339 } from '../../../../base/time/rfc3339.ts';
 import { activeIn, SETTING_PREFIX } from '../../../../base/setting-keys.ts';
 import { StoredDeadLetter, type StreamMessage } from '../../../../redrive/index.ts';
-import type { Answers, ConsumerInfoJson } from '../shapes.ts';
+import type { Answers, ConsumerInfoJson } from '../../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
 import { name, sequence, type ActionInput } from './input.ts';
 import { countOf } from './reading.ts';

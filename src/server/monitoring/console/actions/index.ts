@@ -1,7 +1,7 @@
 /** Public interface of actions/: what a user who has logged in can do, as requests to the JetStream API. */
 import { isValidSubject } from '../../../../base/subjects.ts';
 import type { Gathering } from '../gathering.ts';
-import type { Answers } from '../shapes.ts';
+import type { Answers } from '../../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
 import { viewRequest } from '../view-request.ts';
 import { findDeadLetterStreams, readDeadLetters, redrive } from './dead-letters.ts';

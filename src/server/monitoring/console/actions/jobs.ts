@@ -1,6 +1,6 @@
 /** Owns the actions on one unacknowledged job. They send the answer that its worker could have sent. */
 import { ConsoleError } from '../console-error.ts';
-import type { ConsumerInfoJson } from '../shapes.ts';
+import type { ConsumerInfoJson } from '../../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
 import { name, sequence, text, type ActionInput } from './input.ts';
 

@@ -2,7 +2,7 @@
 import { byteString } from '../../../../base/byte-string.ts';
 import { isLiteralSubject, isSubjectSubset } from '../../../../base/subjects.ts';
 import { ConsoleError } from '../console-error.ts';
-import type { Answers, StreamInfo } from '../shapes.ts';
+import type { Answers, StreamInfo } from '../../../../console/shapes.ts';
 import type { SessionRequest, UserSession } from '../user-session.ts';
 import { name, text, type ActionInput } from './input.ts';
 

@@ -1,7 +1,7 @@
 /** Owns the actions that show what a stream holds: messages, whole payloads, keys and subjects. */
 import { parseRfc3339 } from '../../../../base/time/rfc3339.ts';
 import { ConsoleError } from '../console-error.ts';
-import type { Answers } from '../shapes.ts';
+import type { Answers } from '../../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
 import { filter, name, sequence, text, type ActionInput } from './input.ts';
 import { pageOf, StoredMessages, type ApiMessage } from './stored-messages.ts';

@@ -4,7 +4,7 @@
  */
 import { MESSAGE_NOT_FOUND } from '../../../../base/api-errors.ts';
 import { ConsoleError } from '../console-error.ts';
-import type { MessagePage, ShownMessage } from '../shapes.ts';
+import type { MessagePage, ShownMessage } from '../../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
 
 /** Longer header blocks and payloads are cut. A multiple of 3, so that the cut falls between groups of base64. */

@@ -1,0 +1,60 @@
+/** Owns `$JS.API.INFO`: what an account has stored and reserved, its limits, and how many API calls it has made. */
+import { API_LEVEL } from '../base/api-level.ts';
+import type { StreamConfig } from '../stream/index.ts';
+import { success } from './call.ts';
+import type { Endpoint } from './call.ts';
+import { NO_USAGE, tierName } from './account-tiers.ts';
+import type { AccountLimits, TierUsage } from './backend.ts';
+import { assignedConfig } from './streams/stream-info-json.ts';
+
+export const ACCOUNT_INFO: Endpoint = {
+  subject: 'INFO',
+  responseType: 'account_info_response',
+  place: 'metaLeader',
+  onlyReads: true,
+
+  async handle(call) {
+    const { backend, account, totals } = call;
+    const usage = await backend.accountUsage(account);
+    const configs = backend.catalogue.streams(account).map(assignedConfig);
+    const limits = backend.accountLimits(account)!;
+    const tiers = Object.entries(limits.tiers ?? {}).map(([name, own]) => {
+      const inTier = configs.filter(({ numReplicas }) => tierName(numReplicas) === name);
+      return [name, usageJson(usage.tiers?.[name] ?? NO_USAGE, inTier, own)] as const;
+    });
+    return success({
+      ...usageJson(usage, configs, limits),
+      domain: backend.domain || undefined,
+      // This call itself is not counted as in flight.
+      api: { level: API_LEVEL, total: totals.total, errors: totals.errors, inflight: totals.inflight - 1 || undefined },
+      tiers: limits.tiers && Object.fromEntries(tiers),
+    });
+  },
+};
+
+function usageJson(usage: TierUsage, configs: readonly StreamConfig[], limits: AccountLimits): object {
+  const reserved = (storage: string): number =>
+    configs.reduce((sum, config) => (config.storage === storage ? sum + Math.max(config.maxBytes, 0) : sum), 0);
+  return {
+    memory: usage.memoryBytes,
+    storage: usage.storageBytes,
+    reserved_memory: reserved('memory'),
+    reserved_storage: reserved('file'),
+    streams: configs.length,
+    consumers: usage.consumers,
+    limits: limitsJson(limits),
+  };
+}
+
+function limitsJson(limits: AccountLimits): object {
+  return {
+    max_memory: limits.maxMemoryBytes,
+    max_storage: limits.maxStorageBytes,
+    max_streams: limits.maxStreams,
+    max_consumers: limits.maxConsumers,
+    max_ack_pending: limits.maxAckPending,
+    memory_max_stream_bytes: limits.memoryMaxStreamBytes,
+    storage_max_stream_bytes: limits.storageMaxStreamBytes,
+    max_bytes_required: limits.maxBytesRequired,
+  };
+}

@@ -1,0 +1,336 @@
+/**
+ * Owns the dispatch of API calls: which endpoint a subject names, on which node it is answered, the checks that all
+ * calls have in common, and the envelope of answers.
+ */
+import {
+  API_LEVEL_REQUIRED,
+  INSUFFICIENT_RESOURCES,
+  JETSTREAM_NOT_ENABLED_FOR_ACCOUNT,
+  JETSTREAM_UNAVAILABLE,
+  STREAM_NOT_FOUND,
+  streamFailed,
+} from '../base/api-errors.ts';
+import { MAX_TOKENS } from '../base/api-decoder.ts';
+import { isSupportedLevel } from '../base/api-level.ts';
+import type { NodeId } from '../base/brand.ts';
+import { UnavailableError } from '../base/errors.ts';
+import { headerValue } from '../base/headers/header-block.ts';
+import { silentLogger, type Logger } from '../base/logger.ts';
+import { TREE_NODE_BYTES } from '../base/subjects.ts';
+import type { StreamAssignment } from '../cluster/index.ts';
+import { statusReply } from '../kv/index.ts';
+import { META_GROUP, type GroupId, type LogIndex } from '../raft/index.ts';
+import { envelope } from './answer-envelope.ts';
+import { AccountTurns } from './account-turns.ts';
+import type { ApiBackend, ApiRequest, ApiResponse } from './backend.ts';
+import { failure } from './call.ts';
+import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
+import { findEndpoint } from './routes.ts';
+import { assignedConfig } from './streams/stream-info-json.ts';
+
+/** Time limit for finding the leader and getting its answer. Clients wait 5 s by default. */
+const LEADER_TIMEOUT_MS = 4000;
+/** A request with more tokens than this asks for memory first. Its subjects are checked, compared and kept in trees. */
+const MANY_TOKENS = 4096;
+const TREES_PER_CALL = 2;
+const DOT = 0x2e;
+const NONE: ApiResponse = { kind: 'none' };
+const NO_RESPONDERS: ApiResponse = { kind: 'noResponders' };
+const LEADERLESS: ApiResponse = { kind: 'leaderless' };
+const INTERNAL_ERROR = streamFailed('internal error');
+/** The internal error for direct gets, whose errors are status messages. */
+const INTERNAL_ERROR_STATUS: ApiResponse = { kind: 'messages', runs: [statusReply('500 Internal Error')] };
+
+type StreamEndpoint = Extract<Endpoint, { place: 'streamLeader' }>;
+
+export class Api {
+  readonly #backend: ApiBackend;
+  readonly #logger: Logger;
+  readonly #turns: AccountTurns;
+  readonly #totals = new Map<string, ApiTotals>();
+
+  constructor(backend: ApiBackend, logger: Logger = silentLogger) {
+    this.#backend = backend;
+    this.#logger = logger;
+    this.#turns = new AccountTurns(backend.runtime);
+  }
+
+  /** Returns false if there is no such call. It gets no answer. */
+  isCall(subject: string): boolean {
+    return findEndpoint(subject) !== undefined;
+  }
+
+  /** True if the call changes nothing. Its answer may be far larger than its request. */
+  onlyReads(subject: string): boolean {
+    return findEndpoint(subject)?.endpoint.onlyReads === true;
+  }
+
+  /** True if the call may go to the next leader although the previous one may have carried it out. */
+  mayRepeat(subject: string): boolean {
+    const endpoint = findEndpoint(subject)?.endpoint;
+    return endpoint?.onlyReads === true || endpoint?.idempotent === true;
+  }
+
+  /**
+   * Returns the node that should handle a call that arrived at this node. Undefined: the call needs a leader, and this
+   * node knows none now.
+   */
+  nodeFor(account: string, subject: string): NodeId | undefined {
+    const backend = this.#backend;
+    const found = findEndpoint(subject);
+    if (found === undefined) return undefined;
+    if (found.endpoint.place === 'callersNode') return backend.node;
+    if (found.endpoint.place === 'metaLeader') return backend.metaLeader();
+    const assignment = backend.catalogue.stream(account, found.args[0]!);
+    if (found.endpoint.place === 'anyReplica') return this.#directGetNode(account, found.args[0]!, assignment);
+    // This node may not know the stream yet. Only the meta leader can say that it does not exist.
+    if (assignment === undefined) return backend.metaLeader();
+    return backend.leaderOf(assignment);
+  }
+
+  /**
+   * Returns the stream whose earlier publishes the call must see. Undefined if it names none, or is a direct get, which
+   * any replica answers at once.
+   */
+  streamOf(subject: string): string | undefined {
+    const found = findEndpoint(subject);
+    return found?.endpoint.place === 'anyReplica' ? undefined : found?.args[0];
+  }
+
+  /** Returns the group whose leader the call needs. */
+  groupFor(account: string, subject: string): GroupId {
+    const found = findEndpoint(subject);
+    if (found === undefined || found.endpoint.place === 'metaLeader') return META_GROUP;
+    return this.#backend.catalogue.stream(account, found.args[0]!)?.group ?? META_GROUP;
+  }
+
+  /** Returns a node that can answer the call although the stream has no leader. Undefined: there is none. */
+  nodeWithoutLeader(account: string, subject: string): NodeId | undefined {
+    const found = findEndpoint(subject);
+    if (found?.endpoint.place !== 'streamLeader' || found.endpoint.leaderless === undefined) return undefined;
+    return this.#replicaFor(account, this.#backend.catalogue.stream(account, found.args[0]!));
+  }
+
+  /** Chooses a replica of the stream, or else one of its mirrors. A replica on this node is preferred. */
+  #directGetNode(account: string, name: string, assignment: StreamAssignment | undefined): NodeId | undefined {
+    const backend = this.#backend;
+    if (assignment !== undefined && hasLinearizableGets(assignment)) return this.#linearizableGetNode(assignment);
+    if (backend.replicas.directGetReplica(account, name) !== undefined) return backend.node;
+    if (assignment !== undefined && answersDirectGets(assignment)) {
+      const replica = this.#replicaFor(account, assignment);
+      if (replica !== undefined) return replica;
+    }
+    for (const mirror of backend.replicas.directMirrorsOf(account, name)) {
+      const replica = this.#replicaFor(account, mirror);
+      // A mirror's replica on this node would have been found above if it could answer.
+      if (replica !== undefined && replica !== backend.node) return replica;
+    }
+    return backend.node;
+  }
+
+  /** Chooses this node's replica, or else the leader, which every other replica would have to ask as well. */
+  #linearizableGetNode(assignment: StreamAssignment): NodeId | undefined {
+    const backend = this.#backend;
+    const leader = backend.leaderOf(assignment);
+    if (leader === undefined || !backend.isUp(leader)) return undefined;
+    return backend.replicas.directGetReplica(assignment.account, assignment.name) === undefined ? leader : backend.node;
+  }
+
+  /**
+   * Returns the log index that a replica must have applied before it answers the call. Undefined: any state will do,
+   * or the replica asks the leader for the index.
+   */
+  notBefore(account: string, subject: string): LogIndex | undefined {
+    const found = findEndpoint(subject);
+    if (found?.endpoint.place !== 'anyReplica') return undefined;
+    const assignment = this.#backend.catalogue.stream(account, found.args[0]!);
+    return assignment && !hasLinearizableGets(assignment) ? this.#backend.replicas.seenIndex(assignment) : undefined;
+  }
+
+  #replicaFor(account: string, assignment: StreamAssignment | undefined): NodeId | undefined {
+    if (assignment === undefined) return undefined;
+    if (this.#backend.replicas.localStream(account, assignment.name) !== undefined) return this.#backend.node;
+    // Nodes that are joining the group may not have the stream's data yet.
+    if (assignment.reconfiguration !== undefined) return this.#backend.leaderOf(assignment);
+    const up = assignment.members.filter(
+      (member) => member !== this.#backend.node && this.#backend.isResponsive(member),
+    );
+    return up[Math.floor(this.#backend.runtime.random() * up.length)];
+  }
+
+  /** Handles a call on this node, which `nodeFor` has chosen. Never rejects. */
+  async handle(request: ApiRequest): Promise<ApiResponse> {
+    try {
+      return await this.#dispatchIfRoom(request);
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) return this.failed(request.subject, error);
+      // A change that can't be repeated may have been made, so the client must not be told that it failed. It gets no
+      // answer, and can check after its timeout.
+      return error.safeToRetry || this.mayRepeat(request.subject) ? LEADERLESS : NONE;
+    }
+  }
+
+  /** Logs an exception that no code expected, and returns the error for the client that made the call. */
+  failed(subject: string, error: unknown): ApiResponse {
+    this.#logger.error({ subject, stack: error instanceof Error ? error.stack : String(error) }, 'api request failed');
+    const endpoint = findEndpoint(subject)?.endpoint;
+    if (endpoint === undefined) return NONE;
+    return endpoint.place === 'anyReplica' ? INTERNAL_ERROR_STATUS : envelopeOf(endpoint, failure(INTERNAL_ERROR));
+  }
+
+  /** Subjects with many tokens become large trees, so such a request is refused unless the node can spare their memory. */
+  #dispatchIfRoom(request: ApiRequest): Promise<ApiResponse> | ApiResponse {
+    const tokens = request.body.length > MANY_TOKENS ? countDots(request.body) : 0;
+    if (tokens <= MANY_TOKENS) return this.#dispatch(request);
+    const bytes = Math.min(tokens, MAX_TOKENS) * TREE_NODE_BYTES * TREES_PER_CALL;
+    const answer = this.#backend.memory.lend(bytes, () => this.#dispatch(request), bytes);
+    const endpoint = findEndpoint(request.subject)?.endpoint;
+    if (answer !== undefined || endpoint === undefined) return answer ?? NONE;
+    return endpoint.place === 'anyReplica' ? NO_RESPONDERS : envelopeOf(endpoint, failure(INSUFFICIENT_RESOURCES));
+  }
+
+  async #dispatch(request: ApiRequest): Promise<ApiResponse> {
+    const found = findEndpoint(request.subject);
+    if (found === undefined) return NONE;
+    const { endpoint, args } = found;
+    if (endpoint.systemOnly === true && request.account !== this.#backend.systemAccount) return NONE;
+    const totals = this.#totalsOf(request.account);
+    const call: Call = { backend: this.#backend, request, account: request.account, args, totals, turns: this.#turns };
+    if (endpoint.place === 'anyReplica') return this.#handleOnReplica(endpoint, call);
+
+    totals.inflight++;
+    try {
+      const answer = this.#refusal(endpoint, call) ?? (await this.#answer(endpoint, call));
+      if (request.forwarded !== true) {
+        totals.total++;
+        if (answer.kind === 'error') totals.errors++;
+      }
+      return envelopeOf(endpoint, answer);
+    } finally {
+      totals.inflight--;
+    }
+  }
+
+  async #handleOnReplica(endpoint: Exclude<Endpoint, StreamEndpoint>, call: Call): Promise<ApiResponse> {
+    if (this.#backend.accountLimits(call.account) === undefined) return NO_RESPONDERS;
+    const { notBefore } = call.request;
+    if (notBefore !== undefined && !(await this.#backend.replicas.caughtUp(call.account, call.args[0]!, notBefore))) {
+      return NO_RESPONDERS;
+    }
+    const confirming = this.#backend.replicas.confirmRead(call.request, call.args[0]!);
+    const outcome = confirming && (await confirming);
+    if (outcome === 'refused') return NO_RESPONDERS;
+    if (outcome === 'noReplica' || this.#isCatchingUp(call.account, call.args[0]!)) return LEADERLESS;
+    return envelopeOf(endpoint, await endpoint.handle(call));
+  }
+
+  /**
+   * Whether this node's replica is still catching up and can't tell what exists. The sender then asks another replica,
+   * or this one again.
+   */
+  #isCatchingUp(account: string, name: string): boolean {
+    const { catalogue, node } = this.#backend;
+    if (this.#backend.replicas.directGetReplica(account, name) !== undefined) return false;
+    const assignment = catalogue.stream(account, name);
+    return assignment !== undefined && answersDirectGets(assignment) && assignment.members.includes(node);
+  }
+
+  /** Returns an error if the call fails one of the checks that all calls share. */
+  #refusal(endpoint: Endpoint, call: Call): Answer | undefined {
+    const level = headerValue(call.request.headers, 'Nats-Required-Api-Level');
+    if (level !== undefined && !isSupportedLevel(level)) {
+      return failure(endpoint.bodyFlaw?.(call) ?? API_LEVEL_REQUIRED);
+    }
+    if (endpoint.systemOnly === true) return undefined;
+    if (endpoint.fromSystemAccount === true && call.account === this.#backend.systemAccount) return undefined;
+    const enabled = call.account !== this.#backend.systemAccount && this.#backend.accountLimits(call.account);
+    return enabled ? undefined : failure(JETSTREAM_NOT_ENABLED_FOR_ACCOUNT);
+  }
+
+  async #answer(endpoint: Exclude<Endpoint, { place: 'anyReplica' }>, call: Call): Promise<Answer> {
+    if (endpoint.place === 'streamLeader') return this.#answerForStream(endpoint, call);
+    return endpoint.handle(call);
+  }
+
+  async #answerForStream(endpoint: StreamEndpoint, call: Call): Promise<Answer> {
+    const early = endpoint.precheck?.(call);
+    if (early !== undefined) return failure(early);
+    const name = call.args[0]!;
+    const assignment = await this.#findStream(call.account, name);
+    if (assignment === undefined) return this.#missing();
+    const settling =
+      endpoint.sees && this.#backend.replicas.localStream(call.account, name)?.consumers.settled(endpoint.sees);
+    if (settling !== undefined) await settling;
+    const local = this.#backend.replicas.localStream(call.account, name);
+    if (local !== undefined && local.stream.status.role === 'leader' && local.stream.status.ready) {
+      const answer = await endpoint.handle({ ...call, ...local, assignment });
+      if (answer.kind === 'raw') return answer;
+      return { ...answer, progress: { group: assignment.group, appliedIndex: local.stream.appliedIndex } };
+    }
+    if (call.request.forwarded !== true) {
+      const response = await this.#backend.askStreamLeader(assignment, call.request, LEADER_TIMEOUT_MS);
+      if (response !== undefined) return { kind: 'raw', response };
+    }
+    return endpoint.leaderless?.(call, assignment) ?? failure(JETSTREAM_UNAVAILABLE);
+  }
+
+  async #findStream(account: string, name: string): Promise<StreamAssignment | undefined> {
+    const known = this.#backend.catalogue.stream(account, name);
+    if (known !== undefined || this.#backend.metaLeader() !== this.#backend.node) return known;
+    await this.#backend.catalogueBarrier();
+    return this.#backend.catalogue.stream(account, name);
+  }
+
+  /**
+   * Answers that a stream does not exist. Only the meta leader can say so. Another node may have been asked because it
+   * leads the stream, or led it before a restart, and may not know the stream yet.
+   */
+  #missing(): Answer {
+    const { node } = this.#backend;
+    if (this.#backend.metaLeader() !== node) throw new UnavailableError('notLeader', `${node} is not the meta leader`);
+    return failure(STREAM_NOT_FOUND);
+  }
+
+  /** Returns the answer for a call when there is no leader, or when the node that had to handle it failed. */
+  unavailable(subject: string): ApiResponse {
+    const endpoint = findEndpoint(subject)?.endpoint;
+    if (endpoint === undefined) return NONE;
+    return endpoint.place === 'anyReplica' ? NO_RESPONDERS : envelopeOf(endpoint, failure(JETSTREAM_UNAVAILABLE));
+  }
+
+  /** Returns counts of the calls handled on this node since its start, for one account or for all. */
+  totals(account?: string): Readonly<ApiTotals> {
+    const sum = { total: 0, errors: 0, inflight: 0 };
+    for (const [name, { total, errors, inflight }] of this.#totals) {
+      if (account !== undefined && name !== account) continue;
+      sum.total += total;
+      sum.errors += errors;
+      sum.inflight += inflight;
+    }
+    return sum;
+  }
+
+  #totalsOf(account: string): ApiTotals {
+    let totals = this.#totals.get(account);
+    if (totals === undefined) this.#totals.set(account, (totals = { total: 0, errors: 0, inflight: 0 }));
+    return totals;
+  }
+}
+
+function countDots(body: Buffer): number {
+  let count = 0;
+  for (const byte of body) if (byte === DOT) count++;
+  return count;
+}
+
+function answersDirectGets(assignment: StreamAssignment): boolean {
+  return assignedConfig(assignment).allowDirect;
+}
+
+function hasLinearizableGets(assignment: StreamAssignment): boolean {
+  return answersDirectGets(assignment) && assignedConfig(assignment).linearizableReads === true;
+}
+
+function envelopeOf(endpoint: Endpoint, answer: Answer): ApiResponse {
+  return envelope(endpoint.responseType, answer, endpoint.failure);
+}

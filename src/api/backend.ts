@@ -1,0 +1,264 @@
+/**
+ * Owns the interface between the JetStream API and its node. The API knows streams; the node knows on which nodes they
+ * are.
+ */
+import type { MemoryBudget } from '../base/memory-budget.ts';
+import type { NodeId, TimestampUs } from '../base/brand.ts';
+import type { MemoryPressure } from '../base/memory-pressure.ts';
+import type { Runtime } from '../base/runtime.ts';
+import type {
+  Catalogue,
+  CatalogueChange,
+  CatalogueResult,
+  NodeInfo,
+  PlacementResult,
+  PlacementWish,
+  StreamAssignment,
+} from '../cluster/index.ts';
+import type { ConsumerSet } from '../consumer/index.ts';
+import type { GroupId, LogIndex, Term } from '../raft/index.ts';
+import type { RedrivePorts } from '../redrive/index.ts';
+import type { OriginInfo } from '../sourcing/index.ts';
+import type { StreamInstance } from '../stream/index.ts';
+
+/** An API call, as a client sent it or another node forwarded it. */
+export interface ApiRequest {
+  readonly account: string;
+  readonly subject: string;
+  readonly headers: Buffer;
+  readonly body: Buffer;
+  /** True if another node's API has found that this node must answer, so it is not forwarded again. */
+  readonly forwarded?: boolean;
+  /**
+   * Entry of the stream's log that the client has already seen the effects of. A replica must have applied it before it
+   * answers.
+   */
+  readonly notBefore?: LogIndex;
+  /** Tells whether the caller may publish to a subject. Undefined on other nodes, and if its permissions are unknown. */
+  readonly mayPublish?: ((subject: string) => boolean) | undefined;
+}
+
+/** How far the stream's log was applied on the node that answered a call. */
+export interface StreamProgress {
+  readonly group: GroupId;
+  readonly appliedIndex: LogIndex;
+}
+
+export type ApiResponse =
+  | {
+      readonly kind: 'json';
+      readonly body: Buffer;
+      /** Header block; most answers have none. */
+      readonly headers?: Buffer | undefined;
+      /** How far the stream's log was applied when its leader answered. */
+      readonly progress?: StreamProgress | undefined;
+    }
+  /**
+   * Stored messages and status lines as runs (base/reply-run.ts). Each is sent as a separate message to the reply
+   * subject.
+   */
+  | { readonly kind: 'messages'; readonly runs: readonly Buffer[] }
+  /** The request gets no answer at all. */
+  | { readonly kind: 'none' }
+  | { readonly kind: 'noResponders' }
+  /**
+   * The call was certainly not carried out, because there is no leader or no replica that is up to date. The caller
+   * repeats it, and finally answers with `Api.unavailable`.
+   */
+  | { readonly kind: 'leaderless' };
+
+export type JsonResponse = Extract<ApiResponse, { readonly kind: 'json' }>;
+
+/**
+ * `confirmed`: this node's replica has every write that was acknowledged before the read began. `refused`: no leader
+ * confirmed that in time, or too many reads wait. `noReplica`: this node has no replica that may answer any more.
+ */
+export type ReadOutcome = 'confirmed' | 'refused' | 'noReplica';
+
+/** A replica on this node, with its consumers. */
+export interface ApiStream {
+  readonly stream: StreamInstance;
+  readonly consumers: ConsumerSet;
+  /** The stream's mirror origin or sources; empty if this node does not lead the stream. */
+  readonly origins: () => readonly OriginInfo[];
+  /** Since when this node has known the current leader; undefined if it knows none. */
+  readonly leaderSinceUs: TimestampUs | undefined;
+}
+
+/** An account's limits, as configured. -1: no limit. */
+export interface AccountLimits {
+  readonly maxMemoryBytes: number;
+  readonly maxStorageBytes: number;
+  readonly maxStreams: number;
+  /** Most consumers per stream. */
+  readonly maxConsumers: number;
+  readonly maxAckPending: number;
+  readonly memoryMaxStreamBytes: number;
+  readonly storageMaxStreamBytes: number;
+  readonly maxBytesRequired: boolean;
+  /** Limits for streams by their number of replicas, as `R1` or `R3`, in place of all limits above. */
+  readonly tiers?: Readonly<Record<string, AccountLimits>>;
+}
+
+/** Limits of the server, for all accounts; 0 means unlimited. */
+export interface ServerLimits {
+  readonly maxDuplicateWindowMs: number;
+  readonly maxAckPending: number;
+  readonly maxRequestBatch: number;
+  /** Most consumers of a stream for which neither it nor its account has a limit. */
+  readonly defaultMaxConsumers?: number;
+  /** How much this server may store; 0 means that it stores nothing of this kind. */
+  readonly maxFileBytes: number;
+  readonly maxMemoryBytes: number;
+}
+
+/** The sum over all replicas in the cluster. It may be seconds old. */
+export interface AccountUsage extends TierUsage {
+  /** The usage by the number of replicas, as `R1` or `R3`. Nodes of the first version don't report it. */
+  readonly tiers?: Readonly<Record<string, TierUsage>>;
+}
+
+export interface TierUsage {
+  readonly memoryBytes: number;
+  readonly storageBytes: number;
+  readonly consumers: number;
+}
+
+/** Kinds of changes, as advisories name them. */
+export type StreamAction = 'create' | 'modify' | 'delete';
+
+export interface SnapshotRequest {
+  readonly deliverSubject: string;
+  readonly withConsumers: boolean;
+  /** Messages before this sequence are left out. */
+  readonly startSeq: number;
+  readonly chunkBytes: number;
+  /** The most bytes that may be sent without being acknowledged. */
+  readonly windowBytes: number;
+}
+
+export interface RestoreRequest {
+  /**
+   * All messages are loaded: makes the stream visible to clients. Resolves with the answer for the client, or with
+   * undefined if that failed.
+   */
+  complete(): Promise<Buffer | undefined>;
+  /** Returns the error answer for a client. */
+  refuse(problem: string): Buffer;
+}
+
+export interface ApiMemory {
+  readonly budget: MemoryBudget;
+  /** `normal` for a node that is down. */
+  pressureOf(node: NodeId): MemoryPressure;
+  /** Runs `task`, which needs about `bytes`, with `heapBytes` of them on the heap. Undefined: the node can't spare them. */
+  lend<T>(bytes: number, task: () => Promise<T>, heapBytes?: number): Promise<T> | undefined;
+}
+
+/** The replicas on this node, as far as they may answer calls. */
+export interface ApiReplicas {
+  /** Undefined if this node has no replica, or one that is not up to date yet. */
+  localStream(account: string, name: string): ApiStream | undefined;
+  /**
+   * The replica on this node that answers direct gets for the stream: its own, otherwise one of a mirror; undefined if
+   * there is none.
+   */
+  directGetReplica(account: string, name: string): StreamInstance | undefined;
+  /**
+   * Waits until this node's replica of the stream has applied log entry `index`. Resolves with false after a timeout.
+   */
+  caughtUp(account: string, name: string, index: LogIndex): Promise<boolean>;
+  /**
+   * Makes a direct get at this node's replica linearizable. Undefined: the stream doesn't ask for that, or this node
+   * holds the leader's lease.
+   */
+  confirmRead(request: ApiRequest, name: string): Promise<ReadOutcome> | undefined;
+  /** Index of the latest log entry whose effects clients of this node have seen; 0 if none. */
+  seenIndex(assignment: StreamAssignment): LogIndex;
+  /** Mirrors that may answer direct gets for the stream, on any node. */
+  directMirrorsOf(account: string, name: string): readonly StreamAssignment[];
+}
+
+/** The streams of one account, as a redrive uses them. */
+export interface RedriveStreams extends RedrivePorts {
+  /** Resolves with the prefix of a consumer's dead letters. */
+  prefixOf(
+    stream: string,
+    consumer: string,
+  ): Promise<{ readonly exists: boolean; readonly prefix?: string } | undefined>;
+}
+
+export interface ApiBackend {
+  readonly replicas: ApiReplicas;
+  readonly runtime: Runtime;
+  readonly node: NodeId;
+  readonly clusterName: string;
+  /** False on a standalone server. Its answers leave out cluster information. */
+  readonly clustered: boolean;
+  readonly serverVersion: string;
+  /** The JetStream domain; empty if none is configured. */
+  readonly domain: string;
+  readonly systemAccount: string;
+  /** True if unknown members of requests are errors. */
+  readonly strict: boolean;
+  readonly serverLimits: ServerLimits;
+  readonly memory: ApiMemory;
+  readonly catalogue: Catalogue;
+  /** Undefined if the account has no JetStream. */
+  accountLimits(account: string): AccountLimits | undefined;
+  accountUsage(account: string): Promise<AccountUsage>;
+  /** True if the node is known to the cluster and connected right now. */
+  isUp(node: NodeId): boolean;
+  /** See `ClusterNode.isResponsive`. */
+  isResponsive(node: NodeId): boolean;
+  /** All known nodes, including this one. */
+  nodes(): readonly Pick<NodeInfo, 'node' | 'up' | 'tags' | 'lastContactMs' | 'limits' | 'jetstream'>[];
+  /**
+   * True if every member of the cluster is known to apply the settings in the metadata of streams and consumers.
+   * `level`: the apply level of later settings.
+   */
+  knowsSettings(level?: number): boolean;
+  /** See `ClusterNode.place`. */
+  place(wish: PlacementWish): PlacementResult;
+  /** See `ClusterNode.removeNode`. Also publishes an advisory. @throws {UnavailableError} */
+  removeNode(node: NodeId): Promise<boolean>;
+
+  /** See `ClusterNode.change`. @throws {UnavailableError} */
+  change(change: CatalogueChange): Promise<CatalogueResult>;
+  /** See `ClusterNode.catalogueBarrier`. @throws {UnavailableError} */
+  catalogueBarrier(): Promise<void>;
+  metaLeader(): NodeId | undefined;
+  transferMetaLeadership(to?: NodeId): Promise<boolean>;
+
+  /**
+   * Sends an archive of the stream to the subject in `request`. This node must lead the stream. Errors are reported to
+   * the receiver only.
+   */
+  sendArchive(stream: ApiStream & { readonly account: string }, request: SnapshotRequest): void;
+  /**
+   * Prepares a restore: returns the subject to which the client sends the archive's chunks. The stream must be marked
+   * as `restoring`, and is deleted if the restore fails. Only for the leader of the meta group.
+   */
+  receiveArchive(assignment: StreamAssignment, restore: RestoreRequest): string;
+
+  redriveStreams(account: string): RedriveStreams;
+
+  /** This node leads the stream in `term`, and steps down on request. The load of nodes must not undo that. */
+  operatorChoosesLeader(assignment: StreamAssignment, term: Term): void;
+
+  /** Publishes an advisory that a stream was created, changed or deleted. */
+  announce(account: string, stream: string, action: StreamAction): void;
+
+  /** The stream's leader, as far as this node knows. */
+  leaderOf(assignment: StreamAssignment): NodeId | undefined;
+  /**
+   * Forwards the request to the API of the stream's leader, which may be this node, and resolves with its JSON answer.
+   * Waits until a leader is ready and has applied `assignment.revision`. Resolves with undefined if there is no leader
+   * or no answer in time. Sets `forwarded`.
+   */
+  askStreamLeader(
+    assignment: StreamAssignment,
+    request: ApiRequest,
+    timeoutMs: number,
+  ): Promise<JsonResponse | undefined>;
+}

@@ -1,0 +1,149 @@
+/** Owns the definition of API calls: what an endpoint declares, what its handler receives, and what it may return. */
+import { decodeRequest, type Decoded, type Fields } from '../base/api-decoder.ts';
+import type { ApiError } from '../base/api-errors.ts';
+import { invalidJson } from '../base/api-errors.ts';
+import type { StreamAssignment } from '../cluster/index.ts';
+import type { ConsumerWork } from '../consumer/index.ts';
+import type { AccountTurns } from './account-turns.ts';
+import type { ApiBackend, ApiRequest, ApiResponse, ApiStream, StreamProgress } from './backend.ts';
+import type { LongJson } from './long-json.ts';
+
+export type Answer =
+  | {
+      readonly kind: 'success';
+      readonly body: object;
+      /** The members of `body`, at any depth, whose text is already written. */
+      readonly long?: readonly LongJson[];
+      readonly headers?: Buffer | undefined;
+      readonly progress?: StreamProgress;
+    }
+  | { readonly kind: 'error'; readonly error: ApiError; readonly progress?: StreamProgress }
+  /** A complete answer, for example one from another node's API. */
+  | { readonly kind: 'raw'; readonly response: ApiResponse };
+
+interface EndpointBase {
+  /** The subject after `$JS.API.`; the tokens that match `*` and `>` become the call's arguments. */
+  readonly subject: string;
+  /** The answer's type, after `io.nats.jetstream.api.v1.`. */
+  readonly responseType: string;
+  /** Additional members of answers with an error. */
+  readonly failure?: object;
+  /** True if a call changes nothing, so that it can be repeated. */
+  readonly onlyReads?: boolean;
+  /** True if a second call has the same effect and answer as the first, so that it can be repeated as well. */
+  readonly idempotent?: boolean;
+  /** True if calls from accounts other than the system account are ignored. */
+  readonly systemOnly?: boolean;
+  /** Checks the body before the requested API level is checked. Returns the error, if any. */
+  bodyFlaw?(call: Call): ApiError | undefined;
+  /** True if the system account may make this call too, although it has no streams of its own. */
+  readonly fromSystemAccount?: boolean;
+}
+
+/**
+ * `place` says where a call is answered. `metaLeader`: on the leader of the meta group, whose catalogue is current.
+ * `streamLeader`: on the leader of the stream named by the first argument. `anyReplica`: on any node with a replica of
+ * the stream; if there is none, the client gets "no responders". `callersNode`: on the node where it arrives.
+ */
+export type Endpoint =
+  | (EndpointBase & {
+      readonly place: 'metaLeader' | 'anyReplica' | 'callersNode';
+      handle(call: Call): Promise<Answer> | Answer;
+    })
+  | (EndpointBase & {
+      readonly place: 'streamLeader';
+      /**
+       * Answers from what every node knows if the stream has no leader. Without this function, the answer is
+       * "temporarily unavailable".
+       */
+      leaderless?(call: Call, assignment: StreamAssignment): Promise<Answer> | Answer;
+      /** Effects of earlier pull requests and acks that the call must see. */
+      readonly sees?: ConsumerWork;
+      /** Checks that come before the stream is looked up. */
+      precheck?(call: Call): ApiError | undefined;
+      handle(call: StreamCall): Promise<Answer> | Answer;
+    });
+
+/** A call, and the node that handles it. */
+export interface Call {
+  readonly backend: ApiBackend;
+  readonly request: ApiRequest;
+  readonly account: string;
+  /** The tokens that match the wildcards of the endpoint's subject. All tokens for `>` are one argument, with dots. */
+  readonly args: readonly string[];
+  readonly totals: ApiTotals;
+  /** Runs changes of an account's streams in order. */
+  readonly turns: AccountTurns;
+}
+
+/** A call on the stream's leader, which is ready. */
+export interface StreamCall extends Call, ApiStream {
+  readonly assignment: StreamAssignment;
+}
+
+/** Counts of an account's calls on this node since it started, as `$JS.API.INFO` shows them. */
+export interface ApiTotals {
+  total: number;
+  errors: number;
+  inflight: number;
+}
+
+/** `headers`: a header block for the answer. */
+export function success(body: object, headers?: Buffer): Answer {
+  return { kind: 'success', body, headers };
+}
+
+export function failure(error: ApiError): Answer {
+  return { kind: 'error', error };
+}
+
+export type BodyResult<F extends Fields> =
+  { readonly ok: true; readonly value: Decoded<F> } | { readonly ok: false; readonly error: ApiError };
+
+export function flawOf(body: BodyResult<Fields>): ApiError | undefined {
+  return body.ok ? undefined : body.error;
+}
+
+/** Decodes the body of a call that requires one. */
+export function decodeBody<F extends Fields>(
+  call: Call,
+  schema: { readonly rootType: string; readonly fields: F },
+): BodyResult<F> {
+  const decoded = decodeRequest(call.request.body, schema, call.backend.strict);
+  return decoded.ok ? decoded : { ok: false, error: invalidJson(decoded.error) };
+}
+
+/** Decodes the body of a call that does not require one. A body that does not start like JSON counts as absent. */
+export function decodeOptionalBody<F extends Fields>(
+  call: Call,
+  schema: { readonly rootType: string; readonly fields: F },
+): BodyResult<F> {
+  const first = call.request.body.toString('latin1').trimStart()[0];
+  return first === '{' || first === '[' ? decodeBody(call, schema) : { ok: true, value: {} };
+}
+
+/** True for no bytes, or a JSON object without members. */
+export function isEmptyBody(body: Buffer): boolean {
+  return body.length === 0 || (body.length < 64 && /^\s*\{\s*\}\s*$/.test(body.toString('latin1')));
+}
+
+/** Limits a client's offset to the range 0..total. */
+export function clampOffset(offset: number | undefined, total: number): number {
+  return Math.min(Math.max(offset ?? 0, 0), total);
+}
+
+/** A page of descriptions ends when their configurations have reached this size. */
+const PAGE_BYTES = 1024 * 1024;
+
+/**
+ * Returns those of at most `limit` candidates that fit into a page, and the `limit` to answer with. Some clients add
+ * `limit` to their offset, so a page that ends early reports its own length.
+ */
+export function pageOf<T extends { readonly config: unknown }>(
+  candidates: readonly T[],
+  limit: number,
+): { readonly page: readonly T[]; readonly limit: number } {
+  let bytes = 0;
+  const end = candidates.findIndex(({ config }) => (bytes += JSON.stringify(config).length) > PAGE_BYTES) + 1;
+  return end === 0 ? { page: candidates, limit } : { page: candidates.slice(0, end), limit: end };
+}

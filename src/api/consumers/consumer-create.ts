@@ -1,0 +1,257 @@
+/**
+ * Owns CONSUMER.CREATE in its three forms, and CONSUMER.DURABLE.CREATE. A name or filter in the subject must be the
+ * same as in the body. With the action `create` an existing consumer must have the same configuration, with `update`
+ * the consumer must exist, and without an action both are allowed.
+ */
+import type { Decoded } from '../../base/api-decoder.ts';
+import {
+  CONSUMER_DOES_NOT_EXIST,
+  CONSUMER_EXISTS,
+  CONSUMER_NAME_HAS_SEPARATORS,
+  CONSUMER_NAME_IN_USE,
+  DURABLE_NAME_MISMATCH,
+  DURABLE_NAME_NOT_SET,
+  EPHEMERAL_WITH_DURABLE_NAME,
+  FILTER_MISMATCH,
+  INSUFFICIENT_RESOURCES,
+  STREAM_NAME_MISMATCH,
+  streamIdentityMismatch,
+  SUBJECT_FILTER_WITH_MANY,
+} from '../../base/api-errors.ts';
+import type { ApiError } from '../../base/api-errors.ts';
+import type { Seq } from '../../base/brand.ts';
+import { headerValue } from '../../base/headers/header-block.ts';
+import { NOTHING_HELD } from '../../base/setting-keys.ts';
+import {
+  checkConsumerUpdate,
+  checkSharing,
+  consumerConfigsEqual,
+  isSourcing,
+  jobSettingsOf,
+  normaliseConsumerConfig,
+  withJobSettings,
+} from '../../consumer/index.ts';
+import type {
+  ConsumerConfig,
+  ConsumerConfigRequest,
+  ConsumerInfo,
+  ConsumerResult,
+  ConsumerContext,
+} from '../../consumer/index.ts';
+import { limitsFor } from '../account-tiers.ts';
+import { subjectFilter } from '../../stream/index.ts';
+import { decodeBody, failure, flawOf, success } from '../call.ts';
+import type { Answer, Call, Endpoint, StreamCall } from '../call.ts';
+import { describeConsumer } from './consumer-answers.ts';
+import { CONSUMER_CREATE_REQUEST, sentTimesOf, toConsumerConfigRequest } from './consumer-wire.ts';
+import type { ConsumerConfigJson } from './consumer-wire.ts';
+
+const GENERATED_NAME_LENGTH = 8;
+const NAME_ALPHABET = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
+
+type CreateRequest = Decoded<(typeof CONSUMER_CREATE_REQUEST)['fields']>;
+type Form = 'ephemeral' | 'named' | 'filtered' | 'durable';
+
+const IDENTITY_HEADER = 'Nats-Stream-Identity';
+
+function endpoint(subject: string, form: Form): Endpoint {
+  return {
+    subject,
+    responseType: 'consumer_create_response',
+    place: 'streamLeader',
+    // Without a name, each call creates another consumer.
+    idempotent: form !== 'ephemeral',
+    sees: 'removals',
+    bodyFlaw: (call) => flawOf(decodeBody(call, CONSUMER_CREATE_REQUEST)),
+    precheck: (call) => checkRequest(call, form),
+    handle: create,
+  };
+}
+
+export const CONSUMER_CREATE = endpoint('CONSUMER.CREATE.*', 'ephemeral');
+export const CONSUMER_CREATE_NAMED = endpoint('CONSUMER.CREATE.*.*', 'named');
+export const CONSUMER_CREATE_FILTERED = endpoint('CONSUMER.CREATE.*.*.>', 'filtered');
+export const CONSUMER_DURABLE_CREATE = endpoint('CONSUMER.DURABLE.CREATE.*.*', 'durable');
+
+/** Checks whether subject and body match. This does not need the stream. */
+function checkRequest(call: Call, form: Form): ApiError | undefined {
+  const body = decodeBody(call, CONSUMER_CREATE_REQUEST);
+  if (!body.ok) return body.error;
+  const [stream, name, filter] = call.args;
+  if (body.value.stream_name !== stream) return STREAM_NAME_MISMATCH;
+  if (/[\\/]/.test(name ?? body.value.config?.name ?? '')) return CONSUMER_NAME_HAS_SEPARATORS;
+  return checkSubjectForm(form, body.value.config ?? {}, { name, filter });
+}
+
+function checkSubjectForm(
+  form: Form,
+  config: ConsumerConfigJson,
+  named: { readonly name: string | undefined; readonly filter: string | undefined },
+): ApiError | undefined {
+  const durable = config.durable_name ?? '';
+  switch (form) {
+    case 'ephemeral':
+      return durable === '' ? undefined : EPHEMERAL_WITH_DURABLE_NAME;
+    case 'durable':
+      if (durable === '') return DURABLE_NAME_NOT_SET;
+      return durable === named.name ? undefined : DURABLE_NAME_MISMATCH;
+    case 'named':
+    case 'filtered':
+      if (durable !== '' && durable !== named.name) return DURABLE_NAME_MISMATCH;
+      if (form === 'named') return undefined;
+      if ((config.filter_subjects ?? []).length > 0) return SUBJECT_FILTER_WITH_MANY;
+      return config.filter_subject === named.filter ? undefined : FILTER_MISMATCH;
+  }
+}
+
+/**
+ * Returns the settings that an update does not change. A pause is only changed by CONSUMER.PAUSE. If another stream
+ * copies messages through a durable consumer, its start position stays as well: it continues after the last acked
+ * message, whatever position the other stream asks for.
+ */
+function keptOf({ config }: ConsumerInfo, sourcing: boolean): Partial<ConsumerConfig> {
+  const { pauseUntilUs, deliverPolicy, optStartSeq, optStartTimeUs } = config;
+  return sourcing && !config.direct ? { pauseUntilUs, deliverPolicy, optStartSeq, optStartTimeUs } : { pauseUntilUs };
+}
+
+/** Earlier versions rounded start times down to the previous microsecond. Such a consumer counts as the same. */
+function startOf(
+  { config }: ConsumerInfo,
+  asked: ConsumerConfigRequest,
+): Pick<ConsumerConfigRequest, 'optStartTimeUs'> {
+  const { optStartTimeUs } = asked;
+  const isCut = optStartTimeUs !== undefined && config.optStartTimeUs === optStartTimeUs - 1;
+  return { optStartTimeUs: isCut ? config.optStartTimeUs : optStartTimeUs };
+}
+
+/** Up to which sequence this stream equals the one that a source has read so far. Undefined: they are unrelated. */
+function lastSharedSeq({ request, stream }: StreamCall, identity: string): number | undefined {
+  const expected = headerValue(request.headers, IDENTITY_HEADER) || identity;
+  // A stream that began as a mirror has the messages and sequences of its origin, and takes its place after a move.
+  if (expected === identity || expected === stream.originIdentity) return Infinity;
+  return stream.lineage().ancestors.find(([ancestor]) => ancestor === expected)?.[1];
+}
+
+async function create(call: StreamCall): Promise<Answer> {
+  const body = decodeBody(call, CONSUMER_CREATE_REQUEST);
+  if (!body.ok) return failure(body.error);
+  const { consumers } = call;
+  const sent = toConsumerConfigRequest(body.value.config ?? {}, identityOf(call, body.value));
+  const sentTimes = sentTimesOf(body.value.config ?? {});
+  const sourcing = isSourcing(sent);
+  const identity = sourcing ? await call.stream.identity() : '';
+  const sharedSeq = sourcing ? lastSharedSeq(call, identity) : Infinity;
+  if (sharedSeq === undefined) return failure(streamIdentityMismatch(identity));
+  // A source that was ahead of the backup must not skip the messages that were stored after the restore.
+  const asked = sent.optStartSeq > sharedSeq ? { ...sent, optStartSeq: (sharedSeq + 1) as Seq } : sent;
+  const action = body.value.action ?? '';
+  const existing = consumers.info(asked.name);
+  const request =
+    existing === undefined ? asked : { ...asked, ...startOf(existing, asked), ...keptOf(existing, sourcing) };
+  const surroundings = surroundingsOf(call, request.name, existing?.config);
+  const plain = normaliseConsumerConfig(request, surroundings, body.value.pedantic ?? false);
+  if (!plain.ok) return failure(plain.error);
+  const normalised = withJobSettings(plain.config, {
+    stream: call.stream.config,
+    held: existing === undefined ? NOTHING_HELD : jobSettingsOf(existing.config),
+    rulesAreKnown: (level) => call.backend.knowsSettings(level),
+  });
+  if (!normalised.ok) return failure(normalised.error);
+
+  const refusal = checkAction(action, existing, normalised.config);
+  if (refusal !== undefined) return failure(refusal);
+  // The consumer exists exactly as requested, so no log entry is needed.
+  if (existing !== undefined && action === 'create') return success(describeConsumer(call, existing));
+  const crowded = checkSharing(normalised.config, surroundings);
+  if (crowded !== undefined) return failure(crowded);
+  const change = (): Promise<ConsumerResult<ConsumerInfo>> => consumers.create(normalised.config, action, sentTimes);
+  const result = await (existing === undefined ? ifMemoryAllows(call, normalised.config, change) : change());
+  if (result === undefined) return failure(INSUFFICIENT_RESOURCES);
+  if (!result.ok) return failure(result.error);
+  if (!sourcing) return success(describeConsumer(call, result.value));
+  const headers = Buffer.from(`NATS/1.0\r\n${IDENTITY_HEADER}: ${identity}\r\n\r\n`);
+  return success(describeConsumer(call, (await restarted(call, existing)) ?? result.value), headers);
+}
+
+/** Runs `add`, unless a replica is short of memory, or this node has no room for the list that the consumer starts with. */
+function ifMemoryAllows<T>(
+  { backend, assignment, stream }: StreamCall,
+  config: ConsumerConfig,
+  add: () => Promise<T>,
+): Promise<T> | undefined {
+  if (assignment.members.some((member) => backend.memory.pressureOf(member) !== 'normal')) return undefined;
+  if (config.deliverPolicy !== 'last_per_subject') return add();
+  return backend.memory.lend(
+    stream.mostSubjects(subjectFilter(config.filterSubjects)) * Float64Array.BYTES_PER_ELEMENT,
+    add,
+  );
+}
+
+/**
+ * Restarts a consumer of a mirror or source, which asks again because it lost track. Messages without an ack are
+ * delivered again.
+ */
+async function restarted(call: StreamCall, existing: ConsumerInfo | undefined): Promise<ConsumerInfo | undefined> {
+  if (existing === undefined || existing.config.direct) return undefined;
+  await call.consumers.reset(existing.name, 0);
+  return call.consumers.info(existing.name);
+}
+
+/** Returns the consumer's name: from the subject, else from the body, else a generated one. */
+function identityOf(call: StreamCall, request: CreateRequest) {
+  const given = call.args[1] ?? (request.config?.name || request.config?.durable_name);
+  if (given !== undefined && given !== '') return { name: nameFor(call, given, request), generatedName: false };
+  return { name: unusedName(call, ''), generatedName: true };
+}
+
+/** Returns the name to use. Each attempt of a mirror or source gets an ephemeral consumer of its own. */
+function nameFor(call: StreamCall, given: string, { config }: CreateRequest): string {
+  const ephemeral = config?.direct === true && config.sourcing === true && call.stream.config.retention === 'limits';
+  return ephemeral ? unusedName(call, `${given}-`) : given;
+}
+
+function unusedName(call: StreamCall, prefix: string): string {
+  for (;;) {
+    const letters = Array.from({ length: GENERATED_NAME_LENGTH }, () => {
+      return NAME_ALPHABET[Math.floor(call.backend.runtime.random() * NAME_ALPHABET.length)]!;
+    });
+    const name = prefix + letters.join('');
+    if (call.consumers.info(name) === undefined) return name;
+  }
+}
+
+/** Returns what a consumer's configuration is checked against. */
+export function surroundingsOf(
+  call: Pick<StreamCall, 'backend' | 'account' | 'stream' | 'consumers'>,
+  name: string,
+  existing: ConsumerConfig | undefined,
+): ConsumerContext {
+  const { backend, consumers, stream } = call;
+  const limits = backend.accountLimits(call.account);
+  const account = limits && limitsFor(limits, stream.config.numReplicas);
+  const hasOwnLimit = stream.config.maxConsumers > 0 || (account?.maxConsumers ?? 0) > 0;
+  return {
+    stream: stream.config,
+    others: () => consumers.othersThan(name),
+    existing,
+    clustered: backend.clustered,
+    serverMaxAckPending: backend.serverLimits.maxAckPending,
+    accountMaxAckPending: account?.maxAckPending ?? 0,
+    accountMaxConsumers: (hasOwnLimit ? account?.maxConsumers : backend.serverLimits.defaultMaxConsumers) ?? 0,
+    maxRequestBatch: backend.serverLimits.maxRequestBatch,
+  };
+}
+
+function checkAction(
+  action: 'create' | 'update' | '',
+  existing: ConsumerInfo | undefined,
+  config: ConsumerConfig,
+): ApiError | undefined {
+  if (existing === undefined) return action === 'update' ? CONSUMER_DOES_NOT_EXIST : undefined;
+  if (action === 'create') return consumerConfigsEqual(existing.config, config) ? undefined : CONSUMER_EXISTS;
+  const refused = checkConsumerUpdate(existing.config, config);
+  if (refused !== undefined) return refused;
+  // Subscribers to the old subject would get no more messages, without noticing.
+  const moved = config.deliverSubject !== existing.config.deliverSubject;
+  return moved && existing.pushBound ? CONSUMER_NAME_IN_USE : undefined;
+}

@@ -1,0 +1,91 @@
+/**
+ * Owns STREAM.CREATE. Creating a stream again with the same configuration succeeds and changes nothing. Another
+ * configuration under the same name is refused, and so are subjects that overlap with those of another stream in the
+ * account.
+ */
+import { noSuitablePeers, STREAM_NAME_IN_USE, SUBJECTS_OVERLAP } from '../../base/api-errors.ts';
+import { NOTHING_HELD } from '../../base/setting-keys.ts';
+import type { StreamAssignment } from '../../cluster/index.ts';
+import {
+  checkStreamCreate,
+  normaliseStreamConfig,
+  streamConfigsEqual,
+  streamSettingsOf,
+  overlapWith,
+  withStreamSettings,
+} from '../../stream/index.ts';
+import type { StreamConfig } from '../../stream/index.ts';
+import { failure } from '../call.ts';
+import type { Answer, Call, Endpoint } from '../call.ts';
+import { assignedConfig } from './stream-info-json.ts';
+import { checkRoom, configLimits, needsRoom } from './stream-limits.ts';
+import { answerWithInfo, checkSubjectName, readStreamRequest, creation } from './stream-request.ts';
+
+type Created = { readonly assignment: StreamAssignment; readonly isNew: boolean } | { readonly refusal: Answer };
+
+export const STREAM_CREATE: Endpoint = {
+  subject: 'STREAM.CREATE.*',
+  responseType: 'stream_create_response',
+  place: 'metaLeader',
+
+  async handle(call) {
+    const read = readStreamRequest(call);
+    if (!read.ok) return failure(read.error);
+    const error = checkSubjectName(call, read.request) ?? checkStreamCreate(read.request);
+    if (error !== undefined) return failure(error);
+    const limits = call.backend.accountLimits(call.account)!;
+    const ownLimits = configLimits(call.backend, call.account, read.request.numReplicas);
+    const normalised = normaliseStreamConfig(read.request, ownLimits, read.pedantic);
+    if (!normalised.ok) return failure(normalised.error);
+
+    const task = (): Promise<Created> => create(call, normalised.config);
+    // The catalogue also compares names and subjects with streams that are being created at the same time, but not the
+    // space that they need.
+    const { turns, account } = call;
+    const created = await (needsRoom(limits, normalised.config)
+      ? turns.run(account, task)
+      : turns.runConcurrently(account, task));
+    if ('refusal' in created) return created.refusal;
+    if (created.isNew) call.backend.announce(account, normalised.config.name, 'create');
+    // As in the reference server, a standalone server reports `did_create` even if the stream already existed.
+    const didCreate = created.isNew || !call.backend.clustered;
+    return answerWithInfo(call, created.assignment, { did_create: didCreate || undefined });
+  },
+};
+
+async function create(call: Call, wanted: StreamConfig): Promise<Created> {
+  const { backend, account } = call;
+  await backend.catalogueBarrier();
+  const existing = backend.catalogue.stream(account, wanted.name);
+  const held = existing === undefined ? NOTHING_HELD : streamSettingsOf(assignedConfig(existing));
+  const settled = withStreamSettings(wanted, held, () => backend.knowsSettings());
+  if (!settled.ok) return { refusal: failure(settled.error) };
+  const { config } = settled;
+  if (existing !== undefined) return sameOrRefused(existing, config);
+  const noRoom = checkRoom(backend, account, config);
+  if (noRoom !== undefined) {
+    // An overlap is reported first. If there is room, the catalogue looks for it below.
+    const overlaps = overlapWith(config);
+    const isOverlapping = backend.catalogue.streams(account).some((other) => overlaps(assignedConfig(other)));
+    return { refusal: failure(isOverlapping ? SUBJECTS_OVERLAP : noRoom) };
+  }
+
+  const result = await backend.change(creation(account, config));
+  switch (result.kind) {
+    case 'applied':
+      return { assignment: result.assignment, isNew: true };
+    case 'conflict':
+      if (result.existing.name === config.name) return sameOrRefused(result.existing, config);
+      return { refusal: failure(SUBJECTS_OVERLAP) };
+    case 'noPeers':
+    case 'notFound':
+      return { refusal: failure(noSuitablePeers(result.kind === 'noPeers' ? result.reason : NO_PEERS)) };
+  }
+}
+
+const NO_PEERS = 'no suitable peers for placement';
+
+function sameOrRefused(existing: StreamAssignment, config: StreamConfig): Created {
+  if (!streamConfigsEqual(assignedConfig(existing), config)) return { refusal: failure(STREAM_NAME_IN_USE) };
+  return { assignment: existing, isNew: false };
+}

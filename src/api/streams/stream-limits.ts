@@ -1,0 +1,141 @@
+/** Owns checking a new or changed stream against the limits of its account and its servers. */
+import {
+  INSUFFICIENT_MEMORY,
+  INSUFFICIENT_STORAGE,
+  MAX_STREAMS_REACHED,
+  NO_LIMITS_FOR_TIER,
+  noSuitablePeers,
+} from '../../base/api-errors.ts';
+import { filterMemoryBytes } from '../../base/subjects.ts';
+import type { ApiError } from '../../base/api-errors.ts';
+import type { NodeId } from '../../base/brand.ts';
+import type { StreamAssignment } from '../../cluster/index.ts';
+import type { StreamConfig, StreamConfigLimits } from '../../stream/index.ts';
+import { limitsFor } from '../account-tiers.ts';
+import type { AccountLimits, ApiBackend } from '../backend.ts';
+import { assignedConfig } from './stream-info-json.ts';
+
+/** Even under memory pressure, an update may make a configuration larger by this much. */
+const TRIFLING_GROWTH_BYTES = 16 * 1024;
+
+/** Returns the limits for a stream with this many replicas. If the account has no tier for it, `checkRoom` refuses it. */
+export function configLimits(backend: ApiBackend, account: string, replicas: number): StreamConfigLimits {
+  const limits = limitsFor(backend.accountLimits(account)!, replicas);
+  return {
+    clustered: backend.clustered,
+    maxDuplicateWindowMs: backend.serverLimits.maxDuplicateWindowMs,
+    maxConsumers: limits?.maxConsumers ?? -1,
+    maxBytesRequired: limits?.maxBytesRequired ?? false,
+    maxFileStreamBytes: limits?.storageMaxStreamBytes ?? -1,
+    maxMemoryStreamBytes: limits?.memoryMaxStreamBytes ?? -1,
+    visible: (name) => {
+      const stream = backend.catalogue.stream(account, name);
+      return stream && assignedConfig(stream);
+    },
+  };
+}
+
+/** Whether other streams of the account affect if there is room for `config`. */
+export function needsRoom(limits: AccountLimits, config: StreamConfig): boolean {
+  const isBounded = limits.maxStreams >= 0 || limits.maxStorageBytes >= 0 || limits.maxMemoryBytes >= 0;
+  return isBounded || limits.tiers !== undefined || config.maxBytes > 0;
+}
+
+/**
+ * Checks whether the account and its servers have room for `config` in addition to their other streams. `previous`: the
+ * stream before the change. Only what `config` reserves beyond that can be refused, so a stream can still be changed
+ * after limits were lowered.
+ */
+export function checkRoom(
+  backend: ApiBackend,
+  account: string,
+  config: StreamConfig,
+  previous?: StreamAssignment,
+): ApiError | undefined {
+  const before = previous && assignedConfig(previous);
+  const refusal = checkAccount(backend, account, config, before);
+  if (refusal !== undefined) return refusal;
+  if (
+    (before === undefined || memoryBytesOf(config) > memoryBytesOf(before) + TRIFLING_GROWTH_BYTES) &&
+    !haveMemory(backend, config)
+  )
+    return INSUFFICIENT_MEMORY;
+  if (before !== undefined && claim(config) * config.numReplicas <= claim(before) * before.numReplicas)
+    return undefined;
+  if (haveRoom(backend, config, previous)) return undefined;
+  // A cluster reports this with the same error as when no nodes are suitable.
+  const isPlaced = backend.clustered && previous === undefined && config.maxBytes > 0;
+  return isPlaced ? noSuitablePeers('no suitable peers for placement, insufficient storage') : insufficient(config);
+}
+
+/** Checks the account's limits: those of the tier of `config` if it has tiers. */
+function checkAccount(
+  backend: ApiBackend,
+  account: string,
+  config: StreamConfig,
+  before: StreamConfig | undefined,
+): ApiError | undefined {
+  const general = backend.accountLimits(account)!;
+  const limits = limitsFor(general, config.numReplicas);
+  if (limits === undefined) return NO_LIMITS_FOR_TIER;
+  const most = config.storage === 'file' ? limits.maxStorageBytes : limits.maxMemoryBytes;
+  if (most < 0 && limits.maxStreams < 0) return undefined;
+  const sharesLimits = (other: StreamConfig): boolean => limitsFor(general, other.numReplicas) === limits;
+  const copies = ({ numReplicas }: StreamConfig): number => (general.tiers === undefined ? numReplicas : 1);
+  const all = backend.catalogue.streams(account).map(assignedConfig);
+  const others = all.filter((other) => other.name !== config.name && sharesLimits(other));
+  const isCounted = before !== undefined && sharesLimits(before);
+  if (!isCounted && limits.maxStreams >= 0 && others.length >= limits.maxStreams) return MAX_STREAMS_REACHED;
+  const wanted = claim(config) * copies(config);
+  if (most < 0 || (isCounted && wanted <= claim(before) * copies(before))) return undefined;
+  const reserved = others.reduce((sum, other) => sum + reservedPerReplica(other, config.storage) * copies(other), 0);
+  return reserved + wanted > most ? insufficient(config) : undefined;
+}
+
+function insufficient({ storage }: StreamConfig): ApiError {
+  return storage === 'file' ? INSUFFICIENT_STORAGE : INSUFFICIENT_MEMORY;
+}
+
+/**
+ * Whether enough nodes can reserve the space for `config` in addition to everything that the catalogue has placed
+ * there. A new stream may use any nodes, a changed one only those that hold it.
+ */
+function haveRoom(backend: ApiBackend, config: StreamConfig, previous: StreamAssignment | undefined): boolean {
+  const { storage, numReplicas } = config;
+  const reservedOn = (node: NodeId): number => {
+    const own = previous?.members.includes(node) === true ? reservedPerReplica(assignedConfig(previous), storage) : 0;
+    return backend.catalogue.reservedBytes(node, storage) - own;
+  };
+  const { maxFileBytes, maxMemoryBytes } = backend.serverLimits;
+  const own = storage === 'file' ? maxFileBytes : maxMemoryBytes;
+  const storing = backend.nodes().filter(({ jetstream }) => jetstream);
+  const fitting = storing.filter(({ node, limits }) => {
+    const most = node === backend.node ? own : (limits?.[storage] ?? Infinity);
+    return reservedOn(node) + claim(config) <= most;
+  });
+  // If the cluster has too few nodes at all, placing the stream reports that.
+  if (previous === undefined) return fitting.length >= Math.min(numReplicas, storing.length);
+  return previous.members.every((member) => fitting.some(({ node }) => node === member));
+}
+
+/** About the memory that every node needs for a stream's configuration. */
+function memoryBytesOf(config: StreamConfig): number {
+  return filterMemoryBytes(config.subjects) + JSON.stringify(config).length;
+}
+
+/** Whether enough nodes for a new stream are free of memory pressure. */
+function haveMemory(backend: ApiBackend, { numReplicas }: StreamConfig): boolean {
+  const storing = backend.nodes().filter(({ jetstream }) => jetstream);
+  const relaxed = storing.filter(({ node }) => backend.memory.pressureOf(node) === 'normal');
+  return relaxed.length >= Math.min(numReplicas, storing.length);
+}
+
+/** A stream without a limit reserves nothing. */
+function reservedPerReplica({ storage, maxBytes }: StreamConfig, wanted: StreamConfig['storage']): number {
+  return storage === wanted ? Math.max(maxBytes, 0) : 0;
+}
+
+/** Returns the free space that a stream needs. Without a limit it still needs some. */
+function claim({ maxBytes }: StreamConfig): number {
+  return Math.max(maxBytes, 1);
+}

@@ -1,0 +1,142 @@
+/**
+ * Owns changing which nodes hold a stream: choosing the nodes, and the change of the catalogue that starts the move.
+ * All calls that scale or move streams use it.
+ */
+import {
+  JETSTREAM_UNAVAILABLE,
+  noSuitablePeers,
+  PEER_REMAP_FAILED,
+  RECONFIGURATION_IN_PROGRESS,
+  MOVE_IN_PROGRESS,
+  STREAM_NOT_FOUND,
+} from '../../base/api-errors.ts';
+import type { ApiError } from '../../base/api-errors.ts';
+import type { NodeId } from '../../base/brand.ts';
+import type { PlacementWish, StreamAssignment } from '../../cluster/index.ts';
+import type { StreamConfig } from '../../stream/index.ts';
+import type { ApiBackend } from '../backend.ts';
+import { askForStreamInfo, assignedConfig } from './stream-info-json.ts';
+import { plainConfig } from './stream-request.ts';
+
+/** Time limit for learning the state of the replicas, which decides which of them stay. */
+const STANDING_TIMEOUT_MS = 2000;
+
+export type NewMembers =
+  { readonly ok: true; readonly members: readonly NodeId[] } | { readonly ok: false; readonly error: ApiError };
+
+export type Reassigned =
+  { readonly ok: true; readonly assignment: StreamAssignment } | { readonly ok: false; readonly error: ApiError };
+
+interface ReplicaStanding {
+  readonly name: NodeId;
+  readonly current: boolean;
+  readonly offline?: boolean;
+  readonly lag?: number;
+}
+
+/** Returns which change of a stream's members is in progress. */
+export function reconfigurationOf(assignment: StreamAssignment): 'none' | 'move' | 'scale' {
+  const { reconfiguration } = assignment;
+  if (reconfiguration === undefined) return 'none';
+  const { numReplicas } = assignedConfig(reconfiguration.origin);
+  return numReplicas === assignedConfig(assignment).numReplicas ? 'move' : 'scale';
+}
+
+/** Returns why a stream can't be moved now. Undefined: it can. */
+export function moveObstacle(assignment: StreamAssignment): ApiError | undefined {
+  const underWay = reconfigurationOf(assignment);
+  if (underWay === 'move') return MOVE_IN_PROGRESS;
+  return underWay === 'scale' ? RECONFIGURATION_IN_PROGRESS : undefined;
+}
+
+/**
+ * Chooses the nodes that will hold the stream with `config`. Of the present ones the leader is preferred, then those
+ * that are up to date; the first `replicas` of them stay as long as they are suitable. Without a leader the call fails,
+ * because only a leader can change the members of the group.
+ */
+export async function newMembers(
+  backend: ApiBackend,
+  assignment: StreamAssignment,
+  config: StreamConfig,
+  wish: { readonly without?: readonly NodeId[]; readonly placement?: PlacementWish['placement'] } = {},
+): Promise<NewMembers> {
+  const standing = await membersByStanding(backend, assignment);
+  if (standing === undefined) return { ok: false, error: JETSTREAM_UNAVAILABLE };
+  const { without = [], placement = config.placement } = wish;
+  const { numReplicas: replicas, storage, maxBytes } = config;
+  const keep = standing.filter((node) => assignment.members.includes(node) && !without.includes(node));
+  const placed = backend.place({ replicas, storage, maxBytes, placement, keep, without });
+  if (placed.kind === 'noPeers') return { ok: false, error: noSuitablePeers(placed.reason) };
+  return { ok: true, members: placed.members };
+}
+
+/** Returns the present members of the group, the best first. Undefined: there is no leader that knows. */
+async function membersByStanding(backend: ApiBackend, assignment: StreamAssignment): Promise<NodeId[] | undefined> {
+  const info = await askForStreamInfo(backend, assignment, STANDING_TIMEOUT_MS);
+  if (info === undefined) return undefined;
+  const { leader, replicas = [] } = info['cluster'] as { leader: NodeId; replicas?: readonly ReplicaStanding[] };
+  const rank = ({ current, offline = false, lag = 0 }: ReplicaStanding): number =>
+    offline ? Infinity : current ? 0 : 1 + lag;
+  const others = [...replicas].sort((a, b) => compare(rank(a), rank(b)));
+  return [leader, ...others.map(({ name }) => name)];
+}
+
+/** Compares two ranks. Subtracting them would not work: both may be infinite. */
+function compare(a: number, b: number): number {
+  return a === b ? 0 : a < b ? -1 : 1;
+}
+
+/** Starts moving a stream's replica from `node` to another node. */
+export async function replaceMember(
+  backend: ApiBackend,
+  assignment: StreamAssignment,
+  node: NodeId,
+  placement?: PlacementWish['placement'],
+): Promise<Reassigned> {
+  const config = assignedConfig(assignment);
+  const found = await newMembers(backend, assignment, config, {
+    without: [node],
+    placement: placement ?? config.placement,
+  });
+  if (!found.ok) return { ok: false, error: PEER_REMAP_FAILED };
+  return reassign(backend, assignment, config, found.members);
+}
+
+/**
+ * Reduces the stream to replicas on these nodes. Returns false if the catalogue has changed, or can't be changed now.
+ */
+export async function shrinkTo(
+  backend: ApiBackend,
+  assignment: StreamAssignment,
+  members: readonly NodeId[],
+): Promise<boolean> {
+  const config = { ...assignedConfig(assignment), numReplicas: members.length };
+  return (await reassign(backend, assignment, config, members)).ok;
+}
+
+export async function reassign(
+  backend: ApiBackend,
+  assignment: StreamAssignment,
+  config: StreamConfig,
+  members: readonly NodeId[],
+): Promise<Reassigned> {
+  const { account, name, revision } = assignment;
+  const result = await backend.change({
+    kind: 'updateStream',
+    account,
+    name,
+    config: plainConfig(config),
+    members,
+    expectedRevision: revision,
+  });
+  switch (result.kind) {
+    case 'applied':
+      return { ok: true, assignment: result.assignment };
+    case 'notFound':
+      return { ok: false, error: STREAM_NOT_FOUND };
+    case 'conflict':
+    case 'noPeers':
+      // Another meta leader has changed the stream meanwhile. The client's next attempt uses its new state.
+      return { ok: false, error: JETSTREAM_UNAVAILABLE };
+  }
+}

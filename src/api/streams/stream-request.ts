@@ -1,0 +1,61 @@
+/**
+ * Owns the code that STREAM.CREATE and STREAM.UPDATE share: decoding the request, and answering with the info of the
+ * stream's leader.
+ */
+import { JETSTREAM_UNAVAILABLE, STREAM_NAME_HAS_SEPARATORS, STREAM_NAME_MISMATCH } from '../../base/api-errors.ts';
+import type { ApiError } from '../../base/api-errors.ts';
+import type { StreamAssignment, CatalogueChange } from '../../cluster/index.ts';
+import type { StreamConfig, StreamConfigRequest } from '../../stream/index.ts';
+import { decodeBody, failure, success } from '../call.ts';
+import type { Answer, Call } from '../call.ts';
+import { askForStreamInfo } from './stream-info-json.ts';
+import { STREAM_CONFIG_REQUEST, toStreamConfigRequest } from './stream-wire.ts';
+
+/** Time to place the stream, open its group on all replicas and elect a leader. */
+const READY_TIMEOUT_MS = 4500;
+
+export type StreamRequest =
+  | { readonly ok: true; readonly request: StreamConfigRequest; readonly pedantic: boolean }
+  | { readonly ok: false; readonly error: ApiError };
+
+/** Decodes the body. The stream name in it may differ from the one in the subject: see `checkSubjectName`. */
+export function readStreamRequest(call: Call): StreamRequest {
+  const body = decodeBody(call, STREAM_CONFIG_REQUEST);
+  if (!body.ok) return body;
+  return { ok: true, request: toStreamConfigRequest(body.value), pedantic: body.value.pedantic ?? false };
+}
+
+/** Returns an error if the stream names in body and subject differ. */
+export function checkSubjectName(call: Call, request: StreamConfigRequest): ApiError | undefined {
+  const [name] = call.args;
+  if (request.name !== name) return STREAM_NAME_MISMATCH;
+  return /[\\/]/.test(name) ? STREAM_NAME_HAS_SEPARATORS : undefined;
+}
+
+/** The configuration in the form in which the catalogue stores it. */
+export function plainConfig(config: StreamConfig): Readonly<Record<string, unknown>> {
+  return { ...config };
+}
+
+/** The change of the catalogue that creates the stream. */
+export function creation(account: string, config: StreamConfig): CatalogueChange {
+  return {
+    kind: 'createStream',
+    account,
+    name: config.name,
+    config: plainConfig(config),
+    storage: config.storage,
+    replicas: config.numReplicas,
+    maxBytes: config.maxBytes,
+    placement: config.placement,
+  };
+}
+
+/** Answers a successful change with the stream's info, as its leader gives it. */
+export async function answerWithInfo(call: Call, assignment: StreamAssignment, extra: object): Promise<Answer> {
+  const info = await askForStreamInfo(call.backend, assignment, READY_TIMEOUT_MS);
+  if (info === undefined) return failure(JETSTREAM_UNAVAILABLE);
+  if (!call.backend.clustered) delete info['cluster'];
+  delete info['domain'];
+  return success({ ...info, ...extra });
+}

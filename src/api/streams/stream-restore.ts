@@ -1,0 +1,155 @@
+/**
+ * Owns STREAM.RESTORE: creates a hidden stream, fills it from a backup, and makes it visible when that is complete. The
+ * last answer, to the message after the last chunk, is the same as for STREAM.CREATE.
+ *
+ * With `into_mirror`, which the reference server does not have, a mirror that exists takes the messages after its last
+ * one, and the consumers with their positions. Streams move from another server in such steps.
+ */
+import { flag, int64, list, mapOf, struct, text, uint64 } from '../../base/api-decoder.ts';
+import {
+  BAD_REQUEST,
+  INSUFFICIENT_RESOURCES,
+  JETSTREAM_UNAVAILABLE,
+  noSuitablePeers,
+  restoreFailed,
+  RESTORE_NAME_IN_USE,
+  STREAM_NAME_HAS_SEPARATORS,
+  STREAM_NAME_MISMATCH,
+  STREAM_NOT_FOUND,
+  SUBJECTS_OVERLAP,
+} from '../../base/api-errors.ts';
+import type { ApiError } from '../../base/api-errors.ts';
+import { UnavailableError } from '../../base/errors.ts';
+import { heldInBackup } from '../../base/setting-keys.ts';
+import type { StreamAssignment } from '../../cluster/index.ts';
+import { normaliseStreamConfig, withStreamSettings } from '../../stream/index.ts';
+import type { StreamConfig } from '../../stream/index.ts';
+import { encodeError, encodeSuccess } from '../answer-envelope.ts';
+import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
+import type { Answer, Call, Endpoint } from '../call.ts';
+import { assignedConfig } from './stream-info-json.ts';
+import { checkRoom, configLimits } from './stream-limits.ts';
+import { answerWithInfo, plainConfig, creation } from './stream-request.ts';
+import { STREAM_CONFIG_REQUEST, toStreamConfigRequest } from './stream-wire.ts';
+
+/** The stream's state in the request is only checked. The state in the backup itself is used. */
+const STATE = struct('StreamState', {
+  messages: uint64,
+  bytes: uint64,
+  first_seq: uint64,
+  first_ts: text,
+  last_seq: uint64,
+  last_ts: text,
+  num_subjects: uint64,
+  subjects: mapOf(uint64),
+  num_deleted: uint64,
+  deleted: list(uint64),
+  lost: struct('LostStreamData', { msgs: list(uint64), bytes: uint64 }),
+  consumer_count: int64,
+});
+const REQUEST = {
+  rootType: 'JSApiStreamRestoreRequest',
+  fields: { config: struct('StreamConfig', STREAM_CONFIG_REQUEST.fields), state: STATE, into_mirror: flag },
+} as const;
+
+/** Type of the answer to the message after the last chunk. */
+const FINAL_RESPONSE_TYPE = 'stream_create_response';
+
+/** `config` undefined: the archive is for a mirror that exists. */
+type Prepared =
+  { readonly ok: true; readonly config: StreamConfig | undefined } | { readonly ok: false; readonly error: ApiError };
+type Begun = { readonly assignment: StreamAssignment } | { readonly refusal: Answer };
+
+export const STREAM_RESTORE: Endpoint = {
+  subject: 'STREAM.RESTORE.*',
+  responseType: 'stream_restore_response',
+  place: 'metaLeader',
+  failure: { deliver_subject: '' },
+
+  async handle(call) {
+    const prepared = prepare(call);
+    if (!prepared.ok) return failure(prepared.error);
+    if (call.backend.memory.budget.shares.archives.isUsedUp) return failure(INSUFFICIENT_RESOURCES);
+    const { config } = prepared;
+    const begun =
+      config === undefined ? await findMirror(call) : await call.turns.run(call.account, () => begin(call, config));
+    if ('refusal' in begun) return begun.refusal;
+    const { assignment } = begun;
+    const deliverSubject = call.backend.receiveArchive(assignment, {
+      complete: () => (config === undefined ? finalAnswer(call, assignment) : complete(call, assignment, config)),
+      refuse: (problem) => encodeError(FINAL_RESPONSE_TYPE, restoreFailed(problem)),
+    });
+    return success({ deliver_subject: deliverSubject });
+  },
+};
+
+function prepare(call: Call): Prepared {
+  if (isEmptyBody(call.request.body)) return { ok: false, error: BAD_REQUEST };
+  const body = decodeBody(call, REQUEST);
+  if (!body.ok) return body;
+  if (body.value.into_mirror === true) return { ok: true, config: undefined };
+  const name = call.args[0]!;
+  const json = body.value.config ?? {};
+  if ((json.name ?? '') !== '' && json.name !== name) return { ok: false, error: STREAM_NAME_MISMATCH };
+  if (/[\\/]/.test(name)) return { ok: false, error: STREAM_NAME_HAS_SEPARATORS };
+  const request = toStreamConfigRequest({ ...json, name });
+  const plain = normaliseStreamConfig(request, configLimits(call.backend, call.account, request.numReplicas), false);
+  if (!plain.ok) return plain;
+  return withStreamSettings(plain.config, heldInBackup(json.metadata), () => call.backend.knowsSettings());
+}
+
+async function findMirror({ backend, account, args }: Call): Promise<Begun> {
+  await backend.catalogueBarrier();
+  const existing = backend.catalogue.stream(account, args[0]!);
+  if (existing === undefined) return { refusal: failure(STREAM_NOT_FOUND) };
+  // Only a mirror takes messages with given sequences.
+  if (assignedConfig(existing).mirror === undefined) return { refusal: failure(RESTORE_NAME_IN_USE) };
+  return { assignment: existing };
+}
+
+async function begin(call: Call, config: StreamConfig): Promise<Begun> {
+  const { backend, account } = call;
+  await backend.catalogueBarrier();
+  if (backend.catalogue.stream(account, config.name) !== undefined) return { refusal: failure(RESTORE_NAME_IN_USE) };
+  const noRoom = checkRoom(backend, account, config);
+  if (noRoom !== undefined) return { refusal: failure(noRoom) };
+  const result = await backend.change(creation(account, { ...config, restoring: true }));
+  switch (result.kind) {
+    case 'applied':
+      return { assignment: result.assignment };
+    case 'conflict':
+      return { refusal: failure(result.existing.name === config.name ? RESTORE_NAME_IN_USE : SUBJECTS_OVERLAP) };
+    case 'noPeers':
+      return { refusal: failure(noSuitablePeers(result.reason)) };
+    case 'notFound':
+      return { refusal: failure(JETSTREAM_UNAVAILABLE) };
+  }
+}
+
+/** Makes the stream visible after its backup was loaded. Resolves with the answer, or with undefined if that failed. */
+async function complete(call: Call, assignment: StreamAssignment, config: StreamConfig): Promise<Buffer | undefined> {
+  const { backend, account } = call;
+  try {
+    const result = await backend.change({
+      kind: 'updateStream',
+      account,
+      name: config.name,
+      config: plainConfig(config),
+      expectedRevision: assignment.revision,
+    });
+    if (result.kind !== 'applied') return undefined;
+    backend.announce(account, config.name, 'create');
+    return await finalAnswer(call, result.assignment);
+  } catch (error) {
+    if (error instanceof UnavailableError) return undefined;
+    throw error;
+  }
+}
+
+async function finalAnswer(call: Call, assignment: StreamAssignment): Promise<Buffer | undefined> {
+  const answer = await answerWithInfo(call, assignment, {});
+  // As in the reference server, the answer has no `cluster` member.
+  return answer.kind === 'success'
+    ? encodeSuccess(FINAL_RESPONSE_TYPE, { ...answer.body, cluster: undefined })
+    : undefined;
+}

@@ -1,0 +1,62 @@
+/** Owns converting stream configurations from and to the API's JSON, and the state of a stream to JSON. */
+import { flag, type Decoded } from '../../base/api-decoder.ts';
+import { API_LEVEL } from '../../base/api-level.ts';
+import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../base/asset.ts';
+import { fieldsOf, readMembers, writeMembers } from '../../base/config/member.ts';
+import { STREAM_MEMBERS, STREAM_REQUEST_MEMBERS } from '../../base/config/stream-members.ts';
+import type { StreamConfig, StreamConfigRequest, StreamState } from '../../stream/index.ts';
+import type { LongJson } from '../long-json.ts';
+import { formatRfc3339 } from '../../base/time/rfc3339.ts';
+import { withActive, type HeldSettings } from '../../base/setting-keys.ts';
+
+const STREAM_CONFIG_FIELDS = { ...fieldsOf(STREAM_REQUEST_MEMBERS), pedantic: flag };
+
+export const STREAM_CONFIG_REQUEST = { rootType: 'StreamConfigRequest', fields: STREAM_CONFIG_FIELDS } as const;
+export type StreamConfigJson = Decoded<typeof STREAM_CONFIG_FIELDS>;
+
+export function toStreamConfigRequest(json: StreamConfigJson): StreamConfigRequest {
+  return readMembers(STREAM_REQUEST_MEMBERS, json);
+}
+
+export function streamConfigJson(config: StreamConfig, metadata: Readonly<Record<string, string>>): object {
+  return writeMembers(STREAM_MEMBERS, { ...config, metadata });
+}
+
+/** The stored metadata plus the features in force. */
+export function shownMetadata({ metadata, active }: HeldSettings): Readonly<Record<string, string>> {
+  return sortedByKey(withActive(metadata, active));
+}
+
+/**
+ * The shown metadata plus the answering server's version and API level. Used in answers about a single stream or
+ * consumer, not in lists.
+ */
+export function dynamicMetadata(settings: HeldSettings, serverVersion: string): Readonly<Record<string, string>> {
+  const shown = withActive(settings.metadata, settings.active);
+  return sortedByKey({ ...shown, [SERVER_LEVEL_KEY]: String(API_LEVEL), [SERVER_VERSION_KEY]: serverVersion });
+}
+
+function sortedByKey(metadata: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(metadata).sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+export interface StateDetails {
+  readonly deleted?: LongJson | undefined;
+  readonly subjects?: LongJson | undefined;
+}
+
+export function streamStateJson(state: StreamState, details: StateDetails): object {
+  return {
+    messages: state.messages,
+    bytes: state.bytes,
+    first_seq: state.firstSeq,
+    first_ts: formatRfc3339(state.firstTimestampUs),
+    last_seq: state.lastSeq,
+    last_ts: formatRfc3339(state.lastTimestampUs),
+    num_subjects: state.numSubjects || undefined,
+    subjects: details.subjects,
+    num_deleted: state.numDeleted || undefined,
+    deleted: details.deleted,
+    consumer_count: state.consumerCount,
+  };
+}

@@ -1,0 +1,181 @@
+/** Owns the first page: traffic and backlog, the servers with their health, and what is in trouble. */
+import type { ConsumerRow, ReplicaRow, ServerRow, Severity, SilentServerRow, StreamRow, View } from '../shapes.ts';
+import { Charts } from '../parts/charts.ts';
+import {
+  button,
+  chip,
+  element,
+  factItems,
+  heading,
+  section,
+  update,
+  type Child,
+  type Page,
+} from '../parts/elements.ts';
+import { bytes, count, countOf, duration, exact, Rates } from '../parts/format.ts';
+import { act, may, request, view } from '../parts/server.ts';
+import { Table, type SortableColumn } from '../parts/table.ts';
+import { ConsumerTable } from './consumers.ts';
+import { conditionsOf, streamColumns, streamKey } from './streams.ts';
+
+const SHOWN_STREAMS = 25;
+const SHOWN_CONSUMERS = 5;
+const REPLICA_STATES: Readonly<Record<ReplicaRow['state'], readonly [text: string, kind: string]>> = {
+  leader: ['leader', 'good'],
+  current: ['current', 'faint'],
+  behind: ['behind', 'warn'],
+  offline: ['offline', 'warn'],
+  unknown: ['replica', 'faint'],
+};
+
+export function clusterPage(): Page {
+  const rates = new Rates();
+  const charts = new Charts({}, [
+    { title: 'Messages per second', labels: ['In', 'Out'] },
+    { title: 'Backlog of all consumers', labels: ['Unprocessed', 'Outstanding acks'] },
+  ]);
+  const buttons = element('div', { class: 'tools' });
+  const state = element('span');
+  const cards = element('div', { class: 'cards' });
+  const consumerTable = new ConsumerTable({ isOfOneStream: false });
+  const streamArea = element('div');
+  /** The table has a column for each server, so it is replaced when they change. */
+  let replicas: { readonly servers: string; readonly table: Table<StreamRow> } | undefined;
+
+  return {
+    element: element(
+      'div',
+      {},
+      heading('Cluster', [], state, buttons),
+      charts.element,
+      section('Servers', cards),
+      section('Consumers', consumerTable.element),
+      section('Streams and their replicas', streamArea),
+    ),
+    async refresh() {
+      const [servers, streams, consumers] = await Promise.all([
+        view('servers', { limit: 200 }),
+        view('streams', { limit: SHOWN_STREAMS }),
+        view('consumers', { limit: SHOWN_CONSUMERS }),
+        charts.refresh(),
+      ]);
+      rates.begin();
+      update(buttons, may().actions && servers.rows.length > 1 && button('Move meta leader', moveMetaLeader));
+      update(state, ...summary(servers, streams, consumers));
+      update(cards, ...servers.rows.map((server) => card(server, rates)));
+      consumerTable.show(consumers);
+      const names = servers.rows.map(({ name }) => name).sort();
+      if (replicas?.servers !== names.join(' ')) {
+        const shared = streamColumns(rates);
+        const columns = [shared.name, shared.account, shared.state, shared.stored, ...names.map(replicaColumn)];
+        replicas = { servers: names.join(' '), table: new Table({ keyOf: streamKey, columns }) };
+        streamArea.replaceChildren(replicas.table.element);
+      }
+      const caption = `${streams.rows.length} of ${exact(streams.total)}, trouble first, then the busiest`;
+      replicas.table.show(streams.rows, streams.total === 0 ? 'No streams' : caption);
+    },
+    close: () => {
+      charts.close();
+    },
+  };
+}
+
+/** Returns a chip for each kind of thing in trouble, so that a phone shows the state without scrolling. */
+function summary(
+  servers: View<ServerRow | SilentServerRow>,
+  streams: View<StreamRow>,
+  consumers: View<ConsumerRow>,
+): HTMLElement[] {
+  const { stopped, trouble } = streams.counts;
+  const isBad = streams.rows.some(
+    (row) => row.leader !== undefined && conditionsOf(row).some(({ severity }) => severity === 'bad'),
+  );
+  const chips = [
+    stopped > 0 ? chip(`${countOf(stopped, 'stream')} stopped`, 'bad') : undefined,
+    troubleChip('server', servers, (server) => ('atMs' in server && isHealthy(server) ? [] : ['bad'])),
+    trouble > 0 ? chip(`${countOf(trouble, 'stream')} in trouble`, isBad ? 'bad' : 'warn') : undefined,
+    troubleChip('consumer', consumers, ({ condition }) => [condition?.severity ?? 'good']),
+  ].filter((each) => each !== undefined);
+  return chips.length > 0 ? chips : [chip('healthy', 'good')];
+}
+
+function troubleChip<Row>(
+  noun: string,
+  { rows, counts }: View<Row>,
+  severitiesOf: (row: Row) => readonly Severity[],
+): HTMLElement | undefined {
+  const troubled = rows.map(severitiesOf).filter((severities) => severities.some((each) => each !== 'good'));
+  if (troubled.length === 0) return undefined;
+  const text = `${countOf(Math.max(troubled.length, counts.trouble), noun)} in trouble`;
+  return chip(text, troubled.flat().includes('bad') ? 'bad' : 'warn');
+}
+
+function moveMetaLeader(): Promise<void> {
+  return act(async () => {
+    await request('stepDownMeta', {});
+    return 'Another server is about to lead the meta group';
+  });
+}
+
+function card(server: ServerRow | SilentServerRow, rates: Rates): HTMLElement {
+  const { name, version, reasons } = server;
+  const known = 'atMs' in server ? server : undefined;
+  const state = healthChip(server);
+  return element(
+    'section',
+    { class: 'card', 'aria-label': `Server ${name}` },
+    element(
+      'header',
+      {},
+      element('h4', {}, name),
+      element('span', {}, state, known?.isMetaLeader === true && chip('meta leader')),
+    ),
+    known === undefined ? element('p', { class: 'faint' }, `Version ${version}`) : serverFacts(known, rates),
+    known?.isFull === true && element('p', { class: 'bad' }, 'Storage is full: publishes are refused.'),
+    reasons.length > 0 && element('ul', { class: 'reasons' }, ...reasons.map((reason) => element('li', {}, reason))),
+  );
+}
+
+function isHealthy({ reasons, isFull }: ServerRow): boolean {
+  return reasons.length === 0 && !isFull;
+}
+
+function healthChip(server: ServerRow | SilentServerRow): HTMLElement {
+  if (!('atMs' in server)) return chip(server.isUp ? 'no answer' : 'offline', 'bad');
+  return isHealthy(server) ? chip('healthy', 'good') : chip('unhealthy', 'bad');
+}
+
+function serverFacts(server: ServerRow, rates: Rates): HTMLElement {
+  const { name, atMs, diskTotalBytes, diskFreeBytes = 0 } = server;
+  const traffic = `${rates.of(`${name} in`, server.inMessages, atMs)} in, ${rates.of(`${name} out`, server.outMessages, atMs)} out`;
+  const facts = factItems([
+    ['Messages', traffic],
+    ['Connections', count(server.connections)],
+    ['Streams led', `${count(server.led)} of ${count(server.streams)}`],
+    ['Consumers', count(server.consumers)],
+    ['File streams', share(server.fileBytes, server.fileLimitBytes)],
+    ['Disk', diskTotalBytes !== undefined && share(diskTotalBytes - diskFreeBytes, diskTotalBytes)],
+    ['Memory', bytes(server.residentBytes)],
+    ['Uptime', duration(server.uptimeSeconds)],
+    ['Version', server.version],
+  ]);
+  return element('dl', { class: 'pairs' }, ...facts);
+}
+
+function share(used: number, limit = 0): Child {
+  if (limit <= 0) return bytes(used);
+  const meter = element('meter', { max: limit, high: limit * 0.9, optimum: 0, value: used });
+  return element('span', {}, `${bytes(used)} of ${bytes(limit)} `, meter);
+}
+
+function replicaColumn(server: string): SortableColumn<StreamRow> {
+  return {
+    title: server,
+    cell: ({ replicas }) => {
+      const replica = replicas.find(({ name }) => name === server);
+      if (replica === undefined) return undefined;
+      const [text, kind] = REPLICA_STATES[replica.state];
+      return chip(replica.lag > 0 && replica.state !== 'current' ? `${text}: ${count(replica.lag)}` : text, kind);
+    },
+  };
+}

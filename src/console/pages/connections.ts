@@ -1,0 +1,146 @@
+/** Owns the list of client connections of all servers, and the page of one of them. */
+import type { ConnectionDetails, ConnectionRow } from '../shapes.ts';
+import { address } from '../parts/addresses.ts';
+import {
+  chip,
+  element,
+  factItems,
+  heading,
+  link,
+  section,
+  update,
+  type ShownFact,
+  type Page,
+} from '../parts/elements.ts';
+import { bytes, count, duration, exact, Rates, time } from '../parts/format.ts';
+import { listPage } from '../parts/list-page.ts';
+import { view } from '../parts/server.ts';
+import { Table } from '../parts/table.ts';
+
+export function connectionKey({ node, id }: ConnectionRow): string {
+  return `${node} ${id}`;
+}
+
+export function connectionLink(row: ConnectionRow): HTMLElement {
+  return link(address('connections', row.node, row.id), titleOf(row));
+}
+
+export function connectionsPage(): Page {
+  const rates = new Rates();
+  const rate = (key: 'inMessages' | 'outMessages') => (row: ConnectionRow) =>
+    rates.of(`${connectionKey(row)} ${key}`, row[key], row.atMs);
+  return listPage({
+    view: 'connections',
+    title: 'Connections',
+    rates,
+    keyOf: connectionKey,
+    columns: [
+      { title: 'Client', kind: 'name', sort: 'name', cell: connectionLink },
+      { title: 'State', kind: 'state', cell: stateChip },
+      { title: 'User', sort: 'user', cell: userOf },
+      { title: 'Address', sort: 'address', isMinor: true, cell: (row) => row.address },
+      { title: 'Server', sort: 'node', cell: ({ node }) => node },
+      { title: 'In', kind: 'number', sort: 'inMessages', cell: rate('inMessages') },
+      { title: 'Out', kind: 'number', sort: 'outMessages', cell: rate('outMessages') },
+      {
+        title: 'Pending bytes',
+        kind: 'number',
+        sort: 'pendingBytes',
+        isMinor: true,
+        cell: (row) => bytes(row.pendingBytes),
+      },
+      {
+        title: 'Subscriptions',
+        kind: 'number',
+        sort: 'subscriptions',
+        isMinor: true,
+        cell: (row) => count(row.subscriptions),
+      },
+      {
+        title: 'Uptime',
+        kind: 'number',
+        isMinor: true,
+        cell: ({ atMs, sinceMs }) => duration((atMs - sinceMs) / 1000),
+      },
+    ],
+  });
+}
+
+export function connectionPage(name: Readonly<Record<'node' | 'id', string>>): Page {
+  const rates = new Rates();
+  const [head, facts] = [element('div'), element('dl', { class: 'tiles' })];
+  const table = new Table<ConnectionDetails['busiest'][number]>({
+    keyOf: ({ sid }) => sid,
+    columns: [
+      { title: 'Subject', kind: 'name', cell: ({ subject }) => subject },
+      { title: 'Queue group', cell: ({ queue }) => queue },
+      { title: 'Messages', kind: 'number', cell: ({ messages }) => exact(messages) },
+    ],
+  });
+  const content = element('div', { hidden: true }, facts, section('Subscriptions', table.element));
+  const place = () => [link('#/connections', 'Connections'), ` of ${name.node}`];
+  return {
+    title: `Connection ${name.id}`,
+    element: element('div', {}, head, content),
+    async refresh() {
+      const [row] = (await view('connection', name)).rows;
+      content.hidden = row === undefined;
+      if (row === undefined) {
+        update(
+          head,
+          heading(`Connection ${name.id}`, place()),
+          element('p', {}, `${name.node} reports no such connection.`),
+        );
+        return;
+      }
+      const { closed, busiest } = row;
+      rates.begin();
+      update(
+        head,
+        heading(
+          titleOf(row),
+          place(),
+          closed === undefined ? stateChip(row) : chip(`closed: ${closed.reason}`, 'warn'),
+        ),
+      );
+      update(facts, ...factItems(factsOf(row, rates)));
+      table.show(
+        busiest,
+        busiest.length === 0
+          ? 'No subscriptions'
+          : `${busiest.length} of ${exact(row.subscriptions)}, the busiest first`,
+      );
+    },
+  };
+}
+
+function factsOf(row: ConnectionRow & ConnectionDetails, rates: Rates): ShownFact[] {
+  const { atMs, closed, roundTripMs } = row;
+  return [
+    ['User', userOf(row)],
+    ['Library', row.program || undefined],
+    ['Address', row.address],
+    ['Transport', `${row.type}, ${row.isEncrypted ? 'TLS' : 'no TLS'}`],
+    ['Connected', time(row.sinceMs)],
+    ['Closed', closed && time(closed.atMs)],
+    ['Last activity', time(row.activeMs)],
+    ['Round trip', roundTripMs !== undefined && `${roundTripMs.toFixed(1)} ms`],
+    ['Messages in', `${exact(row.inMessages)} (${rates.of('in', row.inMessages, atMs)})`],
+    ['Messages out', `${exact(row.outMessages)} (${rates.of('out', row.outMessages, atMs)})`],
+    ['Bytes in', bytes(row.inBytes)],
+    ['Bytes out', bytes(row.outBytes)],
+    ['Pending bytes', bytes(row.pendingBytes)],
+  ];
+}
+
+function titleOf({ name, program, id }: ConnectionRow): string {
+  return name || program || `Connection ${id}`;
+}
+
+function userOf({ user, account }: ConnectionRow): string {
+  return user === '' ? account : `${user} in ${account}`;
+}
+
+function stateChip({ isSlow }: ConnectionRow): HTMLElement {
+  return isSlow === true ? chip('reads slowly', 'warn') : chip('connected', 'good');
+}

@@ -1,0 +1,136 @@
+/** Owns the page of one consumer: why it makes no progress, its figures and charts, and its configuration. */
+import type { Config, ConsumerInfoJson, ConsumerRow } from '../shapes.ts';
+import { streamAddress, type ConsumerName } from '../parts/addresses.ts';
+import { Charts } from '../parts/charts.ts';
+import { configItems, editConfig } from '../parts/configuration.ts';
+import {
+  adviceBoxes,
+  button,
+  conditionChips,
+  element,
+  factItems,
+  heading,
+  link,
+  section,
+  update,
+  type ShownFact,
+  type Page,
+} from '../parts/elements.ts';
+import { exact, time } from '../parts/format.ts';
+import { askAndAct, may, request, view } from '../parts/server.ts';
+import { CONSUMER_SETTINGS } from '../parts/settings.ts';
+import { blockedKeysPart, oldestMessagePart, outstandingPart, workersPart } from './consumer-parts.ts';
+import { pauseButton } from './consumers.ts';
+import { deadLettersPart } from './dead-letters.ts';
+
+export function consumerPage(name: ConsumerName): Page {
+  const [state, buttons, advice] = [element('span'), element('div', { class: 'tools' }), element('div')];
+  const facts = element('dl', { class: 'tiles' });
+  const config = element('dl', { class: 'card pairs' });
+  const charts = new Charts(name, [
+    { title: 'Messages per second', labels: ['Delivered'] },
+    { title: 'Backlog', labels: ['Unprocessed', 'Outstanding acks'] },
+  ]);
+  const [oldest, deadLetters] = [oldestMessagePart(name), deadLettersPart(name)];
+  const waits = [blockedKeysPart(name), outstandingPart(name), workersPart(name)];
+  const content = element(
+    'div',
+    { hidden: true },
+    facts,
+    charts.element,
+    element(
+      'div',
+      { class: 'columns' },
+      element('div', {}, oldest.element, deadLetters.element),
+      element('div', {}, ...waits.map((part) => part.element)),
+    ),
+    section('Configuration', config),
+  );
+  const place = [link(streamAddress(name), name.stream), ` in ${name.account}`];
+  let info: ConsumerInfoJson | undefined;
+  const edit = (): unknown => info && editConsumer(name, info.config);
+  return {
+    title: name.consumer,
+    element: element('div', {}, heading(name.consumer, place, state, buttons), advice, content),
+    async refresh() {
+      // A server of an earlier version ignores `consumer`, but knows `search`.
+      const asked = { ...name, search: name.consumer, sort: 'name' };
+      const [listed, inspected] = await Promise.all([
+        view('consumers', asked),
+        view('consumer', name),
+        charts.refresh(),
+      ]);
+      const row = listed.rows.find((each) => each.name === name.consumer);
+      const [details] = inspected.rows;
+      info = details?.info;
+      content.hidden = buttons.hidden = state.hidden = row === undefined;
+      if (row === undefined) {
+        update(advice, element('p', {}, 'There is no such consumer, or its stream has no leader.'));
+        return;
+      }
+      const conditions = row.condition === undefined ? [] : [row.condition];
+      update(state, conditionChips(conditions));
+      update(
+        buttons,
+        may().actions && info && button('Edit …', edit),
+        pauseButton(row),
+        may().actions && button('Delete …', () => deleteConsumer(name), 'danger'),
+      );
+      update(advice, ...adviceBoxes(conditions));
+      update(facts, ...factItems(factsOf(row, info)));
+      update(config, ...(info === undefined ? ['The leader does not report it.'] : configItems(info.config)));
+      if (details !== undefined)
+        await Promise.all([oldest, deadLetters, ...waits].map(async (part) => part.show(details)));
+    },
+    close: () => {
+      charts.close();
+    },
+  };
+}
+
+function factsOf(row: ConsumerRow, info: ConsumerInfoJson | undefined): ShownFact[] {
+  const {
+    num_delayed: delayed = 0,
+    num_blocked_keys: blockedKeys,
+    num_timed_out_in_buffer: buffered,
+  } = info?.millrace ?? {};
+  const when = (moment: string | undefined): string => (moment === undefined ? 'never' : time(moment));
+  return [
+    ['Unprocessed', exact(row.pending)],
+    ['Outstanding acks', exact(row.ackPending) + (row.maxAckPending > 0 ? ` of ${exact(row.maxAckPending)}` : '')],
+    ['Redelivered', exact(row.redelivered)],
+    ['Waiting pulls', !row.isPush && exact(row.waiting)],
+    ['Delayed', delayed > 0 && exact(delayed)],
+    ['Timed out in a buffer', buffered !== undefined && exact(buffered)],
+    ['Blocked keys', blockedKeys !== undefined && exact(blockedKeys)],
+    ['Ack floor', String(row.ackFloorSeq)],
+    ['Last delivery', info && when(info.delivered.last_active)],
+    ['Last ack', info && when(info.ack_floor.last_active)],
+  ];
+}
+
+function editConsumer(name: ConsumerName, config: Config): Promise<void> {
+  return editConfig({
+    title: `Edit ${name.consumer} of ${name.stream} in ${name.account}`,
+    config,
+    isNew: false,
+    settings: CONSUMER_SETTINGS,
+    save: async (edited) => {
+      await request('saveConsumer', { ...name, config: edited });
+      return `${name.consumer} is changed`;
+    },
+  });
+}
+
+function deleteConsumer(name: ConsumerName): Promise<void> {
+  return askAndAct({
+    title: `Delete ${name.consumer} of ${name.stream} in ${name.account}`,
+    text: 'Its position is lost, and its workers get no more messages.',
+    confirm: 'Delete consumer',
+    isDangerous: true,
+    submit: async () => {
+      await request('deleteConsumer', name);
+      return `${name.consumer} is deleted`;
+    },
+  });
+}

@@ -1,0 +1,97 @@
+/** Owns lists of consumers: whether their workers keep up, and pausing them. */
+import type { ConsumerRow, View } from '../shapes.ts';
+import { consumerAddress, streamAddress, type ConsumerName } from '../parts/addresses.ts';
+import { button, conditionChips, input, labelled, link, type Child, type Page } from '../parts/elements.ts';
+import { count, exact, Rates } from '../parts/format.ts';
+import { listPage } from '../parts/list-page.ts';
+import { act, askAndAct, may, request } from '../parts/server.ts';
+import { Table, type SortableColumn } from '../parts/table.ts';
+
+const MAX_PAUSE_MINUTES = 7 * 24 * 60;
+
+export function consumersPage(): Page {
+  const rates = new Rates();
+  return listPage({ view: 'consumers', title: 'Consumers', rates, keyOf, columns: columns(rates, false) });
+}
+
+/** The consumers on the page of the cluster or of a stream. */
+export class ConsumerTable {
+  readonly #rates = new Rates();
+  readonly #table: Table<ConsumerRow>;
+
+  constructor({ isOfOneStream }: { readonly isOfOneStream: boolean }) {
+    this.#table = new Table({ columns: columns(this.#rates, isOfOneStream), keyOf });
+  }
+
+  get element(): HTMLElement {
+    return this.#table.element;
+  }
+
+  show({ rows, total }: View<ConsumerRow>): void {
+    this.#rates.begin();
+    this.#table.show(rows, total === 0 ? 'No consumers' : `${rows.length} of ${exact(total)}, trouble first`);
+  }
+}
+
+export function pauseButton(row: ConsumerRow): Child {
+  const name = nameOf(row);
+  return may().actions && (row.isPaused ? button('Resume', () => resume(name)) : button('Pause …', () => pause(name)));
+}
+
+function keyOf({ account, stream, name }: ConsumerRow): string {
+  return `${account} ${stream} ${name}`;
+}
+
+function nameOf({ account, stream, name }: ConsumerRow): ConsumerName {
+  return { account, stream, consumer: name };
+}
+
+function columns(rates: Rates, isOfOneStream: boolean): SortableColumn<ConsumerRow>[] {
+  const place: SortableColumn<ConsumerRow>[] = [
+    { title: 'Stream', sort: 'stream', cell: (row) => link(streamAddress(row), row.stream) },
+    { title: 'Account', sort: 'account', cell: ({ account }) => account },
+  ];
+  return [
+    { title: 'Consumer', kind: 'name', sort: 'name', cell: (row) => link(consumerAddress(nameOf(row)), row.name) },
+    ...(isOfOneStream ? [] : place),
+    { title: 'State', kind: 'state', cell: ({ condition }) => condition && conditionChips([condition]) },
+    {
+      title: 'Delivered',
+      kind: 'number',
+      isMinor: true,
+      cell: (row) => rates.of(keyOf(row), row.deliveries, row.atMs),
+    },
+    { title: 'Unprocessed', kind: 'number', sort: 'pending', cell: ({ pending }) => count(pending) },
+    { title: 'Outstanding acks', kind: 'number', sort: 'ackPending', cell: ({ ackPending }) => count(ackPending) },
+    {
+      title: 'Redelivered',
+      kind: 'number',
+      sort: 'redelivered',
+      isMinor: true,
+      cell: ({ redelivered }) => count(redelivered),
+    },
+    { title: 'Waiting pulls', kind: 'number', sort: 'waiting', isMinor: true, cell: ({ waiting }) => count(waiting) },
+    { title: '', kind: 'action', isMinor: true, cell: pauseButton },
+  ];
+}
+
+function pause(name: ConsumerName): Promise<void> {
+  const minutes = input({ type: 'number', min: 1, max: MAX_PAUSE_MINUTES, value: 10, required: true });
+  return askAndAct({
+    title: `Pause ${name.consumer} of ${name.stream} in ${name.account}`,
+    text: 'Nothing is delivered meanwhile; messages stay in the stream.',
+    fields: [labelled('Minutes', minutes)],
+    confirm: 'Pause',
+    submit: async () => {
+      await request('pauseConsumer', { ...name, minutes: minutes.valueAsNumber });
+      return `${name.consumer} is paused`;
+    },
+  });
+}
+
+function resume(name: ConsumerName): Promise<void> {
+  return act(async () => {
+    await request('pauseConsumer', { ...name, minutes: 0 });
+    return `${name.consumer} delivers again`;
+  });
+}

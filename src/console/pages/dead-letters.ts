@@ -1,0 +1,116 @@
+/** Owns the part of a consumer's page that lists its dead letters and sends them back. */
+import { DEAD_REASON, DEAD_SUBJECT } from '../../base/dead-letter-headers.ts';
+import type { Answers, ShownMessage } from '../shapes.ts';
+import { streamAddress, type ConsumerName } from '../parts/addresses.ts';
+import { button, chip, element, link, notify, section, update } from '../parts/elements.ts';
+import { countOf } from '../parts/format.ts';
+import { LoginGate } from '../parts/login-gate.ts';
+import { MessageList } from '../parts/message-list.ts';
+import { messageItem } from '../parts/message-view.ts';
+import { fromBase64, headerLines } from '../parts/payload.ts';
+import { askAndAct, may, request } from '../parts/server.ts';
+import type { ConsumerPart } from './consumer-parts.ts';
+import { findStream } from './streams.ts';
+
+const SHOWN_LETTERS = 10;
+
+export function deadLettersPart(name: ConsumerName): ConsumerPart {
+  const problem = element('div');
+  const lists = element('div');
+  const gate = new LoginGate({ ...name, subject: 'dead letters' }, lists);
+  const part = section('Dead letters', problem, gate.element);
+  part.hidden = true;
+  let holders: readonly Holder[] = [];
+  /** The streams are looked up again when the prefix changes, and while there is none. */
+  let knownPrefix: string | undefined;
+  const load = async (prefix: string): Promise<void> => {
+    if (prefix !== knownPrefix || holders.length === 0) {
+      holders = (await request('deadLetterStreams', name)).names.map((holder) => new Holder(name, holder));
+      knownPrefix = prefix;
+      const none = element('p', { class: 'warn' }, `No stream has the subjects ${prefix}.>`);
+      lists.replaceChildren(...(holders.length === 0 ? [none] : holders.map((holder) => holder.element)));
+    }
+    await Promise.all(holders.map((holder) => holder.refresh()));
+  };
+  return {
+    element: part,
+    async show({ info: { config, millrace } }) {
+      const { num_dead: waiting, dead_letter_problem: cause } = millrace ?? {};
+      part.hidden = waiting === undefined;
+      if (waiting === undefined) return;
+      update(
+        problem,
+        cause !== undefined &&
+          element('p', { class: 'advice bad' }, `Can't store ${countOf(waiting, 'dead letter')}: ${cause}`),
+      );
+      await gate.refresh(() => load(config.metadata?.['millrace.dead_letter'] ?? ''));
+    },
+  };
+}
+
+/** A stream that holds dead letters of the consumer. */
+class Holder {
+  readonly element: HTMLElement;
+  readonly #name: ConsumerName;
+  readonly #holder: string;
+  readonly #list: MessageList;
+  readonly #sendAll = button('Send all back …', () => this.#sendBack('all dead letters', {}), 'primary');
+
+  constructor(name: ConsumerName, holder: string) {
+    this.#name = name;
+    this.#holder = holder;
+    this.#list = new MessageList({
+      load: (upTo) => request('deadLetters', { ...name, holder, upTo, count: SHOWN_LETTERS }),
+      render: (message) => this.#item(message),
+      none: 'No dead letters.',
+    });
+    this.#sendAll.hidden = true;
+    const place = element('span', {}, 'In ', link(streamAddress({ ...name, stream: holder }), holder));
+    this.element = element('div', {}, element('div', { class: 'status' }, place, this.#sendAll), this.#list.element);
+  }
+
+  async refresh(): Promise<void> {
+    await this.#list.follow(await findStream({ account: this.#name.account, stream: this.#holder }));
+    this.#sendAll.hidden = !may().actions || this.#list.isEmpty;
+  }
+
+  #item(message: ShownMessage): HTMLDetailsElement {
+    const { seq } = message;
+    const headers = new Map(headerLines(fromBase64(message.headers)));
+    const sendBack = (): Promise<void> => this.#sendBack(`dead letter ${seq}`, { from: seq, upTo: seq });
+    return messageItem({ account: this.#name.account, stream: this.#holder }, message, {
+      title: headers.get(DEAD_SUBJECT) ?? message.subject,
+      note: chip(headers.get(DEAD_REASON) ?? 'dead', 'bad'),
+      buttons: [may().actions && button('Send back …', sendBack)],
+    });
+  }
+
+  #sendBack(chosen: string, range: object): Promise<void> {
+    const { account, stream, consumer } = this.#name;
+    return askAndAct({
+      title: `Send ${chosen} of ${consumer} back to ${stream} in ${account}`,
+      text: `Each becomes a new message, which all consumers of its subject get, and is then deleted from ${this.#holder}.`,
+      confirm: 'Send back',
+      submit: async () => {
+        let [total, left] = [0, 0];
+        let firstProblem: string | undefined;
+        for (let rest: object | undefined = range; rest !== undefined;) {
+          const { redriven, skipped, problem, next, upTo }: Answers['redrive'] = await request('redrive', {
+            ...this.#name,
+            holder: this.#holder,
+            ...rest,
+          });
+          total += redriven;
+          left += skipped;
+          firstProblem ??= problem;
+          rest = next === undefined ? undefined : { from: next, upTo };
+          if (rest !== undefined) notify(`Sent ${countOf(total, 'dead letter')} so far …`);
+        }
+        this.#list.reset();
+        if (firstProblem !== undefined)
+          throw new Error(`Sent ${total} back, and ${left} can't go back, such as ${firstProblem}`);
+        return `Sent ${countOf(total, 'dead letter')} back to ${stream}`;
+      },
+    });
+  }
+}

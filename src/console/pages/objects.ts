@@ -1,0 +1,107 @@
+/** Owns the object stores: which there are, and their objects with a preview and a download. */
+import type { ShownMessage } from '../shapes.ts';
+import { streamAddress, type BucketName, type StreamName } from '../parts/addresses.ts';
+import { button, element, factItems, heading, link, messageOf, type Page } from '../parts/elements.ts';
+import { bytes, exact, time } from '../parts/format.ts';
+import { LoginGate } from '../parts/login-gate.ts';
+import { MessageList, PAGE_SIZE } from '../parts/message-list.ts';
+import { download, lazyDetails, messageItem, payloadView } from '../parts/message-view.ts';
+import { asText, fromBase64, parsed } from '../parts/payload.ts';
+import { request } from '../parts/server.ts';
+import { bucketList } from './buckets.ts';
+import { findStream } from './streams.ts';
+
+const PREFIX = 'OBJ_';
+/** The browser holds a download in its memory. */
+const MAX_DOWNLOAD_BYTES = 256 * 1024 * 1024;
+
+/** The message that describes an object, as client libraries write it. */
+interface ObjectInfo {
+  readonly name: string;
+  readonly nuid: string;
+  readonly size: number;
+  readonly chunks?: number;
+  readonly description?: string;
+  readonly digest?: string;
+  readonly deleted?: boolean;
+  readonly options?: { readonly link?: { readonly bucket?: string; readonly name?: string } | null } | null;
+}
+
+export function objectStoresPage(): Page {
+  return bucketList({ title: 'Object stores', section: 'objects', prefix: PREFIX });
+}
+
+export function objectsPage({ account, bucket }: BucketName): Page {
+  const stream = { account, stream: PREFIX + bucket };
+  const list = new MessageList({
+    load: (upTo) => request('latestMessages', { ...stream, subject: `$O.${bucket}.M.>`, upTo, count: PAGE_SIZE }),
+    render: (message) => {
+      const info = infoOf(message);
+      if (info === undefined) return messageItem(stream, message);
+      if (info.deleted === true) return undefined;
+      const summary = [
+        element('strong', {}, info.name),
+        element('span', { class: 'preview' }, info.description ?? ''),
+        element('span', { class: 'when' }, `${bytes(info.size)} · ${time(message.time)}`),
+      ];
+      return lazyDetails(summary, () => objectBody({ ...stream, subject: `$O.${bucket}.C.${info.nuid}` }, info));
+    },
+    none: 'No objects.',
+  });
+  const gate = new LoginGate({ account, subject: 'objects' }, list.element);
+  const buttons = element(
+    'div',
+    { class: 'tools' },
+    element('a', { class: 'button', href: streamAddress(stream) }, 'Stream'),
+  );
+  return {
+    title: bucket,
+    element: element(
+      'div',
+      {},
+      heading(bucket, [link('#/objects', 'Object stores'), ` in ${account}`], buttons),
+      gate.element,
+    ),
+    async refresh() {
+      const row = await findStream(stream);
+      await gate.refresh(() => list.follow(row));
+    },
+  };
+}
+
+/** Undefined: the message describes no object, or is too long to be shown whole. */
+function infoOf({ data }: ShownMessage): ObjectInfo | undefined {
+  const info = parsed(asText(fromBase64(data)) ?? '') as Partial<ObjectInfo> | null | undefined;
+  const { name, nuid, size = 0 } = info ?? {};
+  return typeof name === 'string' && typeof nuid === 'string' && typeof size === 'number'
+    ? { ...info, name, nuid, size }
+    : undefined;
+}
+
+/** `chunks`: the stream and subject of the object's content. */
+function objectBody(chunks: StreamName & { readonly subject: string }, info: ObjectInfo): HTMLElement {
+  const { name, size, digest, options } = info;
+  const target = options?.link ?? undefined;
+  const facts = factItems([
+    ['Size', `${exact(size)} bytes`],
+    ['Chunks', exact(info.chunks ?? 0)],
+    ['Digest', digest],
+    ['Link to', target && `${target.bucket ?? ''}/${target.name ?? ''}`],
+  ]);
+  const body = element('div', { class: 'message' }, element('dl', { class: 'headers' }, ...facts));
+  const save =
+    size <= MAX_DOWNLOAD_BYTES
+      ? button('Download', () => download(name, chunks, size))
+      : element('span', { class: 'faint' }, 'Too large to download here: use "millrace object get".');
+  if (size > 0) {
+    request('messages', chunks).then(
+      ({ messages: [first] }) => {
+        body.append(payloadView(fromBase64(first?.data ?? ''), size, save));
+      },
+      (error: unknown) => {
+        body.append(element('p', { class: 'bad' }, messageOf(error)));
+      },
+    );
+  }
+  return body;
+}

@@ -1,0 +1,214 @@
+/** Owns the page of one stream: its figures, charts, consumers, subjects and configuration. */
+import type { Config, StreamInfo, StreamRow, SubjectsPage } from '../shapes.ts';
+import { messagesAddress, type StreamName } from '../parts/addresses.ts';
+import { Charts } from '../parts/charts.ts';
+import { configItems, editConfig } from '../parts/configuration.ts';
+import {
+  adviceBoxes,
+  button,
+  conditionChips,
+  element,
+  factItems,
+  heading,
+  input,
+  labelled,
+  link,
+  searchForm,
+  section,
+  update,
+  type Child,
+  type ShownFact,
+  type Page,
+} from '../parts/elements.ts';
+import { bytes, countOf, exact, time } from '../parts/format.ts';
+import { LoginGate } from '../parts/login-gate.ts';
+import { act, askAndAct, CHANGED, may, request, view } from '../parts/server.ts';
+import { CONSUMER_SETTINGS, STREAM_SETTINGS } from '../parts/settings.ts';
+import { Table } from '../parts/table.ts';
+import { ConsumerTable } from './consumers.ts';
+import { publish } from './publishing.ts';
+import { conditionsOf, findStream } from './streams.ts';
+
+/** Counting subjects costs the leader more than the other figures do. */
+const SUBJECTS_REFRESH_MS = 15_000;
+
+export function streamPage(name: StreamName): Page {
+  const [state, buttons, advice] = [element('span'), element('div', { class: 'tools' }), element('div')];
+  const facts = element('dl', { class: 'tiles' });
+  const config = element('dl', { class: 'card pairs' });
+  const charts = new Charts(name, [
+    { title: 'Messages per second', labels: ['Stored'] },
+    { title: 'Messages in the stream', labels: ['Messages'] },
+  ]);
+  const consumers = new ConsumerTable({ isOfOneStream: true });
+  const subjects = subjectsPart(name);
+  const content = element(
+    'div',
+    { hidden: true },
+    facts,
+    charts.element,
+    section('Consumers', consumers.element),
+    element('div', { class: 'columns' }, section('Subjects', subjects.element), section('Configuration', config)),
+  );
+  let info: StreamInfo | undefined;
+  const edit = (): unknown => info && editStream(name, info.config);
+  return {
+    title: name.stream,
+    element: element(
+      'div',
+      {},
+      heading(name.stream, [link('#/streams', 'Streams'), ` in ${name.account}`], state, buttons),
+      advice,
+      content,
+    ),
+    async refresh() {
+      const [row, details, listed] = await Promise.all([
+        findStream(name),
+        view('stream', name),
+        view('consumers', { ...name, limit: 200 }),
+        charts.refresh(),
+      ]);
+      info = details.rows[0]?.info;
+      content.hidden = buttons.hidden = state.hidden = row === undefined;
+      if (row === undefined) {
+        update(advice, element('p', {}, 'There is no such stream.'));
+        return;
+      }
+      update(state, conditionChips(conditionsOf(row)));
+      update(buttons, ...buttonsOf(name, row, info && edit));
+      update(advice, ...adviceBoxes(conditionsOf(row)));
+      update(facts, ...factItems(factsOf(row, info)));
+      update(config, ...(info === undefined ? ['The leader does not report it.'] : configItems(info.config)));
+      consumers.show(listed);
+      await subjects.refresh();
+    },
+    close: () => {
+      charts.close();
+    },
+  };
+}
+
+function factsOf(row: StreamRow, info: StreamInfo | undefined): ShownFact[] {
+  const { firstSeq = 0, lastSeq = 0, maxBytes = 0, maxMessages = 0, replicas, origins } = row;
+  return [
+    ['Messages', exact(row.messages) + (maxMessages > 0 ? ` of ${exact(maxMessages)}` : '')],
+    ['Size', bytes(row.bytes) + (maxBytes > 0 ? ` of ${bytes(maxBytes)}` : '')],
+    ['Subjects', info && exact(info.state.num_subjects ?? 0)],
+    ['Sequences', lastSeq >= firstSeq && lastSeq > 0 && `${firstSeq} to ${lastSeq}`],
+    ['Last message', lastSeq > 0 && info && time(info.state.last_ts)],
+    ['Replicas', replicas.map(({ name, state }) => (state === 'current' ? name : `${name} (${state})`)).join(', ')],
+    ...origins.map(({ kind, name, lag }): ShownFact => [`Lag of ${kind} ${name}`, exact(lag)]),
+  ];
+}
+
+function buttonsOf(name: StreamName, { replicas }: StreamRow, edit: (() => unknown) | undefined): Child[] {
+  const browse =
+    may().messages && element('a', { class: 'button primary', href: messagesAddress(name) }, 'Look into messages');
+  if (!may().actions) return [browse];
+  return [
+    browse,
+    button('Publish …', () => publish(name)),
+    button('New consumer …', () => createConsumer(name)),
+    edit && button('Edit …', edit),
+    replicas.length > 1 && button('Move leader', () => moveLeader(name)),
+    button('Purge …', () => purge(name), 'danger'),
+    button('Delete …', () => deleteStream(name), 'danger'),
+  ];
+}
+
+function subjectsPart(name: StreamName): Pick<Page, 'element' | 'refresh'> {
+  let loadedMs = -Infinity;
+  const filter = input({ placeholder: 'all; wildcards * and >' });
+  const table = new Table<SubjectsPage['subjects'][number]>({
+    keyOf: ({ subject }) => subject,
+    columns: [
+      { title: 'Subject', kind: 'name', cell: ({ subject }) => subject },
+      { title: 'Messages', kind: 'number', cell: ({ messages }) => exact(messages) },
+    ],
+  });
+  const search = (): void => {
+    loadedMs = -Infinity;
+    dispatchEvent(new Event(CHANGED));
+  };
+  const gate = new LoginGate(
+    { ...name, subject: 'subjects' },
+    searchForm(search, labelled('Filter', filter)),
+    table.element,
+  );
+  const load = async (): Promise<void> => {
+    if (performance.now() - loadedMs < SUBJECTS_REFRESH_MS) return;
+    const subject = filter.value.trim();
+    const { subjects, total, isRanked } = await request('subjects', { ...name, subject });
+    if (subject === filter.value.trim()) loadedMs = performance.now();
+    const order = isRanked ? 'most messages first' : 'too many to rank: narrow the filter';
+    table.show(subjects, total === 0 ? 'No subjects' : `${subjects.length} of ${countOf(total, 'subject')}, ${order}`);
+  };
+  return { element: gate.element, refresh: () => gate.refresh(load) };
+}
+
+function editStream(name: StreamName, config: Config): Promise<void> {
+  return editConfig({
+    title: `Edit ${name.stream} in ${name.account}`,
+    config,
+    isNew: false,
+    settings: STREAM_SETTINGS,
+    save: async (edited) => {
+      await request('saveStream', { ...name, config: edited });
+      return `${name.stream} is changed`;
+    },
+  });
+}
+
+function createConsumer(name: StreamName): Promise<void> {
+  return editConfig({
+    title: `New consumer of ${name.stream} in ${name.account}`,
+    config: { durable_name: '', deliver_policy: 'all', ack_policy: 'explicit' },
+    isNew: true,
+    settings: CONSUMER_SETTINGS,
+    save: async (config) => {
+      const consumer = String(config['durable_name']);
+      await request('saveConsumer', { ...name, consumer, config, isNew: true });
+      return `${consumer} is created`;
+    },
+  });
+}
+
+function moveLeader(name: StreamName): Promise<void> {
+  return act(async () => {
+    await request('stepDownStream', name);
+    return `Another server is about to lead ${name.stream}`;
+  });
+}
+
+function purge(name: StreamName): Promise<void> {
+  const subject = input({ placeholder: 'all subjects' });
+  const confirmed = input({ name: 'confirmed', required: true });
+  return askAndAct({
+    title: `Delete messages of ${name.stream} in ${name.account}`,
+    text: 'They are gone for all consumers. Write the name of the stream to confirm.',
+    fields: [labelled('Only on this subject', subject), labelled('Name of the stream', confirmed)],
+    confirm: 'Delete messages',
+    isDangerous: true,
+    submit: async () => {
+      if (confirmed.value !== name.stream) throw new Error(`The name of the stream is ${name.stream}`);
+      await request('purgeStream', { ...name, subject: subject.value.trim() });
+      return 'Messages are deleted';
+    },
+  });
+}
+
+function deleteStream(name: StreamName): Promise<void> {
+  const confirmed = input({ name: 'confirmed', required: true });
+  return askAndAct({
+    title: `Delete ${name.stream} in ${name.account}`,
+    text: 'Its messages and consumers are deleted with it. Write the name of the stream to confirm.',
+    fields: [labelled('Name of the stream', confirmed)],
+    confirm: 'Delete stream',
+    isDangerous: true,
+    submit: async () => {
+      if (confirmed.value !== name.stream) throw new Error(`The name of the stream is ${name.stream}`);
+      await request('deleteStream', name);
+      return `${name.stream} is deleted`;
+    },
+  });
+}

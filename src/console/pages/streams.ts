@@ -1,0 +1,80 @@
+/** Owns the list of streams, and the columns that other lists of streams share with it. */
+import type { Condition, StreamRow } from '../shapes.ts';
+import { streamAddress, type StreamName } from '../parts/addresses.ts';
+import { editConfig } from '../parts/configuration.ts';
+import { button, conditionChips, link, type Page } from '../parts/elements.ts';
+import { bytes, count, Rates } from '../parts/format.ts';
+import { listPage } from '../parts/list-page.ts';
+import { logIn, loginAccount, may, request, view } from '../parts/server.ts';
+import { STREAM_SETTINGS } from '../parts/settings.ts';
+import type { SortableColumn } from '../parts/table.ts';
+
+export function streamsPage(): Page {
+  const rates = new Rates();
+  return listPage({
+    view: 'streams',
+    title: 'Streams',
+    rates,
+    keyOf: streamKey,
+    columns: Object.values(streamColumns(rates)),
+    buttons: () => [may().actions && button('New stream …', createStream, 'primary')],
+  });
+}
+
+/** Fetches the figures of one stream. Undefined: there is no such stream. */
+export async function findStream(name: StreamName): Promise<StreamRow | undefined> {
+  return (await view('streams', name)).rows[0];
+}
+
+export function streamKey({ account, name }: StreamRow): string {
+  return `${account} ${name}`;
+}
+
+/** A server of an earlier version reports only the leader. */
+export function conditionsOf({ conditions, leader }: StreamRow): readonly Condition[] {
+  return (
+    conditions ?? [
+      leader === undefined ? { severity: 'bad', label: 'no leader' } : { severity: 'good', label: `led by ${leader}` },
+    ]
+  );
+}
+
+export function streamColumns(rates: Rates) {
+  return {
+    name: {
+      title: 'Stream',
+      kind: 'name',
+      sort: 'name',
+      cell: ({ account, name }) => link(streamAddress({ account, stream: name }), name),
+    },
+    account: { title: 'Account', sort: 'account', cell: ({ account }) => account },
+    state: { title: 'State', kind: 'state', cell: (row) => conditionChips(conditionsOf(row)) },
+    stored: { title: 'Stored', kind: 'number', cell: (row) => rates.of(streamKey(row), row.lastSeq, row.atMs) },
+    messages: { title: 'Messages', kind: 'number', sort: 'messages', cell: ({ messages }) => count(messages) },
+    size: { title: 'Size', kind: 'number', sort: 'bytes', cell: (row) => bytes(row.bytes) },
+    consumers: {
+      title: 'Consumers',
+      kind: 'number',
+      sort: 'consumers',
+      isMinor: true,
+      cell: ({ consumers }) => count(consumers),
+    },
+  } satisfies Record<string, SortableColumn<StreamRow>>;
+}
+
+async function createStream(): Promise<void> {
+  if (loginAccount() === undefined) await logIn();
+  const account = loginAccount();
+  if (account === undefined) return;
+  await editConfig({
+    title: `New stream in ${account}`,
+    config: { name: '', storage: 'file', retention: 'limits', discard: 'old' },
+    isNew: true,
+    settings: STREAM_SETTINGS,
+    save: async (config) => {
+      const stream = String(config['name']);
+      await request('saveStream', { account, stream, config, isNew: true });
+      return `${stream} is created`;
+    },
+  });
+}

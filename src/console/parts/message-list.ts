@@ -1,0 +1,108 @@
+/** Owns a list of messages, newest first, that follows its stream while the user reads none of them. */
+import type { MessagePage, ShownMessage, StreamRow } from '../shapes.ts';
+import { button, element, update } from './elements.ts';
+import { act } from './server.ts';
+
+export const PAGE_SIZE = 25;
+
+export interface MessageListTerms {
+  /** Loads a page that begins at sequence `upTo`, or with the newest message. */
+  readonly load: (upTo: number | undefined) => Promise<MessagePage>;
+  /** Undefined: the message is not listed. */
+  readonly render: (message: ShownMessage) => HTMLDetailsElement | undefined;
+  /** Shown in place of an empty list. */
+  readonly none: string;
+}
+
+export class MessageList {
+  readonly element: HTMLElement;
+  readonly #terms: MessageListTerms;
+  readonly #list = element('div', { class: 'messages' });
+  readonly #status = element('span', { class: 'faint' });
+  readonly #older = button('Load older', () => act(() => this.#showOlder()));
+  readonly #resume = button('Follow again', () => act(() => this.#followAgain()));
+  #items = new Map<number, HTMLDetailsElement>();
+  #next: number | undefined;
+  #hasOlderPages = false;
+  /** The state of the stream that the list shows. Undefined: the list must be loaded. */
+  #version: string | undefined;
+  /** Counts the calls of `reset`, after which answers to earlier requests are stale. */
+  #resets = 0;
+
+  constructor(terms: MessageListTerms) {
+    this.#terms = terms;
+    const head = element('div', { class: 'status' }, this.#status, this.#resume);
+    this.element = element('div', {}, head, this.#list, element('div', { class: 'tools' }, this.#older));
+    this.#list.addEventListener('toggle', this.#showStatus, { capture: true });
+    this.#showStatus();
+  }
+
+  get isEmpty(): boolean {
+    return this.#items.size === 0 && this.#next === undefined;
+  }
+
+  /** Makes the next `follow` load the first page, whatever the user is reading. */
+  reset(): void {
+    this.#version = undefined;
+    this.#resets++;
+  }
+
+  /** Loads the first page again if `stream` has changed. */
+  async follow(stream: StreamRow | undefined): Promise<void> {
+    const [version, resets] = [`${stream?.lastSeq ?? 0} ${stream?.messages ?? 0}`, this.#resets];
+    if (version === this.#version || this.#isHeld()) return;
+    const page = await this.#terms.load(undefined);
+    if (resets !== this.#resets || this.#isHeld()) return;
+    const kept = this.#items;
+    this.#items = new Map();
+    this.#hasOlderPages = false;
+    this.#version = version;
+    this.#add(page, kept);
+  }
+
+  /** True while the user reads a message or an older page, which must not move away. */
+  #isHeld(): boolean {
+    return this.#version !== undefined && (this.#hasOlderPages || [...this.#items.values()].some(({ open }) => open));
+  }
+
+  async #showOlder(): Promise<string> {
+    const [next, resets] = [this.#next, this.#resets];
+    this.#hasOlderPages = true;
+    const page = await this.#terms.load(next);
+    if (resets === this.#resets && next === this.#next) this.#add(page, this.#items);
+    return '';
+  }
+
+  #followAgain(): Promise<string> {
+    for (const item of this.#items.values()) item.open = false;
+    this.reset();
+    return Promise.resolve('');
+  }
+
+  #add({ messages, next }: MessagePage, kept: ReadonlyMap<number, HTMLDetailsElement>): void {
+    for (const message of messages) {
+      const item = kept.get(message.seq) ?? this.#terms.render(message);
+      if (item !== undefined) this.#items.set(message.seq, item);
+    }
+    this.#next = next;
+    const shown: Element[] = [...this.#items.values()];
+    if (shown.length === 0) {
+      shown.push(
+        element('p', { class: 'faint' }, next === undefined ? this.#terms.none : 'None among the latest messages.'),
+      );
+    }
+    // Items that stay are not moved, so that they keep the focus.
+    for (const child of [...this.#list.children]) if (!shown.includes(child)) child.remove();
+    for (const [place, item] of shown.entries()) {
+      if (this.#list.children[place] !== item) this.#list.insertBefore(item, this.#list.children[place] ?? null);
+    }
+    this.#showStatus();
+  }
+
+  readonly #showStatus = (): void => {
+    const isHeld = this.#isHeld();
+    update(this.#status, isHeld ? 'Paused while you read' : 'Live, newest first');
+    this.#resume.hidden = !isHeld;
+    this.#older.hidden = this.#next === undefined;
+  };
+}

@@ -1,0 +1,144 @@
+/** Owns talking to the server: views, the login, and requests for the user who has logged in. */
+import type { Answers, View, ViewName, ViewRows } from '../shapes.ts';
+import { ask, type DialogQuestion } from './dialog.ts';
+import { button, byId, element, input, labelled, messageOf, notify, update } from './elements.ts';
+import { toBase64 } from './payload.ts';
+
+/** Events of the window: the user has logged in or changed something, and has logged out. */
+export const CHANGED = 'millrace-changed';
+export const LOGGED_OUT = 'millrace-logged-out';
+
+const NO_ANSWER = 'The server does not answer';
+const VIEW_TIMEOUT_MS = 30_000;
+const UNAUTHORIZED = 401;
+
+export type QueryParameters = Readonly<Record<string, string | number>>;
+
+interface Login {
+  readonly authorization: string;
+  readonly user: string;
+  readonly account: string;
+}
+
+/** The credentials stay in the storage of this tab, so they outlast a reload, but neither the tab nor a logout. */
+const LOGIN_KEY = 'millrace-login';
+let login = storedLogin();
+let allowed = { messages: false, actions: false };
+
+/** Returns the features that the configuration allows, as the latest view has told. */
+export function may(): View<unknown>['may'] {
+  return allowed;
+}
+
+/** Undefined: no user is logged in. */
+export function loginAccount(): string | undefined {
+  return login?.account;
+}
+
+/** Fetches a view. Rejects with a message for the user. */
+export async function view<Name extends ViewName>(
+  name: Name,
+  parameters: QueryParameters = {},
+): Promise<View<ViewRows[Name]>> {
+  const query = new URLSearchParams(Object.entries(parameters).map(([key, value]) => [key, String(value)]));
+  const signal = AbortSignal.timeout(VIEW_TIMEOUT_MS);
+  const response = await fetch(`console/data/${name}?${query.toString()}`, { signal }).catch(() => undefined);
+  if (response?.ok !== true) throw new Error(NO_ANSWER);
+  const shown = (await response.json()) as View<ViewRows[Name]>;
+  allowed = shown.may;
+  update(byId('cluster-name'), shown.clusterName);
+  showUser();
+  return shown;
+}
+
+/** Sends an action as the user who is logged in. Rejects with a message for the user. */
+export async function request<Name extends keyof Answers>(
+  name: Name,
+  body: object,
+  authorization = login?.authorization,
+): Promise<Answers[Name]> {
+  if (authorization === undefined) throw new Error('Log in first');
+  const headers = { 'Content-Type': 'application/json', Authorization: authorization };
+  const response = await fetch(`console/do/${name}`, { method: 'POST', headers, body: JSON.stringify(body) }).catch(
+    () => undefined,
+  );
+  if (response === undefined) throw new Error(NO_ANSWER);
+  const answer = (await response.json().catch(() => ({}))) as { readonly error?: string };
+  if (response.ok) return answer as Answers[Name];
+  if (response.status === UNAUTHORIZED && authorization === login?.authorization) logOut();
+  throw new Error(answer.error ?? `The server answered ${response.status}`);
+}
+
+/** Does something for the user, after a login if needed. `work` resolves with the notice to show. */
+export async function act(work: () => Promise<string>): Promise<void> {
+  if (login === undefined && !(await logIn())) return;
+  try {
+    notify(await work());
+  } catch (error) {
+    notify(messageOf(error), 'bad');
+  }
+  dispatchEvent(new Event(CHANGED));
+}
+
+/** Like `act`, after a dialog. `submit` resolves with the notice to show. */
+export async function askAndAct(
+  question: Omit<DialogQuestion, 'submit'> & { readonly submit: () => Promise<string> },
+): Promise<void> {
+  if (login === undefined && !(await logIn())) return;
+  const submit = async (): Promise<void> => {
+    notify(await question.submit());
+  };
+  await ask({ ...question, submit });
+  dispatchEvent(new Event(CHANGED));
+}
+
+/** Resolves with false if the user cancels. */
+export function logIn(): Promise<boolean> {
+  const user = input({ name: 'user', autocomplete: 'username' });
+  const password = input({ name: 'password', type: 'password', autocomplete: 'current-password' });
+  const token = input({ type: 'password' });
+  const encode = (text: string): string => toBase64(new TextEncoder().encode(text));
+  return ask({
+    title: 'Log in',
+    text: 'Log in as a client would. The account and the permissions of that user apply here too.',
+    fields: [labelled('User', user), labelled('Password', password), labelled('or a token', token)],
+    confirm: 'Log in',
+    submit: async () => {
+      const authorization =
+        token.value === '' ? `Basic ${encode(`${user.value}:${password.value}`)}` : `Bearer ${encode(token.value)}`;
+      const { account } = await request('login', {}, authorization);
+      setLogin({ authorization, user: user.value || 'token', account });
+      dispatchEvent(new Event(CHANGED));
+    },
+  });
+}
+
+function logOut(): void {
+  setLogin(undefined);
+  dispatchEvent(new Event(LOGGED_OUT));
+}
+
+function setLogin(next: Login | undefined): void {
+  login = next;
+  showUser();
+  try {
+    if (next === undefined) sessionStorage.removeItem(LOGIN_KEY);
+    else sessionStorage.setItem(LOGIN_KEY, JSON.stringify(next));
+  } catch {
+    // The browser forbids storage, so the login lasts as long as the page.
+  }
+}
+
+function storedLogin(): Login | undefined {
+  try {
+    return (JSON.parse(sessionStorage.getItem(LOGIN_KEY) ?? 'null') as Login | null) ?? undefined;
+  } catch {
+    // The browser forbids storage.
+    return undefined;
+  }
+}
+
+function showUser(): void {
+  if (login === undefined) update(byId('user'), allowed.messages && button('Log in', logIn));
+  else update(byId('user'), element('span', {}, `${login.user} in ${login.account}`), button('Log out', logOut));
+}

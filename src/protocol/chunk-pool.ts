@@ -1,0 +1,70 @@
+/**
+ * Owns the buffers in which output is collected: a few sizes, reused, with a limit on how many unused ones are kept.
+ * Buffers in use are charged to a share of the memory budget.
+ */
+import { MemoryBudget, type MemoryShare } from '../base/memory-budget.ts';
+
+export const MIN_CHUNK_BYTES = 2 * 1024;
+export const MAX_CHUNK_BYTES = 64 * 1024;
+const MAX_KEPT_BYTES_PER_SIZE = 8 * 1024 * 1024;
+/** Part of the share that the unused buffers of one size may take. */
+const KEPT_PER_SIZE = 1 / 32;
+const SIZES = Math.log2(MAX_CHUNK_BYTES / MIN_CHUNK_BYTES) + 1;
+
+export class ChunkPool {
+  readonly share: MemoryShare;
+  readonly #free: Buffer[][] = Array.from({ length: SIZES }, () => []);
+  readonly #keptBytesPerSize: number;
+  /** The buffers of shared payloads, with the number of writers that hold each. */
+  readonly #shared = new Map<ArrayBufferLike, number>();
+
+  constructor(share = new MemoryBudget().shares.output) {
+    this.share = share;
+    this.#keptBytesPerSize = Math.min(MAX_KEPT_BYTES_PER_SIZE, share.fullBytes * KEPT_PER_SIZE);
+  }
+
+  /**
+   * Returns a buffer of at least `bytes`: up to MAX_CHUNK_BYTES from the pool, above that a new one of exactly this
+   * size.
+   */
+  take(bytes: number): Buffer {
+    const chunk = bytes > MAX_CHUNK_BYTES ? Buffer.allocUnsafeSlow(bytes) : this.#takePooled(sizeIndex(bytes));
+    this.share.charge(chunk.length);
+    return chunk;
+  }
+
+  #takePooled(size: number): Buffer {
+    return this.#free[size]!.pop() ?? Buffer.allocUnsafeSlow(MIN_CHUNK_BYTES << size);
+  }
+
+  /** `isReusable` is false if a transport may still read the chunk. */
+  giveBack(chunk: Buffer, isReusable: boolean): void {
+    this.share.release(chunk.length);
+    if (!isReusable || chunk.length > MAX_CHUNK_BYTES) return;
+    const free = this.#free[sizeIndex(chunk.length)]!;
+    if ((free.length + 1) * chunk.length <= this.#keptBytesPerSize) free.push(chunk);
+  }
+
+  /** Charges the memory of a payload once, however many writers hold it. */
+  holdShared({ buffer }: Buffer): void {
+    const holders = this.#shared.get(buffer) ?? 0;
+    this.#shared.set(buffer, holders + 1);
+    if (holders === 0) this.share.charge(buffer.byteLength);
+  }
+
+  dropShared({ buffer }: Buffer): void {
+    const holders = this.#shared.get(buffer)! - 1;
+    if (holders > 0) {
+      this.#shared.set(buffer, holders);
+      return;
+    }
+    this.#shared.delete(buffer);
+    this.share.release(buffer.byteLength);
+  }
+}
+
+function sizeIndex(bytes: number): number {
+  let index = 0;
+  while (MIN_CHUNK_BYTES << index < bytes) index++;
+  return index;
+}

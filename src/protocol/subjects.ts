@@ -1,0 +1,68 @@
+/** Owns the rules for subjects: which are valid, which have wildcards, and which only servers may use. */
+import { startsWith } from '../base/bytes/starts-with.ts';
+import { CR, DOT, FF, GREATER, LF, SPACE, STAR, TAB } from './bytes.ts';
+
+export type SubjectKind = 'literal' | 'wildcard' | 'invalid';
+
+const NOT_IN_SUBJECTS = new Set([SPACE, TAB, CR, LF, FF]);
+
+/**
+ * Classifies the subject of a subscription, a byte string. `*` and `>` are wildcards only as a whole token, and `>`
+ * only as the last one. Inside a longer token both are ordinary characters.
+ */
+export function classifySubject(subject: string): SubjectKind {
+  let kind: SubjectKind = 'literal';
+  let tokenStart = 0;
+  for (let at = 0; at <= subject.length; at++) {
+    const byte = at === subject.length ? DOT : subject.charCodeAt(at);
+    if (NOT_IN_SUBJECTS.has(byte)) return 'invalid';
+    if (byte !== DOT) continue;
+    const length = at - tokenStart;
+    if (length === 0) return 'invalid';
+    if (length === 1) {
+      const only = subject.charCodeAt(tokenStart);
+      if (only === GREATER && at !== subject.length) return 'invalid';
+      if (only === GREATER || only === STAR) kind = 'wildcard';
+    }
+    tokenStart = at + 1;
+  }
+  return kind;
+}
+
+/** Whether a subscription to `filter` receives messages on the literal `subject`. Both are valid byte strings. */
+export function subjectMatches(filter: string, subject: string): boolean {
+  const wanted = filter.split('.');
+  const given = subject.split('.');
+  for (const [i, token] of wanted.entries()) {
+    if (token === '>') return given.length > i;
+    if (i >= given.length || (token !== '*' && token !== given[i])) return false;
+  }
+  return wanted.length === given.length;
+}
+
+/**
+ * Subjects to which no client may publish: gateway replies and Raft groups of the reference server, and auth callout
+ * requests.
+ */
+const SERVER_SUBJECTS = ['_GR_.', '$NRG.', '$SYS.REQ.USER.AUTH'].map((prefix) => Buffer.from(prefix));
+/**
+ * Reply subjects that no client may use, because it could forge traffic between servers with them: answers across
+ * accounts, acks and gateway replies.
+ */
+const SERVER_REPLIES = ['_R_.', '$JS.ACK.', '_GR_.'].map((prefix) => Buffer.from(prefix));
+const DOLLAR = 0x24;
+const UNDERSCORE = 0x5f;
+
+export function isServerSubject(buffer: Buffer, start: number, end: number): boolean {
+  return startsWithAny(buffer, start, end, SERVER_SUBJECTS);
+}
+
+export function isServerReply(buffer: Buffer, start: number, end: number): boolean {
+  return startsWithAny(buffer, start, end, SERVER_REPLIES);
+}
+
+function startsWithAny(buffer: Buffer, start: number, end: number, prefixes: readonly Buffer[]): boolean {
+  const first = buffer[start];
+  if (first !== DOLLAR && first !== UNDERSCORE) return false;
+  return prefixes.some((prefix) => startsWith(buffer, start, end, prefix));
+}

@@ -1,0 +1,265 @@
+/**
+ * Owns a connection's output. Operations are collected in chunks during a turn and written to the transport at its end,
+ * with one write at a time. The connection can read how much is pending, and close if the client does not read.
+ */
+import type { Writable } from 'node:stream';
+import { copyBytes, WordCopier, writeDecimal } from '../base/bytes/byte-writing.ts';
+import { CR, LF, SPACE } from './bytes.ts';
+import { type ChunkPool, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES } from './chunk-pool.ts';
+import type { Message } from './message.ts';
+
+/** Most bytes per write. The write deadline counts a completed write as progress, so writes must not be too large. */
+const MAX_WRITE_BYTES = 1024 * 1024;
+/** Room for `HMSG` with its blanks, two sizes of at most ten digits, and three line ends. */
+const FRAMING_BYTES = 40;
+/** A smaller payload is always copied: as a separate part of a write, it would need a chunk for its control line. */
+export const SHARED_PAYLOAD_BYTES = 2 * 1024;
+const UPPER_H = 0x48;
+const UPPER_M = 0x4d;
+const UPPER_S = 0x53;
+const UPPER_G = 0x47;
+
+interface FilledChunk {
+  readonly chunk: Buffer;
+  readonly bytes: number;
+  /** False for the payload of a large message, which other connections may share. */
+  readonly isPooled: boolean;
+}
+
+const NO_CHUNKS: readonly FilledChunk[] = [];
+
+export class ProtocolWriter {
+  readonly #transport: Writable;
+  readonly #pool: ChunkPool;
+  /** Full chunks, oldest first. */
+  #filled: FilledChunk[] = [];
+  /** The chunks of the current write. */
+  #leaving: readonly FilledChunk[] = NO_CHUNKS;
+  #chunk: Buffer | undefined;
+  readonly #replies = new WordCopier();
+  readonly #bodies = new WordCopier();
+  #used = 0;
+  #nextChunkBytes = MIN_CHUNK_BYTES;
+  #gatheredBytes = 0;
+  #bytesUnderWay = 0;
+  /** When the current write began, on the monotonic clock of `nowMs`. Undefined: nothing is being written. */
+  #writingSinceMs: number | undefined;
+  #onDrained: (() => void) | undefined;
+  readonly #nowMs: () => number;
+
+  constructor(transport: Writable, options: { readonly pool: ChunkPool; readonly nowMs: () => number }) {
+    this.#transport = transport;
+    this.#pool = options.pool;
+    this.#nowMs = options.nowMs;
+    transport.once('close', () => {
+      this.discard();
+    });
+  }
+
+  /** Bytes that the transport has not accepted yet. */
+  get pendingBytes(): number {
+    return this.#gatheredBytes + this.#bytesUnderWay;
+  }
+
+  get gatheredBytes(): number {
+    return this.#gatheredBytes;
+  }
+
+  /** Returns for how long the transport has accepted nothing although output was pending. */
+  stalledMs(nowMs: number): number {
+    return this.#writingSinceMs === undefined ? 0 : nowMs - this.#writingSinceMs;
+  }
+
+  /** Adds a control line, ASCII or a byte string, including its line end. */
+  line(text: string): void {
+    const chunk = this.#reserve(text.length);
+    this.#advance(this.#used + chunk.write(text, this.#used, 'latin1'));
+  }
+
+  /** Adds a control line that may have any characters. */
+  bytes(line: Buffer): void {
+    const chunk = this.#reserve(line.length);
+    this.#advance(copyBytes(chunk, this.#used, line, 0, line.length));
+  }
+
+  /** Reserves room for an operation that the caller writes itself. It begins at `position` of the returned chunk. */
+  reserve(bytes: number): Buffer {
+    return this.#reserve(bytes);
+  }
+
+  get position(): number {
+    return this.#used;
+  }
+
+  /** Call this after writing an operation to the chunk from `reserve`. `end`: offset after its last byte. */
+  wrote(end: number): void {
+    this.#advance(end);
+  }
+
+  /**
+   * Adds MSG, or HMSG if the message has headers and `withHeaders` is true. Everything is copied, except for a large
+   * payload that never changes. Returns the number of bytes in headers and payload.
+   */
+  message(sid: Buffer, message: Message, withHeaders: boolean): number {
+    const { subjectStart, subjectEnd, replyStart, replyEnd, headersStart, headersEnd, payloadStart, payloadEnd } =
+      message;
+    const headerBytes = withHeaders ? headersEnd - headersStart : 0;
+    const payloadBytes = payloadEnd - payloadStart;
+    const needed = FRAMING_BYTES + subjectEnd - subjectStart + sid.length + replyEnd - replyStart;
+    const isShared = payloadBytes >= SHARED_PAYLOAD_BYTES && canShare(message);
+    let chunk = this.#reserve(needed + headerBytes + (isShared ? 0 : payloadBytes));
+    let at = this.#used;
+    if (headerBytes > 0) chunk[at++] = UPPER_H;
+    chunk[at] = UPPER_M;
+    chunk[at + 1] = UPPER_S;
+    chunk[at + 2] = UPPER_G;
+    chunk[at + 3] = SPACE;
+    at = copyBytes(chunk, at + 4, message.subjectBuffer, subjectStart, subjectEnd);
+    chunk[at++] = SPACE;
+    at = copyBytes(chunk, at, sid, 0, sid.length);
+    chunk[at++] = SPACE;
+    if (replyEnd > replyStart) {
+      at = this.#replies.copy(chunk, at, message.replyBuffer, replyStart, replyEnd);
+      chunk[at++] = SPACE;
+    }
+    if (headerBytes > 0) {
+      at = writeDecimal(chunk, at, headerBytes);
+      chunk[at++] = SPACE;
+    }
+    at = writeDecimal(chunk, at, headerBytes + payloadBytes);
+    chunk[at] = CR;
+    chunk[at + 1] = LF;
+    at += 2;
+    if (isShared) {
+      this.#advance(copyBytes(chunk, at, message.buffer, headersStart, headersStart + headerBytes));
+      this.#share(message.buffer.subarray(payloadStart, payloadEnd));
+      chunk = this.#reserve(FRAMING_BYTES);
+      at = this.#used;
+    } else if (headerBytes > 0 && headersEnd === payloadStart) {
+      at = copyBytes(chunk, at, message.buffer, headersStart, payloadEnd);
+    } else {
+      if (headerBytes > 0) at = copyBytes(chunk, at, message.buffer, headersStart, headersEnd);
+      at = this.#bodies.copy(chunk, at, message.buffer, payloadStart, payloadEnd);
+    }
+    chunk[at] = CR;
+    chunk[at + 1] = LF;
+    this.#advance(at + 2);
+    return headerBytes + payloadBytes;
+  }
+
+  #share(payload: Buffer): void {
+    this.#closeChunk();
+    this.#pool.holdShared(payload);
+    this.#filled.push({ chunk: payload, bytes: payload.length, isPooled: false });
+    this.#gatheredBytes += payload.length;
+  }
+
+  /** Writes the collected output to the transport. If a write is in progress, the output follows when that is done. */
+  flush(): void {
+    this.#replies.clear();
+    this.#bodies.clear();
+    if (this.#gatheredBytes === 0 || this.#writingSinceMs !== undefined) return;
+    this.#closeChunk();
+    const leaving = this.#takeChunks();
+    this.#leaving = leaving;
+    this.#writingSinceMs = this.#nowMs();
+    const last = leaving.length - 1;
+    if (last > 0) this.#transport.cork();
+    leaving.forEach(({ chunk, bytes }, i) => {
+      const view = chunk.subarray(0, bytes);
+      if (i < last) this.#transport.write(view);
+      else
+        this.#transport.write(view, () => {
+          this.#written();
+        });
+    });
+    if (last > 0) this.#transport.uncork();
+  }
+
+  /** Calls `task` when the transport has accepted all output collected so far. Only one task can wait. */
+  whenDrained(task: () => void): void {
+    if (this.pendingBytes === 0) task();
+    else this.#onDrained = task;
+  }
+
+  /** Discards the pending output. The chunks of the current write are not reused: the transport may still read them. */
+  discard(): void {
+    this.#onDrained = undefined;
+    this.#giveBack(this.#leaving, false);
+    this.#leaving = NO_CHUNKS;
+    this.#giveBack(this.#filled, true);
+    this.#filled = [];
+    if (this.#chunk !== undefined) this.#pool.giveBack(this.#chunk, true);
+    this.#chunk = undefined;
+    this.#replies.clear();
+    this.#bodies.clear();
+    this.#used = 0;
+    this.#gatheredBytes = 0;
+  }
+
+  #giveBack(chunks: readonly FilledChunk[], isReusable: boolean): void {
+    for (const { chunk, isPooled } of chunks) {
+      if (isPooled) this.#pool.giveBack(chunk, isReusable);
+      else this.#pool.dropShared(chunk);
+    }
+  }
+
+  #written(): void {
+    this.#giveBack(this.#leaving, true);
+    this.#leaving = NO_CHUNKS;
+    this.#bytesUnderWay = 0;
+    this.#writingSinceMs = undefined;
+    if (this.#gatheredBytes > 0) {
+      this.flush();
+      return;
+    }
+    const task = this.#onDrained;
+    this.#onDrained = undefined;
+    task?.();
+  }
+
+  #takeChunks(): FilledChunk[] {
+    let count = 0;
+    let bytes = 0;
+    while (count < this.#filled.length && (count === 0 || bytes + this.#filled[count]!.bytes <= MAX_WRITE_BYTES)) {
+      bytes += this.#filled[count++]!.bytes;
+    }
+    const taken = this.#filled.splice(0, count);
+    this.#gatheredBytes -= bytes;
+    this.#bytesUnderWay = bytes;
+    return taken;
+  }
+
+  /** Returns the current chunk, with room for `bytes` at `#used`. */
+  #reserve(bytes: number): Buffer {
+    const current = this.#chunk;
+    if (current !== undefined && this.#used + bytes <= current.length) return current;
+    if (current !== undefined) {
+      this.#closeChunk();
+      this.#nextChunkBytes = Math.min(this.#nextChunkBytes * 2, MAX_CHUNK_BYTES);
+    }
+    this.#chunk = this.#pool.take(Math.max(bytes, this.#nextChunkBytes));
+    return this.#chunk;
+  }
+
+  #advance(end: number): void {
+    this.#gatheredBytes += end - this.#used;
+    this.#used = end;
+  }
+
+  #closeChunk(): void {
+    if (this.#chunk === undefined) return;
+    // A connection that fills only a small part of its chunk gets a smaller one next time, so that many idle
+    // connections need little memory.
+    if (this.#used * 4 < this.#nextChunkBytes)
+      this.#nextChunkBytes = Math.max(MIN_CHUNK_BYTES, this.#nextChunkBytes / 2);
+    this.#filled.push({ chunk: this.#chunk, bytes: this.#used, isPooled: true });
+    this.#chunk = undefined;
+    this.#used = 0;
+  }
+}
+
+/** A shared payload keeps its whole buffer alive. It must be most of that, or `pendingBytes` would not bound memory. */
+function canShare({ buffer, immutableBuffer, payloadStart, payloadEnd }: Message): boolean {
+  return buffer === immutableBuffer && (payloadEnd - payloadStart) * 2 > buffer.length;
+}

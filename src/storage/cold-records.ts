@@ -1,0 +1,195 @@
+/**
+ * Owns reading and replacing the stored records of one group, wherever they are: loose, under the key of their entry,
+ * or in a pack. Only records that have left the log are packed. If a record is in both places, the loose one counts: it
+ * came later, from another replica.
+ */
+import { openRecord, RECORD_HEADER_BYTES } from './format/record.ts';
+import type { Entry, GroupId, LogIndex } from './format/entry.ts';
+import type { IndexRanges } from './index-ranges.ts';
+import { glanceAt, type DiskBatch, type KeyValueDisk } from './key-value-disk.ts';
+import { entryKey, entryRange, indexOfEntryKey, type Pack } from './keys.ts';
+import type { PackCache } from './packs/pack-cache.ts';
+import { PackStore, type NewPack } from './packs/pack-store.ts';
+
+const LOOSE_PER_LISTING = 2048;
+const PACKS_PER_LISTING = 512;
+
+export interface Loose {
+  readonly index: LogIndex;
+  /** About the size of its body. */
+  readonly bytes: number;
+  /** The record, unverified, if it is small enough to come with the listing. */
+  readonly record: Buffer | undefined;
+}
+
+/** One loose record, or one pack with the loose records in its range. */
+export interface Cell {
+  readonly first: LogIndex;
+  readonly last: LogIndex;
+  readonly pack: Pack | undefined;
+  readonly loose: readonly Loose[];
+}
+
+export interface Listing {
+  /** Ascending. */
+  readonly cells: readonly Cell[];
+  /** The listing is complete up to this index. */
+  readonly through: number;
+}
+
+export interface CellContent {
+  /** The intact entries, ascending. */
+  readonly entries: readonly Entry[];
+  /** True if a record or the pack is damaged, or if the pack was replaced since the listing. */
+  readonly isDamaged: boolean;
+}
+
+export interface Replacement {
+  readonly removed: readonly Cell[];
+  readonly added: readonly NewPack[];
+}
+
+export class ColdRecords {
+  readonly packs: PackStore;
+  readonly #group: GroupId;
+  readonly #disk: KeyValueDisk;
+  /** Number of replacements so far. A reader that misses a record tries again if this has changed. */
+  #version = 0;
+  /** Resolves when the replacement that is being written has taken effect. */
+  #replacing: Promise<void> | undefined;
+  /** Highest index given to `put`. Up to there, a record may have been replaced since a listing. */
+  #putThrough = 0;
+
+  constructor(group: GroupId, disk: KeyValueDisk, cache: PackCache) {
+    this.#group = group;
+    this.#disk = disk;
+    this.packs = new PackStore(group, disk, cache);
+  }
+
+  /** Undefined if the entry is missing or damaged. */
+  async read(index: LogIndex): Promise<Entry | undefined> {
+    for (;;) {
+      const version = this.#version;
+      const loose = this.#open(index, await this.#disk.get(entryKey(this.#group, index)));
+      if (loose !== undefined) return loose;
+      await this.packs.listed();
+      const pack = this.packs.at(index);
+      const packed = pack && (await this.packs.open(pack))?.entry(index);
+      if (packed !== undefined || !(await this.#hasChangedSince(version))) return packed;
+    }
+  }
+
+  /** Adds a loose record that came from another replica to `batch`. */
+  put(batch: DiskBatch, { index, record }: Entry): void {
+    batch.put(entryKey(this.#group, index), record);
+    this.#putThrough = Math.max(this.#putThrough, index);
+  }
+
+  /** Resolves when `list` knows everything that was written before this call. */
+  async listable(): Promise<void> {
+    await Promise.all([this.packs.listed(), this.#disk.whenIndexed?.()]);
+  }
+
+  /** Lists some of the cells that overlap from..through. Await `listable` first. */
+  async list(from: number, through: number): Promise<Listing> {
+    const loose: Loose[] = [];
+    const found = await glanceAt(this.#disk, entryRange(this.#group, from, through), LOOSE_PER_LISTING);
+    for (const [key, value] of found) {
+      const index = indexOfEntryKey(key);
+      if (index === undefined) continue;
+      const record = typeof value === 'number' ? undefined : value;
+      const bytes = Math.max(0, (record?.length ?? (value as number)) - RECORD_HEADER_BYTES);
+      loose.push({ index, bytes, record });
+    }
+    // Loose records that are gone may be in a pack that is not listed yet.
+    await this.#replacing;
+    let end = found.length === LOOSE_PER_LISTING ? (loose.at(-1)?.index ?? through) : through;
+    const packs = this.packs.within(from, end, PACKS_PER_LISTING);
+    if (packs.length === PACKS_PER_LISTING) end = Math.min(end, packs.at(-1)!.last);
+    return { cells: cellsOf(packs, loose).filter(({ first }) => first <= end), through: end };
+  }
+
+  /** Reads a cell past the cache. A loose record that was deleted since the listing is left out. */
+  async readCell({ pack, loose }: Cell): Promise<CellContent> {
+    const entries: Entry[] = [];
+    let isDamaged = false;
+    for (const { index, record } of loose) {
+      const stored = record ?? (await this.#disk.get(entryKey(this.#group, index)));
+      const entry = this.#open(index, stored);
+      if (entry !== undefined) entries.push(entry);
+      else isDamaged ||= stored !== undefined;
+    }
+    if (pack === undefined) return { entries, isDamaged };
+    const open = await this.packs.read(pack);
+    const shadowed = new Set(entries.map(({ index }) => index));
+    for (const index of open?.indexes ?? []) if (!shadowed.has(index)) entries.push(open!.entry(index)!);
+    return { entries: entries.sort((a, b) => a.index - b.index), isDamaged: isDamaged || open === undefined };
+  }
+
+  /** Reads the stored ones of `entries`, in order, while others may replace them. A bare index stands for damage. */
+  async *scan(entries: IndexRanges): AsyncIterable<Entry | LogIndex> {
+    await this.listable();
+    for (const [from, through] of entries.ranges()) yield* this.#scanRange(from, through);
+  }
+
+  async *#scanRange(from: number, through: number): AsyncIterable<Entry | LogIndex> {
+    listings: for (let next = from; next <= through;) {
+      const version = this.#version;
+      const listing = await this.list(next, through);
+      for (const cell of listing.cells) {
+        const { entries, isDamaged } = await this.readCell(cell);
+        const isMissed = isDamaged || entries.length === 0;
+        if (isMissed && (await this.#hasChangedSince(version))) continue listings;
+        if (isDamaged) yield Math.max(next, cell.first) as LogIndex;
+        const last = Math.min(cell.last, listing.through);
+        for (const entry of entries) if (entry.index >= next && entry.index <= last) yield entry;
+        next = last + 1;
+      }
+      next = listing.through + 1;
+    }
+  }
+
+  /** Adds a replacement to `batch`. Returns a function to call when the batch is written. */
+  replace(batch: DiskBatch, { removed, added }: Replacement): () => void {
+    const packs = removed.flatMap(({ pack }) => pack ?? []);
+    for (const { index, record } of removed.flatMap(({ loose }) => loose)) {
+      batch.delete(entryKey(this.#group, index), index > this.#putThrough ? record?.length : undefined);
+    }
+    this.packs.replace(batch, packs, added);
+    let resume: () => void;
+    this.#replacing = new Promise((resolve) => (resume = resolve));
+    return () => {
+      if (!this.packs.hasVoidPacks) this.packs.replaced(packs, added);
+      this.#version++;
+      resume();
+    };
+  }
+
+  async #hasChangedSince(version: number): Promise<boolean> {
+    await this.#replacing;
+    return this.#version !== version;
+  }
+
+  #open(index: LogIndex, record: Buffer | undefined): Entry | undefined {
+    const entry = record && openRecord(record, { group: this.#group, index });
+    return typeof entry === 'string' ? undefined : entry;
+  }
+}
+
+function cellsOf(packs: readonly Pack[], loose: readonly Loose[]): Cell[] {
+  const cells: Cell[] = [];
+  let next = 0;
+  const addLooseBelow = (end: number): void => {
+    for (let one = loose[next]; one !== undefined && one.index < end; one = loose[++next]) {
+      cells.push({ first: one.index, last: one.index, pack: undefined, loose: [one] });
+    }
+  };
+  for (const pack of packs) {
+    addLooseBelow(pack.first);
+    const start = next;
+    while (next < loose.length && loose[next]!.index <= pack.last) next++;
+    cells.push({ first: pack.first, last: pack.last, pack, loose: loose.slice(start, next) });
+  }
+  addLooseBelow(Infinity);
+  return cells;
+}

@@ -1,0 +1,170 @@
+/**
+ * Owns the free space on the disk: a reserve file that is deleted when there is no room for a write or for opening
+ * LevelDB, and a low-water mark below which publishes should be refused while deletions still work.
+ */
+import { join } from 'node:path';
+import type { FileSystem, VolumeSpace } from '../base/file-system.ts';
+import type { Logger } from '../base/logger.ts';
+import type { Runtime, Timer } from '../base/runtime.ts';
+
+const RESERVE_FILE = 'reserve';
+const MIB = 1024 * 1024;
+/** Data that LevelDB collects before it writes a table. It also writes one when it opens. */
+const INDEX_BYTES = 8 * MIB;
+const MIN_RESERVE_BYTES = 2 * INDEX_BYTES;
+const MAX_RESERVE_BYTES = 64 * MIB;
+const MAX_SEGMENT_BYTES = 64 * MIB;
+const MIN_SEGMENT_BYTES = 4 * MIB;
+const SLICE_BYTES = MIB;
+const POLL_MS = 1000;
+/** Space counts as sufficient again at this multiple of the low-water mark. */
+const ENOUGH_AGAIN = 1.25;
+/** Interval of attempts while writes wait for space. */
+const RETRY_MS = 100;
+/** A measurement is used for this long before the next one. */
+const FRESH_MS = 20;
+
+/** How the space of a volume is divided. */
+export interface SpaceMarks {
+  /**
+   * Size of the reserve. A start needs room for a LevelDB table, a new log segment, and another segment for cleaning.
+   */
+  readonly reserveBytes: number;
+  /** Below this many free bytes, space counts as low. */
+  readonly lowWaterBytes: number;
+  /** Size of a log segment: a small volume must not be filled by segments that wait to be cleaned. */
+  readonly segmentBytes: number;
+}
+
+export function spaceMarks(totalBytes: number): SpaceMarks {
+  const part = Math.floor(totalBytes / 16);
+  const reserveBytes = Math.min(MAX_RESERVE_BYTES, Math.max(MIN_RESERVE_BYTES, part));
+  return {
+    reserveBytes,
+    lowWaterBytes: Math.min(4 * MAX_RESERVE_BYTES, Math.max(2 * reserveBytes, 2 * part)),
+    segmentBytes: Math.min(MAX_SEGMENT_BYTES, Math.max(MIN_SEGMENT_BYTES, part)),
+  };
+}
+
+export class DiskSpace {
+  readonly #files: FileSystem;
+  readonly #directory: string;
+  readonly #runtime: Runtime;
+  readonly #logger: Logger;
+  #marks = spaceMarks(Infinity);
+  #freeBytes = Infinity;
+  #seen: VolumeSpace | undefined;
+  #lookedMs = -Infinity;
+  #low = false;
+  #timer: Timer | undefined;
+  #closed = false;
+
+  constructor(files: FileSystem, directory: string, { runtime, logger }: { runtime: Runtime; logger: Logger }) {
+    this.#files = files;
+    this.#directory = directory;
+    this.#runtime = runtime;
+    this.#logger = logger;
+  }
+
+  get isLow(): boolean {
+    return this.#low;
+  }
+
+  /** The last measurement, at most about a second old. Undefined if the system does not report it. */
+  get seen(): VolumeSpace | undefined {
+    return this.#seen;
+  }
+
+  get segmentBytes(): number {
+    return this.#marks.segmentBytes;
+  }
+
+  /** True if the index has enough space to write. */
+  async hasRoom(): Promise<boolean> {
+    if (this.#runtime.monotonicMs() - this.#lookedMs > FRESH_MS) await this.#look();
+    return this.#freeBytes >= INDEX_BYTES;
+  }
+
+  /** Frees space if possible. Resolves when another attempt is worthwhile. */
+  async makeRoom(): Promise<void> {
+    const path = join(this.#directory, RESERVE_FILE);
+    const hadReserve = await this.#files.stat(path).then(
+      () => true,
+      () => false,
+    );
+    if (hadReserve) await this.#giveUpReserve();
+    else await new Promise<void>((resolve) => this.#runtime.after(RETRY_MS, resolve));
+    await this.#look();
+  }
+
+  /** Call it before the database is opened. Deletes the reserve if there is hardly any space left. */
+  async beforeOpen(): Promise<void> {
+    await this.#look();
+    if (this.#freeBytes < this.#marks.reserveBytes) await this.#giveUpReserve();
+  }
+
+  async #giveUpReserve(): Promise<void> {
+    this.#logger.warn({ freeBytes: this.#freeBytes }, 'disk.reserveGivenUp');
+    await this.#files.remove(join(this.#directory, RESERVE_FILE));
+  }
+
+  /** Starts to monitor the space. The reserve is created later in the background, when there is room for it. */
+  start(): void {
+    this.#pollLater();
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#timer?.cancel();
+  }
+
+  async #poll(): Promise<void> {
+    await this.#look();
+    if (!this.#low && !this.#closed) await this.#makeReserve();
+    this.#pollLater();
+  }
+
+  async #look(): Promise<void> {
+    const space = await this.#files.spaceOf(this.#directory);
+    if (space === undefined || this.#closed) return;
+    const { freeBytes, totalBytes } = space;
+    this.#lookedMs = this.#runtime.monotonicMs();
+    this.#freeBytes = freeBytes;
+    this.#seen = space;
+    this.#marks = spaceMarks(totalBytes);
+    const low = freeBytes < this.#marks.lowWaterBytes * (this.#low ? ENOUGH_AGAIN : 1);
+    if (low !== this.#low) this.#logger.warn({ low, freeBytes }, 'disk.space');
+    this.#low = low;
+  }
+
+  #pollLater(): void {
+    if (this.#closed) return;
+    this.#timer = this.#runtime.after(POLL_MS, () => {
+      void this.#poll();
+    });
+  }
+
+  /** Creates the reserve. A failure is only logged, because no data is lost. */
+  async #makeReserve(): Promise<void> {
+    const path = join(this.#directory, RESERVE_FILE);
+    const size = await this.#files.stat(path).then(
+      (found) => found.size,
+      () => 0,
+    );
+    const { reserveBytes } = this.#marks;
+    if (size >= reserveBytes) return;
+    try {
+      const file = await this.#files.open(path, 'replace');
+      try {
+        const slice = Buffer.alloc(SLICE_BYTES);
+        for (let at = 0; at < reserveBytes && !this.#closed && !this.#low; at += SLICE_BYTES)
+          await file.write([slice], at);
+      } finally {
+        await file.close();
+      }
+    } catch (error) {
+      this.#logger.warn({ error }, 'disk.noReserve');
+      await this.#files.remove(path).catch(() => undefined);
+    }
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * Owns a disk that encrypts values before it passes them to another one. Keys are not encrypted: they consist of kinds
+ * and numbers (see keys.ts), and contain no user data.
+ */
+import { invariant } from '../../base/errors.ts';
+import type { GroupId } from '../format/entry.ts';
+import type { IndexRanges } from '../index-ranges.ts';
+import {
+  glanceAt,
+  type DiskBatch,
+  type DiskUsage,
+  type Glance,
+  type KeyRange,
+  type KeyValueDisk,
+  type PutFacts,
+} from '../key-value-disk.ts';
+import type { ValueCipher } from './value-cipher.ts';
+
+/** Returned for a damaged value: its checksum is wrong, so the reader detects the damage as well. */
+const DAMAGED = Buffer.alloc(4);
+
+class EncryptingBatch implements DiskBatch {
+  readonly inner: DiskBatch;
+  readonly #cipher: ValueCipher;
+
+  constructor(inner: DiskBatch, cipher: ValueCipher) {
+    this.inner = inner;
+    this.#cipher = cipher;
+  }
+
+  put(key: Buffer, value: Buffer, facts?: PutFacts): void {
+    this.inner.put(key, this.#cipher.seal(key, value), { isNew: facts?.isNew === true });
+  }
+
+  delete(key: Buffer, smallBytes?: number): void {
+    this.inner.delete(key, smallBytes);
+  }
+}
+
+export class EncryptedDisk implements KeyValueDisk {
+  readonly #inner: KeyValueDisk;
+  readonly #cipher: ValueCipher;
+
+  constructor(inner: KeyValueDisk, cipher: ValueCipher) {
+    this.#inner = inner;
+    this.#cipher = cipher;
+  }
+
+  get overlapBytes(): number | undefined {
+    return this.#inner.overlapBytes;
+  }
+
+  async get(key: Buffer): Promise<Buffer | undefined> {
+    const sealed = await this.#inner.get(key);
+    return sealed && this.#open(key, sealed);
+  }
+
+  getNow(key: Buffer): Buffer | undefined {
+    const sealed = this.#inner.getNow(key);
+    return sealed && this.#open(key, sealed);
+  }
+
+  async glance(range: KeyRange, limit: number): Promise<Glance> {
+    const found = await glanceAt(this.#inner, range, limit);
+    return found.map(([key, sealed]) => [key, typeof sealed === 'number' ? sealed : this.#open(key, sealed)]);
+  }
+
+  async whenIndexed(): Promise<void> {
+    await this.#inner.whenIndexed?.();
+  }
+
+  async scrub(group: GroupId, entries: IndexRanges): Promise<void> {
+    await this.#inner.scrub?.(group, entries);
+  }
+
+  usage(): DiskUsage {
+    return this.#inner.usage?.() ?? { fileBytes: 0, garbageBytes: 0 };
+  }
+
+  async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
+    for await (const [key, sealed] of this.#inner.entries(range)) yield [key, this.#open(key, sealed)];
+  }
+
+  #open(key: Buffer, sealed: Buffer): Buffer {
+    return this.#cipher.open(key, sealed) ?? DAMAGED;
+  }
+
+  keys(range: KeyRange): AsyncIterable<Buffer> {
+    return this.#inner.keys(range);
+  }
+
+  batch(): DiskBatch {
+    return new EncryptingBatch(this.#inner.batch(), this.#cipher);
+  }
+
+  write(batch: DiskBatch, sync: boolean): Promise<void> {
+    invariant(batch instanceof EncryptingBatch, 'a batch goes to the disk that made it');
+    return this.#inner.write(batch.inner, sync);
+  }
+
+  close(): Promise<void> {
+    return this.#inner.close();
+  }
+}

@@ -1,0 +1,324 @@
+/**
+ * Owns the stored data of one group: hard state, entries and checkpoints. A memory group keeps entries and checkpoints
+ * in memory, and the rest on disk like other groups.
+ */
+import { StorageError } from '../base/errors.ts';
+import type { HardState } from './format/stored-state.ts';
+import { decodeMembership, encodeMembership, type Membership } from './format/membership.ts';
+import { chainChecksum, chains, openRecord } from './format/record.ts';
+import type { Entry, GroupId, LogIndex } from './format/entry.ts';
+import { CheckpointStore } from './checkpoint-store.ts';
+import { ColdRecords, type Replacement } from './cold-records.ts';
+import { INITIAL_HARD_STATE, putHardState } from './hard-state.ts';
+import { IndexRanges } from './index-ranges.ts';
+import { entriesFrom, entryKey, erasedKey, groupInfoKey, indexOfEntryKey, installKey } from './keys.ts';
+import { glanceAt, type DiskBatch, type KeyRange, type KeyValueDisk, type PutFacts } from './key-value-disk.ts';
+import { MemoryDisk } from './memory/memory-disk.ts';
+import { LastingStore, type LastingPoint } from './lasting-store.ts';
+import type { NodeStorage } from './node-storage.ts';
+import type { CachedGroup, RecordCache } from './memory/record-cache.ts';
+import type { RecordMemory } from './memory/record-memory.ts';
+import { openJson, sealJson } from './sealed-value.ts';
+
+/** A replacement in a memory group frees about two slabs, so the arena keeps up. */
+const SLABS_PER_REPLACEMENT = 2;
+const RECORD: PutFacts = { isRecord: true };
+const NEW_RECORD: PutFacts = { isRecord: true, isNew: true };
+
+/** Entries that have arrived with a checkpoint that is not in effect yet. */
+export interface Staged {
+  /** Index of that checkpoint. */
+  readonly index: number;
+  /** Ranges in which this node has every entry that the checkpoint needs. */
+  readonly entries: IndexRanges;
+}
+
+export interface GroupInfo {
+  readonly name: string;
+  readonly storage: 'file' | 'memory';
+  /**
+   * File groups: the first membership. Memory groups, whose log doesn't survive a restart: the last membership applied.
+   */
+  readonly membership: Membership;
+}
+
+export class GroupStorage {
+  readonly group: GroupId;
+  readonly storage: 'file' | 'memory';
+  readonly checkpoints: CheckpointStore;
+  readonly cold: ColdRecords;
+  /** Pages of a memory group that survive the loss of all memory. */
+  readonly lasting: LastingStore;
+  readonly node: NodeStorage;
+  readonly #shared: RecordMemory;
+  /** Only for a file group. */
+  readonly #cache: RecordCache;
+  #cached: CachedGroup = new Map();
+  readonly #memory: MemoryDisk | undefined;
+  /** Where entries and checkpoint pages are stored. */
+  readonly #data: KeyValueDisk;
+  /** Highest index at which an entry is stored, possibly after a gap. */
+  #top = 0 as LogIndex;
+  /** Undefined if no entries are staged. */
+  staged: Staged | undefined;
+  #hardState = INITIAL_HARD_STATE;
+  #repairing = false;
+
+  constructor(node: NodeStorage, group: GroupId, storage: 'file' | 'memory', shared: RecordMemory) {
+    this.node = node;
+    this.group = group;
+    this.storage = storage;
+    this.#shared = shared;
+    this.#cache = shared.records;
+    this.#memory = storage === 'memory' ? new MemoryDisk(shared.arena) : undefined;
+    this.#data = this.#memory ?? node.disk;
+    this.checkpoints = new CheckpointStore(group, this.#data);
+    this.cold = new ColdRecords(group, this.#data, shared.packs);
+    this.lasting = new LastingStore(group, node.disk);
+  }
+
+  /** Where to write changes of entries and pages: the node's batch, or directly to memory. */
+  dataBatch(batch: DiskBatch): DiskBatch {
+    return this.#memory ?? batch;
+  }
+
+  /**
+   * Turns the lasting pages into the checkpoint with which a memory group starts again. Returns the position after
+   * which its log continues; undefined if there are no lasting pages.
+   */
+  async beginFromLasting(membership: Membership): Promise<LastingPoint | undefined> {
+    const { lasting, checkpoints } = this;
+    const { point } = lasting;
+    if (this.#memory === undefined || point.index === 0) return undefined;
+    const pages = await lasting.read();
+    checkpoints.begin(true);
+    checkpoints.writeInto(this.#memory);
+    for (const [page, value] of pages) checkpoints.put(page, value);
+    checkpoints.complete(this.#memory, { ...point, membership, digest: 0 });
+    return point;
+  }
+
+  get repairing(): boolean {
+    return this.#repairing;
+  }
+
+  /** Sets the state that recovery found. */
+  restoreState(found: { hardState: HardState; repairing: boolean; top: LogIndex; staged: Staged | undefined }): void {
+    this.#hardState = found.hardState;
+    this.#repairing = found.repairing;
+    this.#top = found.top;
+    this.staged = found.staged;
+  }
+
+  putInfo(batch: DiskBatch, info: GroupInfo): void {
+    this.node.addGroup(this.group);
+    const key = groupInfoKey(this.group);
+    batch.put(key, sealJson(key, { ...info, membership: encodeMembership(info.membership).toString('base64') }));
+  }
+
+  async readInfo(): Promise<GroupInfo | undefined> {
+    const key = groupInfoKey(this.group);
+    const value = await this.node.disk.get(key);
+    const stored = value === undefined ? undefined : openJson(key, value);
+    if (stored === undefined) return undefined;
+    const info = stored as Omit<GroupInfo, 'membership'> & { readonly membership: string };
+    const membership = decodeMembership(Buffer.from(info.membership, 'base64'));
+    return membership === undefined ? undefined : { ...info, membership };
+  }
+
+  get hasAnything(): boolean {
+    return this.node.hasGroup(this.group);
+  }
+
+  putHardState(batch: DiskBatch, hardState: HardState): void {
+    this.#hardState = hardState;
+    putHardState(batch, this.group, { hardState, repairing: this.#repairing });
+  }
+
+  setRepairing(batch: DiskBatch, repairing: boolean): void {
+    this.#repairing = repairing;
+    putHardState(batch, this.group, { hardState: this.#hardState, repairing });
+  }
+
+  /** The node has marked all of its groups as repairing on disk. */
+  repairingMarked(): void {
+    this.#repairing = true;
+  }
+
+  /** Stores `entries`, and deletes all entries after the last of them. They are readable at once. */
+  append(batch: DiskBatch, entries: readonly Entry[]): void {
+    const data = this.dataBatch(batch);
+    for (const entry of entries) {
+      data.put(entryKey(this.group, entry.index), entry.record, entry.index > this.#top ? NEW_RECORD : RECORD);
+      if (this.#memory === undefined) this.#cache.add(this.#cached, entry.index, entry.record);
+    }
+    this.deleteAfter(batch, entries[entries.length - 1]!.index);
+    // The log continues without the checkpoint, and has just replaced or deleted its entries.
+    if (this.staged !== undefined) this.unstage(batch);
+  }
+
+  /** Stores an entry of a snapshot, or a repaired one. Other entries stay. */
+  putEntry(batch: DiskBatch, entry: Entry): void {
+    this.cold.put(this.dataBatch(batch), entry);
+    this.#cache.forget(this.#cached, entry.index);
+    if (entry.index > this.#top) this.#top = entry.index;
+  }
+
+  /** See `ColdRecords.replace`. */
+  replace(batch: DiskBatch, replacement: Replacement): () => void {
+    const replaced = this.cold.replace(this.dataBatch(batch), replacement);
+    this.#shared.arena.tidy(SLABS_PER_REPLACEMENT);
+    return replaced;
+  }
+
+  cachedRecord(index: LogIndex): Buffer | undefined {
+    return this.cachedLooseRecord(index) ?? this.cold.packs.cachedPack(index)?.entry(index)?.record;
+  }
+
+  cachedLooseRecord(index: LogIndex): Buffer | undefined {
+    if (this.#memory === undefined) return this.#cached.get(index)?.record;
+    return this.#memory.getNow(entryKey(this.group, index));
+  }
+
+  /**
+   * Evicts the records up to `through`, which must be on disk. The garbage collector frees a young buffer cheaply, and
+   * one that has passed through the cache only with a full collection.
+   */
+  uncache(through: LogIndex): void {
+    this.#cache.evict(this.#cached, through);
+    // See `renewedIfEmpty` for the reason.
+    if (this.#cached.size === 0) this.#cached = new Map();
+  }
+
+  /** Reads a record. @throws {StorageError} STORAGE_CORRUPT if it is missing or damaged */
+  async readRecord(index: LogIndex): Promise<Buffer> {
+    const cached = this.cachedRecord(index);
+    if (cached !== undefined) return cached;
+    const entry = await this.readEntry(index);
+    if (entry !== undefined) return entry.record;
+    throw new StorageError('STORAGE_CORRUPT', `group ${this.group}: entry ${index} is missing or damaged`);
+  }
+
+  /** Undefined if the entry is missing or damaged. */
+  async readEntry(index: LogIndex): Promise<Entry | undefined> {
+    const record = this.cachedRecord(index);
+    if (record === undefined) return this.cold.read(index);
+    const entry = openRecord(record, { group: this.group, index });
+    return typeof entry === 'string' ? undefined : entry;
+  }
+
+  /** Reads entries from `from` on: about `maxBytes`, but at least one. Stops before the first unreadable entry. */
+  async readEntries(from: LogIndex, through: LogIndex, maxBytes: number): Promise<Entry[]> {
+    const entries: Entry[] = [];
+    let bytes = 0;
+    for (let index = from; index <= through && (bytes < maxBytes || index === from); index++) {
+      const entry = await this.readEntry(index);
+      if (entry === undefined) break;
+      entries.push(entry);
+      bytes += entry.record.length;
+    }
+    return entries;
+  }
+
+  /** Like `readEntries`, in a single pass over the disk. Much faster for small entries that are not cached. */
+  async readRun(from: LogIndex, through: LogIndex, maxBytes: number): Promise<Entry[]> {
+    const entries: Entry[] = [];
+    let bytes = 0;
+    for await (const [index, record] of this.recordsFrom(from)) {
+      const entry = openRecord(record, { group: this.group, index });
+      if (typeof entry === 'string' || index !== from + entries.length || index > through) break;
+      entries.push(entry);
+      bytes += record.length;
+      if (bytes >= maxBytes || index === through) break;
+    }
+    return entries;
+  }
+
+  /** The loose records from `from` on, in order and unverified. The log has no others. */
+  async *recordsFrom(from: LogIndex): AsyncIterable<readonly [LogIndex, Buffer]> {
+    for await (const [key, record] of this.#data.entries(entriesFrom(this.group, from))) {
+      const index = indexOfEntryKey(key);
+      if (index !== undefined) yield [index, record];
+    }
+  }
+
+  /** True if `record` matches the checksum in the next stored entry, or if there is none to compare with. */
+  async fitsBefore(record: Buffer, index: LogIndex): Promise<boolean> {
+    const next = await this.readEntry((index + 1) as LogIndex);
+    return next === undefined || chains(next.record, chainChecksum(record));
+  }
+
+  /** True if stored packs or pages belong to no state, and wait to be deleted. */
+  get hasLeftovers(): boolean {
+    return this.cold.packs.hasVoidPacks || this.checkpoints.hasRetiredGarbage;
+  }
+
+  /** The first `limit` keys of the group's entries, packs and pages in `range`. */
+  async someKeys(range: KeyRange, limit: number): Promise<Buffer[]> {
+    return (await glanceAt(this.#data, range, limit)).map(([key]) => key);
+  }
+
+  /** Resolves when neither the cache nor any file has a record of these entries that was replaced or deleted. */
+  async scrub(entries: IndexRanges): Promise<void> {
+    for (const index of this.#cached.keys())
+      if (entries.overlaps(index, index)) this.#cache.forget(this.#cached, index);
+    await this.#data.scrub?.(this.group, entries);
+  }
+
+  /** The entry up to which this node has finished all erasures; 0 if that is not known. */
+  async readErasedThrough(): Promise<LogIndex> {
+    const key = erasedKey(this.group);
+    const value = await this.#data.get(key);
+    return ((value && openJson(key, value)) ?? 0) as LogIndex;
+  }
+
+  putErasedThrough(batch: DiskBatch, index: LogIndex): void {
+    const key = erasedKey(this.group);
+    this.dataBatch(batch).put(key, sealJson(key, index));
+  }
+
+  /** Deletes every entry after `index`. */
+  deleteAfter(batch: DiskBatch, index: LogIndex): void {
+    const data = this.dataBatch(batch);
+    for (let behind = (index + 1) as LogIndex; behind <= this.#top; behind++) {
+      data.delete(entryKey(this.group, behind));
+      this.#cache.forget(this.#cached, behind);
+    }
+    this.#top = index;
+  }
+
+  /** Also marks that a snapshot is being received, so that entries after a gap are not mistaken for a damaged log. */
+  stage(batch: DiskBatch, staged: Staged): void {
+    const key = installKey(this.group);
+    this.staged = staged;
+    this.dataBatch(batch).put(key, sealJson(key, { index: staged.index, entries: staged.entries.ranges() }));
+  }
+
+  unstage(batch: DiskBatch): void {
+    this.staged = undefined;
+    this.dataBatch(batch).delete(installKey(this.group));
+  }
+
+  /** Undefined if no snapshot was being received. */
+  async readStaged(): Promise<Staged | undefined> {
+    const key = installKey(this.group);
+    const value = await this.#data.get(key);
+    // Versions before store format 4 stored a bare list. Their entries are requested again.
+    const stored = (value && openJson(key, value)) as { index?: number; entries?: unknown } | undefined;
+    if (stored?.index === undefined) return stored && { index: 0, entries: new IndexRanges() };
+    return { index: stored.index, entries: IndexRanges.from(stored.entries as [number, number][]) };
+  }
+
+  /** Deletes all entries and checkpoints of a memory group. Its lasting pages stay. */
+  clearMemory(): void {
+    this.#memory?.clear();
+    this.staged = undefined;
+    this.#top = 0 as LogIndex;
+  }
+
+  close(): void {
+    for (const index of this.#cached.keys()) this.#cache.forget(this.#cached, index);
+    this.#memory?.clear();
+    this.cold.packs.void();
+  }
+}

@@ -1,0 +1,95 @@
+/** Owns sets of log indexes as sorted, separate, inclusive ranges. The last range may end at Infinity. */
+import { lowerBound } from '../base/lower-bound.ts';
+
+export class IndexRanges {
+  /** The ranges as first, last, first, last, ... in ascending order. */
+  readonly #bounds: number[] = [];
+
+  static from(ranges: Iterable<readonly [number, number]>): IndexRanges {
+    const set = new IndexRanges();
+    for (const [first, last] of ranges) set.addRange(first, last);
+    return set;
+  }
+
+  get isEmpty(): boolean {
+    return this.#bounds.length === 0;
+  }
+
+  /** The lowest range; undefined if the set is empty. */
+  get first(): [number, number] | undefined {
+    return this.isEmpty ? undefined : [this.#bounds[0]!, this.#bounds[1]!];
+  }
+
+  addRange(first: number, last: number): void {
+    const bounds = this.#bounds;
+    if (first > last) return;
+    // Indexes usually arrive in order, and are appended without a search.
+    if (bounds.length === 0 || first > bounds[bounds.length - 1]! + 1) {
+      bounds.push(first, last);
+      return;
+    }
+    const start = this.#startFor(first - 1);
+    let end = start;
+    let low = first;
+    let high = last;
+    while (end < bounds.length && bounds[end]! <= last + 1) {
+      low = Math.min(low, bounds[end]!);
+      high = Math.max(high, bounds[end + 1]!);
+      end += 2;
+    }
+    bounds.splice(start, end - start, low, high);
+  }
+
+  /** True if the set contains an index in first..last. */
+  overlaps(first: number, last: number): boolean {
+    return (this.#bounds[this.#startFor(first)] ?? Infinity) <= last;
+  }
+
+  remove(first: number, last: number): void {
+    const bounds = this.#bounds;
+    const start = this.#startFor(first);
+    let end = start;
+    while (end < bounds.length && bounds[end]! <= last) end += 2;
+    if (first > last || end === start) return;
+    const before = bounds[start]! < first ? [bounds[start]!, first - 1] : [];
+    const after = bounds[end - 1]! > last ? [last + 1, bounds[end - 1]!] : [];
+    bounds.splice(start, end - start, ...before, ...after);
+  }
+
+  addAll(other: IndexRanges): void {
+    for (const [first, last] of other.ranges()) this.addRange(first, last);
+  }
+
+  /** The indexes in this set that are not in `other`. */
+  without(other: IndexRanges): IndexRanges {
+    const rest = new IndexRanges();
+    const holes = other.ranges();
+    let hole = 0;
+    for (const [first, last] of this.ranges()) {
+      let from = first;
+      while (hole < holes.length && holes[hole]![1] < from) hole++;
+      for (let at = hole; at < holes.length && holes[at]![0] <= last; at++) {
+        rest.addRange(from, holes[at]![0] - 1);
+        from = holes[at]![1] + 1;
+      }
+      rest.addRange(from, last);
+    }
+    return rest;
+  }
+
+  and(other: IndexRanges): IndexRanges {
+    return this.without(this.without(other));
+  }
+
+  ranges(): [number, number][] {
+    const ranges: [number, number][] = [];
+    for (let at = 0; at < this.#bounds.length; at += 2) ranges.push([this.#bounds[at]!, this.#bounds[at + 1]!]);
+    return ranges;
+  }
+
+  /** Position in `#bounds` of the first range that ends at or after `index`. */
+  #startFor(index: number): number {
+    const bounds = this.#bounds;
+    return 2 * lowerBound(bounds.length / 2, (at) => bounds[at * 2 + 1]! < index);
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * Owns the interface between a node's storage and the place where its data is kept. It is implemented by LevelDB, by
+ * memory, and by the simulator's disk, which can crash. All code above it is the same for each.
+ */
+import type { GroupId } from './format/entry.ts';
+import type { IndexRanges } from './index-ranges.ts';
+
+/** Facts about a value that save the disk some work. */
+export interface PutFacts {
+  /** The value begins with the checksum of its other bytes, so the disk need not compute one. */
+  readonly isRecord?: boolean;
+  /** The key has no value, unless the same batch has changed it before. So the disk need not look for one. */
+  readonly isNew?: boolean;
+}
+
+/** Collects changes, which become visible with `KeyValueDisk.write`. Keys and values are not copied. */
+export interface DiskBatch {
+  put(key: Buffer, value: Buffer, facts?: PutFacts): void;
+  /** `smallBytes`: the size of the key's value, if `glance` gives that value itself. The disk then need not look at it. */
+  delete(key: Buffer, smallBytes?: number): void;
+}
+
+export interface KeyRange {
+  /** Inclusive. */
+  readonly from: Buffer;
+  /** Exclusive. */
+  readonly to: Buffer;
+}
+
+export type Glance = (readonly [key: Buffer, valueOrSize: Buffer | number])[];
+
+export interface DiskUsage {
+  readonly fileBytes: number;
+  /** The part of the files that holds no value in use. An estimate. */
+  readonly garbageBytes: number;
+}
+
+export interface KeyValueDisk {
+  /**
+   * If this is set, calls of `write` may overlap; they take effect and resolve in their order. A second synced write is
+   * worth starting for a batch of this size.
+   */
+  readonly overlapBytes?: number | undefined;
+  get(key: Buffer): Promise<Buffer | undefined>;
+  /** Like `get`, synchronously. Only for values that are no records or packs. */
+  getNow(key: Buffer): Buffer | undefined;
+  /** Entries in ascending order, as of this call. */
+  entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]>;
+  /** Only the keys, which is much faster if values are large. */
+  keys(range: KeyRange): AsyncIterable<Buffer>;
+  /**
+   * The first `limit` of `entries`, but cheaper: it gives only the size of a large value, and may lack the changes since
+   * the last `whenIndexed`. Use it through `glanceAt`.
+   */
+  glance?(range: KeyRange, limit: number): Promise<Glance>;
+  /** Resolves when `glance` has everything that was written before this call. It doesn't hurry the disk. */
+  whenIndexed?(): Promise<void>;
+  /**
+   * Resolves when no file has a value of these entries that was replaced or deleted before this call. Missing if the disk
+   * keeps no such values.
+   */
+  scrub?(group: GroupId, entries: IndexRanges): Promise<void>;
+  usage?(): DiskUsage;
+  batch(): DiskBatch;
+  /**
+   * Writes either all of `batch` or nothing. With `sync`, the promise resolves when this batch and all earlier ones
+   * would survive power loss. After a rejection it is unknown what was written.
+   */
+  write(batch: DiskBatch, sync: boolean): Promise<void>;
+  close(): Promise<void>;
+}
+
+export async function glanceAt(disk: KeyValueDisk, range: KeyRange, limit: number): Promise<Glance> {
+  return disk.glance?.(range, limit) ?? firstEntries(disk, range, limit);
+}
+
+export async function firstEntries(
+  disk: KeyValueDisk,
+  range: KeyRange,
+  limit: number,
+): Promise<(readonly [Buffer, Buffer])[]> {
+  const found: (readonly [Buffer, Buffer])[] = [];
+  for await (const entry of disk.entries(range)) if (found.push(entry) === limit) break;
+  return found;
+}

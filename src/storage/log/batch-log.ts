@@ -1,0 +1,397 @@
+/**
+ * Owns the batch log: segment files to which every batch of the node is written once, at the end. Records are only
+ * appended, so their numbers ascend from segment to segment. Each start of the node begins a new segment, so an
+ * incomplete record at the end of the old one does no harm.
+ */
+import { crc32c } from '../../base/bytes/checksum.ts';
+import { openFileShares } from '../../base/platform/open-files.ts';
+import { ActiveSegment } from './active-segment.ts';
+import {
+  BATCH_HEADER_BYTES,
+  BLOCK_BYTES,
+  decodeChanges,
+  encodeBatch,
+  placeOf,
+  readBatchHeader,
+  takeDurableNumber,
+  type EncodedBatch,
+  type BatchHeader,
+  type Change,
+  type LoggedChange,
+  type Place,
+} from './batch-record.ts';
+import type { SegmentFile, SegmentFiles } from './segment-files.ts';
+
+const SCAN_WINDOW_BYTES = 1024 * 1024;
+const GLANCE_WINDOW_BYTES = 32 * 1024;
+const ZEROS = Buffer.alloc(GLANCE_WINDOW_BYTES);
+/** The large values of the latest segments are remembered, up to these numbers. */
+const SEGMENTS_REMEMBERED = 32;
+const VALUES_REMEMBERED = 16_384;
+
+export interface LogPosition {
+  readonly segment: number;
+  readonly offset: number;
+}
+
+/** A batch that is in the log. */
+export interface LoggedBatch {
+  readonly number: number;
+  /** The batches up to this number were durable before the write of this one began. */
+  readonly durableNumber: number;
+  readonly segment: number;
+  /** Position of the record in its segment. */
+  readonly offset: number;
+  /** Where the record ends. */
+  readonly end: number;
+  readonly changes: readonly LoggedChange[];
+}
+
+/** A value that stays in the log. */
+export interface LoggedValue {
+  /** As latin1: a small buffer would keep a part of Node's pool alive. */
+  readonly key: string;
+  readonly place: Place;
+}
+
+interface OpenFile {
+  readonly file: Promise<SegmentFile | undefined>;
+  users: number;
+  /** True if the last user must close the file. */
+  unwanted: boolean;
+}
+
+export class BatchLog {
+  readonly #files: SegmentFiles;
+  /** Identifies records of this database. Others are ignored. */
+  readonly #database: number;
+  readonly #segmentBytes: number;
+  /** End of the last record in each segment. */
+  readonly #ends = new Map<number, number>();
+  /** New segments get higher numbers, even if this one was removed: replaying the log may begin after it. */
+  #highest = 0;
+  /** The large values of the last few segments that this process wrote. Most segments are cleaned soon, or never. */
+  readonly #values = new Map<number, LoggedValue[]>();
+  #mustRoll = false;
+  /** Files open for reading, in the order of their last use. */
+  readonly #open = new Map<number, OpenFile>();
+  #active: ActiveSegment | undefined;
+  /** The next segment, created in advance, because creating a file takes time. */
+  #next: { readonly segment: number; readonly file: Promise<SegmentFile> } | undefined;
+  /** Numbers of the last batch that `append` was given, that is written, and that is durable with all before it. */
+  #takenNumber = 0;
+  #writtenNumber = 0;
+  #durableNumber = 0;
+  /** Number of the last batch whose synced write has begun, so that the next one may be written beside it. */
+  #syncingNumber = 0;
+  #lastAppend: Promise<unknown> | undefined;
+
+  private constructor(files: SegmentFiles, database: number, segmentBytes: number) {
+    this.#files = files;
+    this.#database = database;
+    this.#segmentBytes = segmentBytes;
+  }
+
+  /** Opens the log. A segment is full at `segmentBytes`; a single larger batch gets a segment of its own. */
+  static async open(files: SegmentFiles, database: number, segmentBytes: number): Promise<BatchLog> {
+    const log = new BatchLog(files, database, segmentBytes);
+    for (const { segment, bytes } of await files.list()) log.#ends.set(segment, bytes);
+    log.startAfter(Math.max(0, ...log.#ends.keys()));
+    return log;
+  }
+
+  /** Call it before the first `append`. Nothing is written to segments up to this one. */
+  startAfter(segment: number): void {
+    this.#highest = Math.max(this.#highest, segment);
+  }
+
+  /** Call it before the first `append`, with the number of the last batch of earlier starts. */
+  numberAfter(number: number): void {
+    this.#takenNumber = this.#writtenNumber = this.#durableNumber = number;
+  }
+
+  get durableNumber(): number {
+    return this.#durableNumber;
+  }
+
+  /** Segments closed for writing, oldest first. */
+  sealedSegments(): number[] {
+    return [...this.#ends.keys()].filter((segment) => segment !== this.#active?.segment);
+  }
+
+  /** All segments, oldest first. */
+  segments(): number[] {
+    return [...this.#ends.keys()];
+  }
+
+  /** Undefined before the first batch. */
+  get activeSegment(): number | undefined {
+    return this.#active?.segment;
+  }
+
+  /** Makes the next batch begin a new segment. */
+  endSegment(): void {
+    this.#mustRoll = true;
+  }
+
+  /** The large values in a closed segment, in order, whether or not a key still refers to them. */
+  async *valuesOf(segment: number): AsyncIterable<LoggedValue> {
+    const remembered = this.#values.get(segment);
+    if (remembered !== undefined) yield* remembered;
+    else for await (const batch of this.batches(segment, 0, true)) yield* valuesIn(batch);
+  }
+
+  bytesOf(segment: number): number {
+    return this.#ends.get(segment) ?? 0;
+  }
+
+  /**
+   * Appends a batch, not before `whenReady` has resolved. With `sync`, this batch and all earlier ones are durable when
+   * the promise resolves. Calls may overlap, and resolve in their order. After a failure, all later ones fail.
+   */
+  append(changes: readonly Change[], sync: boolean, whenReady?: () => Promise<void>): Promise<LoggedBatch> {
+    const appended = this.#append(changes, sync, whenReady);
+    this.#lastAppend = appended;
+    return appended;
+  }
+
+  async #append(changes: readonly Change[], sync: boolean, whenReady?: () => Promise<void>): Promise<LoggedBatch> {
+    const before = this.#writtenNumber < this.#takenNumber ? this.#lastAppend : undefined;
+    const number = ++this.#takenNumber;
+    const durableNumber = this.#durableNumber;
+    const batch = encodeBatch(changes, { database: this.#database, number, durableNumber });
+    const mayOverlap = sync && whenReady === undefined && this.#syncingNumber === number - 1 && this.#fits(batch);
+    // Each `await` has a condition: it would put off the write until the caller's turn is over.
+    if (before !== undefined && !mayOverlap) await before;
+    if (whenReady !== undefined) await whenReady();
+    if (!this.#fits(batch)) await this.#roll();
+    const active = this.#active!;
+    const { segment, end: offset } = active;
+    if (sync) this.#syncingNumber = number;
+    try {
+      await active.append(batch, sync);
+    } finally {
+      if (before !== undefined) await before;
+    }
+    const end = offset + batch.bytes;
+    this.#ends.set(segment, end);
+    this.#writtenNumber = number;
+    if (sync) this.#durableNumber = number;
+    if (end > this.#segmentBytes / 2) this.#makeNext();
+    const logged = { number, durableNumber, segment, offset, end, changes: batch.changes };
+    if (batch.hasValues) for (const value of valuesIn(logged)) this.#values.get(segment)?.push(value);
+    return logged;
+  }
+
+  #fits({ bytes }: EncodedBatch): boolean {
+    return this.#active !== undefined && !this.#mustRoll && this.#active.end + bytes <= this.#segmentBytes;
+  }
+
+  /** Resolves when all appends so far have ended. Their callers learn of failures. */
+  async whenWritten(): Promise<void> {
+    await this.#lastAppend?.catch(() => undefined);
+  }
+
+  /** Makes the batches durable that were written without sync. */
+  async sync(): Promise<void> {
+    const number = this.#writtenNumber;
+    if (this.#durableNumber >= number) return;
+    await this.#active?.file.sync();
+    this.#durableNumber = Math.max(this.#durableNumber, number);
+  }
+
+  /**
+   * Creates the next segment in advance. A failure is reported by the batch that needs the segment; until then the next
+   * batch tries again.
+   */
+  #makeNext(): { readonly segment: number; readonly file: Promise<SegmentFile> } {
+    if (this.#next !== undefined) return this.#next;
+    const segment = this.#highest + 1;
+    const next = { segment, file: this.#files.create(segment) };
+    next.file.catch(() => {
+      if (this.#next === next) this.#next = undefined;
+    });
+    return (this.#next = next);
+  }
+
+  async #roll(): Promise<void> {
+    const full = this.#active;
+    await full?.seal();
+    const next = this.#makeNext();
+    const active = new ActiveSegment(next.segment, await next.file, this.#segmentBytes);
+    this.#next = undefined;
+    this.#highest = active.segment;
+    this.#ends.set(active.segment, 0);
+    this.#forgetOldValues();
+    this.#values.set(active.segment, []);
+    this.#mustRoll = false;
+    this.#active = active;
+    if (full !== undefined) {
+      this.#keepOpen(full.segment, { file: Promise.resolve(full.file), users: 0, unwanted: false });
+    }
+  }
+
+  #forgetOldValues(): void {
+    let count = 0;
+    for (const [age, [segment, values]] of [...this.#values].reverse().entries()) {
+      count += values.length;
+      if (age >= SEGMENTS_REMEMBERED || count > VALUES_REMEMBERED) this.#values.delete(segment);
+    }
+  }
+
+  /** Undefined if the value is not there: the segment was removed or truncated. */
+  async read(place: Place): Promise<Buffer | undefined> {
+    const { offset, bytes } = place;
+    const value = await this.#using(place.segment, (file) => file?.read(offset, bytes) ?? Promise.resolve(undefined));
+    return value?.length === bytes ? value : undefined;
+  }
+
+  /**
+   * Reads the valid batches of a segment from `offset` on, and skips damaged ones. `glance`: doesn't read or
+   * verify the values.
+   */
+  async *batches(segment: number, offset: number, glance = false): AsyncIterable<LoggedBatch> {
+    const window = new Window(
+      (from, bytes) => this.#using(segment, (file) => file?.read(from, bytes) ?? Promise.resolve(Buffer.alloc(0))),
+      glance ? GLANCE_WINDOW_BYTES : SCAN_WINDOW_BYTES,
+    );
+    const fileEnd = this.bytesOf(segment);
+    let at = offset;
+    for (;;) {
+      const start = await window.read(at, BATCH_HEADER_BYTES);
+      if (start.length < BATCH_HEADER_BYTES) return;
+      const header = readBatchHeader(start, this.#database);
+      const fits = header !== undefined && at + header.bytes <= fileEnd;
+      const changes = fits ? await readChanges(window, at, header, glance) : undefined;
+      if (header === undefined || changes === undefined) {
+        at += BLOCK_BYTES;
+        continue;
+      }
+      const end = at + header.bytes;
+      // A glance jumps over large values, and reads small batches many at a time.
+      if (glance) window.bytes = header.bytes > GLANCE_WINDOW_BYTES ? GLANCE_WINDOW_BYTES : SCAN_WINDOW_BYTES / 4;
+      const { number } = header;
+      yield { number, durableNumber: takeDurableNumber(changes, number), segment, offset: at, end, changes };
+      at = end;
+    }
+  }
+
+  /** True if the segment has bytes that are neither zeros nor part of a batch with a valid header. */
+  async hasUnreadablePart(segment: number): Promise<boolean> {
+    const end = this.bytesOf(segment);
+    let at = 0;
+    for await (const batch of this.batches(segment, 0, true)) {
+      if (batch.offset > at) return true;
+      at = batch.end;
+    }
+    for (; at < end; at += ZEROS.length) {
+      const rest = await this.read({ segment, offset: at, bytes: Math.min(ZEROS.length, end - at) });
+      if (rest !== undefined && !rest.equals(ZEROS.subarray(0, rest.length))) return true;
+    }
+    return false;
+  }
+
+  /** Removes the part of a closed segment from `offset` on, and makes the rest durable. */
+  async truncate({ segment, offset }: LogPosition): Promise<void> {
+    await this.#files.truncate(segment, offset);
+    this.#ends.set(segment, offset);
+  }
+
+  async remove(segment: number): Promise<void> {
+    const open = this.#open.get(segment);
+    this.#open.delete(segment);
+    this.#ends.delete(segment);
+    this.#values.delete(segment);
+    if (open !== undefined) await release(open);
+    await this.#files.remove(segment);
+  }
+
+  async close(): Promise<void> {
+    await this.whenWritten();
+    await this.#active?.close();
+    const unused = await this.#next?.file.catch(() => undefined);
+    await unused?.close();
+    for (const open of this.#open.values()) await release(open);
+    this.#open.clear();
+  }
+
+  async #using<T>(segment: number, use: (file: SegmentFile | undefined) => Promise<T>): Promise<T> {
+    if (segment === this.#active?.segment) return use(this.#active.file);
+    const open = this.#open.get(segment) ?? { file: this.#files.open(segment), users: 0, unwanted: false };
+    this.#keepOpen(segment, open);
+    open.users++;
+    try {
+      return await use(await open.file);
+    } catch (error) {
+      // A later attempt may succeed in opening the file.
+      if (this.#open.get(segment) === open) this.#open.delete(segment);
+      open.unwanted = true;
+      throw error;
+    } finally {
+      open.users--;
+      if (open.unwanted) await release(open);
+    }
+  }
+
+  #keepOpen(segment: number, open: OpenFile): void {
+    this.#open.delete(segment);
+    this.#open.set(segment, open);
+    if (this.#open.size <= openFileShares().segments) return;
+    const [oldest, unused] = this.#open.entries().next().value!;
+    this.#open.delete(oldest);
+    void release(unused);
+  }
+}
+
+function* valuesIn(batch: LoggedBatch): Iterable<LoggedValue> {
+  for (const change of batch.changes) {
+    if (change.kind !== 'bulk' && change.kind !== 'move') continue;
+    yield { key: change.key.toString('latin1'), place: placeOf(change, batch) };
+  }
+}
+
+/** Closes the file, or leaves that to its last user. Errors are ignored, because the file was only read. */
+async function release(open: OpenFile): Promise<void> {
+  open.unwanted = true;
+  if (open.users > 0) return;
+  const file = await open.file.catch(() => undefined);
+  await file?.close().catch(() => undefined);
+}
+
+/** Undefined if anything that was read is damaged. */
+async function readChanges(
+  window: Window,
+  at: number,
+  header: BatchHeader,
+  glance: boolean,
+): Promise<LoggedChange[] | undefined> {
+  const head = await window.read(at, header.headBytes);
+  if (head.length < header.headBytes) return undefined;
+  const changes = decodeChanges(head);
+  if (changes === undefined || glance) return changes;
+  const values = await window.read(at + header.headBytes, header.valuesBytes);
+  return values.length === header.valuesBytes && crc32c(values) === header.valuesChecksum ? changes : undefined;
+}
+
+/** Reads a file forwards, in large pieces. */
+class Window {
+  readonly #read: (offset: number, bytes: number) => Promise<Buffer>;
+  /** Size of the next pieces. */
+  bytes: number;
+  #start = 0;
+  #content: Buffer = Buffer.alloc(0);
+
+  constructor(read: (offset: number, bytes: number) => Promise<Buffer>, bytes: number) {
+    this.#read = read;
+    this.bytes = bytes;
+  }
+
+  /** Returns a view that is valid until the next call. Shorter than requested at the end of the file. */
+  async read(offset: number, bytes: number): Promise<Buffer> {
+    const from = offset - this.#start;
+    if (from >= 0 && from + bytes <= this.#content.length) return this.#content.subarray(from, from + bytes);
+    this.#start = offset;
+    this.#content = await this.#read(offset, Math.max(bytes, this.bytes));
+    return this.#content.subarray(0, bytes);
+  }
+}

@@ -1,0 +1,239 @@
+/** Owns a node's LevelDB database, which is the index of its log: the options, and the interpretation of errors. */
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import type { ClassicLevel } from 'classic-level';
+import { Level } from 'level';
+import { exists } from '../../base/durable-files.ts';
+import { cacheBytes } from '../../base/platform/memory-limit.ts';
+import { systemFiles } from '../../base/platform/system-files.ts';
+import { invariant, StorageError, type StorageErrorCode } from '../../base/errors.ts';
+import type { DiskBatch, KeyRange } from '../key-value-disk.ts';
+import type { IndexDatabase } from './value-index.ts';
+
+/**
+ * LevelDB keeps up to two buffers of this size in memory, and replays as much at start. Large values are never stored
+ * in it.
+ */
+const WRITE_BUFFER_BYTES = Math.max(4 * 1024 * 1024, cacheBytes(8));
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
+const BLOCK_CACHE_BYTES = cacheBytes(8);
+const ITERATOR_BUFFER_BYTES = 256 * 1024;
+const ITERATOR_BUFFER_ITEMS = 1000;
+
+const BEFORE_ALL_KEYS = Buffer.from([0]);
+const BEHIND_ALL_KEYS = Buffer.from([0xff, 0xff]);
+
+/** On Node.js, `level` exports this class. Its own types only contain what browsers support as well. */
+const NativeLevel = Level as unknown as typeof ClassicLevel;
+
+type Database = ClassicLevel<Buffer, Buffer>;
+
+class LevelBatch implements DiskBatch {
+  readonly chained: ReturnType<Database['batch']>;
+
+  constructor(chained: ReturnType<Database['batch']>) {
+    this.chained = chained;
+  }
+
+  put(key: Buffer, value: Buffer): void {
+    this.chained.put(key, value);
+  }
+
+  delete(key: Buffer): void {
+    this.chained.del(key);
+  }
+}
+
+interface GatheredReads {
+  readonly keys: Buffer[];
+  readonly values: Promise<(Buffer | undefined)[]>;
+}
+
+export class LevelDisk implements IndexDatabase {
+  readonly #database: Database;
+  readonly #onDamaged: (error: StorageError) => void;
+  /** Reads that have not begun yet. */
+  #reads: GatheredReads | undefined;
+  /** One promise for each open iterator, which resolves when it is closed. */
+  readonly #iterators = new Set<Promise<void>>();
+
+  private constructor(database: Database, onDamaged: (error: StorageError) => void) {
+    this.#database = database;
+    this.#onDamaged = onDamaged;
+  }
+
+  /** See `IndexDatabases.open`. */
+  static async open(
+    directory: string,
+    options: { readonly create: boolean; readonly onDamaged?: (error: StorageError) => void },
+  ): Promise<LevelDisk> {
+    // Otherwise LevelDB would create an empty database.
+    if (!options.create && !(await exists(systemFiles, join(directory, 'CURRENT')))) {
+      throw new StorageError('INDEX_DAMAGED', `database ${directory}: CURRENT is missing`);
+    }
+    const database: Database = new NativeLevel(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
+    try {
+      await database.open({
+        createIfMissing: options.create,
+        errorIfExists: options.create,
+        // Payloads come from clients and are often compressed already. Snappy would cost more time than it saves.
+        compression: false,
+        writeBufferSize: WRITE_BUFFER_BYTES,
+        maxFileSize: MAX_FILE_BYTES,
+        cacheSize: BLOCK_CACHE_BYTES,
+      });
+    } catch (error) {
+      const code = isDamage(rootCause(error)) ? 'INDEX_DAMAGED' : 'STORAGE_OPEN';
+      throw new StorageError(code, `database ${directory}: ${openFailure(error)}`, { cause: error });
+    }
+    return new LevelDisk(database, options.onDamaged ?? (() => undefined));
+  }
+
+  /** See `IndexDatabases.repair`. */
+  static async repair(directory: string): Promise<void> {
+    await NativeLevel.repair(directory);
+  }
+
+  /** Keys that are asked for in one turn are read by one call of the thread pool. A start asks for thousands. */
+  async get(key: Buffer): Promise<Buffer | undefined> {
+    const reads = (this.#reads ??= this.#gatherReads());
+    const position = reads.keys.push(key) - 1;
+    return (await reads.values)[position];
+  }
+
+  getNow(key: Buffer): Buffer | undefined {
+    try {
+      return this.#database.getSync(key);
+    } catch (error) {
+      throw this.#failure('STORAGE_READ', 'reading the database failed', error);
+    }
+  }
+
+  #gatherReads(): GatheredReads {
+    const keys: Buffer[] = [];
+    const values = setImmediate().then(() => {
+      this.#reads = undefined;
+      return this.getMany(keys);
+    });
+    return { keys, values };
+  }
+
+  async getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
+    try {
+      return await this.#database.getMany([...keys]);
+    } catch (error) {
+      throw this.#failure('STORAGE_READ', 'reading the database failed', error);
+    }
+  }
+
+  /** Compacting an empty range makes LevelDB write its buffer to a table and wait for that, and nothing else. */
+  flush(): Promise<void> {
+    return this.#compact({ from: BEHIND_ALL_KEYS, to: BEHIND_ALL_KEYS });
+  }
+
+  /** No key may be equal to a bound of `range`. */
+  async compact(range: KeyRange = { from: BEFORE_ALL_KEYS, to: BEHIND_ALL_KEYS }): Promise<void> {
+    // An open iterator keeps the values that it can see, and later the tables that it reads.
+    await Promise.all(this.#iterators);
+    await this.flush();
+    // LevelDB rewrites a table of its last level only to merge another one into it. These deletions make such a table.
+    const bounds = this.batch();
+    bounds.delete(range.from);
+    bounds.delete(range.to);
+    await this.write(bounds, false);
+    await this.#compact(range);
+    await Promise.all(this.#iterators);
+    await this.flush();
+  }
+
+  async size(): Promise<number> {
+    try {
+      return await this.#database.approximateSize(BEFORE_ALL_KEYS, BEHIND_ALL_KEYS);
+    } catch (error) {
+      throw this.#failure('STORAGE_READ', 'reading the database failed', error);
+    }
+  }
+
+  async #compact({ from, to }: KeyRange): Promise<void> {
+    try {
+      await this.#database.compactRange(from, to);
+    } catch (error) {
+      throw this.#failure('STORAGE_WRITE', 'writing a table failed', error);
+    }
+  }
+
+  entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
+    return this.#iterate(() => this.#database.iterator(within(range)));
+  }
+
+  keys(range: KeyRange): AsyncIterable<Buffer> {
+    return this.#iterate(() => this.#database.keys(within(range)));
+  }
+
+  /** The library's own iteration costs several promises per item, and a call of the thread pool for the first alone. */
+  async *#iterate<T>(open: () => { nextv(size: number): Promise<T[]>; close(): Promise<void> }): AsyncIterable<T> {
+    const iterator = open();
+    let closed = (): void => undefined;
+    const isClosed = new Promise<void>((resolve) => (closed = resolve));
+    this.#iterators.add(isClosed);
+    try {
+      for (;;) {
+        const items = await iterator.nextv(ITERATOR_BUFFER_ITEMS);
+        if (items.length === 0) return;
+        for (const item of items) yield item;
+      }
+    } catch (error) {
+      throw this.#failure('STORAGE_READ', 'reading the database failed', error);
+    } finally {
+      await iterator.close().finally(closed);
+      this.#iterators.delete(isClosed);
+    }
+  }
+
+  batch(): LevelBatch {
+    return new LevelBatch(this.#database.batch());
+  }
+
+  async write(batch: DiskBatch, sync: boolean): Promise<void> {
+    invariant(batch instanceof LevelBatch, 'a batch goes to the disk that made it');
+    try {
+      await batch.chained.write({ sync });
+    } catch (error) {
+      throw this.#failure('STORAGE_WRITE', 'writing to the database failed', error);
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#database.close();
+  }
+
+  /** Damage also makes writes fail: LevelDB accepts none after it failed to merge its tables. */
+  #failure(code: StorageErrorCode, message: string, cause: unknown): StorageError {
+    if (!isDamage(cause)) return new StorageError(code, message, { cause });
+    const error = new StorageError('INDEX_DAMAGED', `the database is damaged: ${openFailure(cause)}`, { cause });
+    this.#onDamaged(error);
+    return error;
+  }
+}
+
+/** Values that are read only once must not displace others from the cache. */
+function within(range: KeyRange) {
+  return { gte: range.from, lt: range.to, fillCache: false, highWaterMarkBytes: ITERATOR_BUFFER_BYTES };
+}
+
+/** True for corrupt content or a missing file, but not for a lack of file descriptors or memory. */
+function isDamage(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  if ('code' in error && error.code === 'LEVEL_CORRUPTION') return true;
+  return /^(Corruption|Invalid argument)|No such file or directory|does not exist/.test(error.message);
+}
+
+function rootCause(error: unknown): unknown {
+  return error instanceof Error ? (error.cause ?? error) : error;
+}
+
+function openFailure(error: unknown): string {
+  const cause = rootCause(error);
+  if (cause instanceof Error && 'code' in cause && cause.code === 'LEVEL_LOCKED') return 'in use by another process';
+  return cause instanceof Error ? cause.message : String(cause);
+}

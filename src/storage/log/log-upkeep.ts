@@ -1,0 +1,246 @@
+/**
+ * Owns the background work on the batch log and its index, one task at a time: it advances the position from which a
+ * start replays the log, frees the space of values that are no longer used, and removes every copy of erased entries.
+ *
+ * How much garbage stays depends on the load, because cleaning a segment writes its live values again. A busy node only
+ * cleans segments that are half empty. A calm one keeps garbage below an eighth of its data, plus half a segment.
+ */
+import { StorageError } from '../../base/errors.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import type { GroupId } from '../format/entry.ts';
+import type { BatchLog, LoggedBatch } from './batch-log.ts';
+import { placeOf, type Change } from './batch-record.ts';
+import { IndexRanges } from '../index-ranges.ts';
+import { entriesOfKey, rangesWithUserData, type EntrySpan } from '../keys.ts';
+import { SegmentCleaner } from './segment-cleaner.ts';
+import { SegmentContents } from './segment-contents.ts';
+import { isSamePlace, type ReplayStart, type ValueIndex } from './value-index.ts';
+
+const REVIEW_MS = 1000;
+/** The load is what was written during this many reviews. */
+const LOAD_REVIEWS = 4;
+/** Up to these loads a node is idle, and calm. It then tolerates `slack` segments of garbage, plus `share` of its data. */
+const LOADS = [
+  { maxBytes: 256 * 1024, slack: 1 / 16, share: 1 / 16 },
+  { maxBytes: 8 * 1024 * 1024, slack: 1 / 2, share: 1 / 8 },
+];
+/** Cleaning leaves a little garbage itself. */
+const MIN_SLACK_BYTES = 1024 * 1024;
+/** The index is compacted when it was changed by this share of its size. */
+const INDEX_CHURN = 1 / 4;
+/** After an erasure the next one waits for this many times as long as it took, up to the limit. */
+const ERASE_PAUSES = 3;
+const MAX_ERASE_PAUSE_MS = 15_000;
+
+export interface UpkeptDisk {
+  readonly runtime: Runtime;
+  readonly log: BatchLog;
+  readonly index: ValueIndex;
+  readonly segmentBytes: number;
+  /** End of the batches that are in the index. */
+  indexed(): ReplayStart;
+  /** Resolves when the changes, and all before them, are durable and in the index. */
+  writeThrough(changes: readonly Change[]): Promise<void>;
+  whenRoomy(): Promise<void> | undefined;
+  failed(error: unknown): Error;
+}
+
+type Load = (typeof LOADS)[number];
+type Erased = Map<GroupId, IndexRanges>;
+
+export class LogUpkeep {
+  readonly cleaner: SegmentCleaner;
+  readonly #disk: UpkeptDisk;
+  readonly #contents: SegmentContents;
+  /** Ends after the last task. Never rejects. */
+  #queue: Promise<unknown> = Promise.resolve();
+  #tasks = 0;
+  #bytesSinceSettled = 0;
+  /** Bytes that others have written between the last reviews, newest first. */
+  readonly #loads = new Array<number>(LOAD_REVIEWS).fill(0);
+  #timer: Timer | undefined;
+  /** The erasure that has not begun yet, to which others can be added. */
+  #nextErasure: { readonly erased: Erased; readonly done: Promise<void> } | undefined;
+  #erasableAtMs = 0;
+  #isOver = false;
+
+  constructor(disk: UpkeptDisk) {
+    this.#disk = disk;
+    this.#contents = new SegmentContents(disk.log, disk.index);
+    this.cleaner = new SegmentCleaner(disk.log, disk.index, (changes) => disk.writeThrough(changes));
+    this.#reviewLater();
+  }
+
+  /** A batch was appended. `isLoad`: by a user of the disk. */
+  written(batch: LoggedBatch, isLoad: boolean): void {
+    this.#contents.written(batch);
+    this.#bytesSinceSettled += batch.end - batch.offset;
+    if (isLoad) this.#loads[0]! += batch.end - batch.offset;
+  }
+
+  /** Batches were added to the index. */
+  indexed(): void {
+    const { segmentBytes, index } = this.#disk;
+    if (Math.max(this.#bytesSinceSettled, index.freedBytes) >= segmentBytes) this.cleanSoon();
+  }
+
+  /** Cleans the segments that are half empty, unless other work is in progress. */
+  cleanSoon(): void {
+    this.#startUnlessBusy(() => this.#cleanWhile(() => this.cleaner.halfEmpty(this.#disk.index.replayStart)));
+  }
+
+  /** Runs `task` after all others. If it fails, so does the disk. */
+  exclusively<T>(task: () => Promise<T>): Promise<T> {
+    this.#tasks++;
+    const done = this.#queue.then(task).catch((error: unknown) => {
+      this.#isOver = true;
+      throw this.#disk.failed(error);
+    });
+    this.#queue = done.catch(() => undefined).then(() => this.#tasks--);
+    return done;
+  }
+
+  /** Moves the index into its tables, so that no start needs the log before its end. */
+  async settle(): Promise<void> {
+    const { index } = this.#disk;
+    const end = this.#disk.indexed();
+    this.#bytesSinceSettled = 0;
+    await this.#disk.whenRoomy();
+    await this.#contents.storeBefore(end.segment);
+    await index.settle(end);
+  }
+
+  /** See `KeyValueDisk.scrub`. */
+  scrub(group: GroupId, entries: IndexRanges): Promise<void> {
+    this.#nextErasure ??= this.#planErasure();
+    const { erased, done } = this.#nextErasure;
+    erased.set(group, IndexRanges.from([...(erased.get(group)?.ranges() ?? []), ...entries.ranges()]));
+    return done;
+  }
+
+  /** Ends the work in progress early, and starts no more. */
+  async stop(): Promise<void> {
+    this.#isOver = true;
+    this.#timer?.cancel();
+    await this.#queue;
+  }
+
+  #startUnlessBusy(task: () => Promise<void>): void {
+    // The writer learns of a failure.
+    if (this.#tasks === 0 && !this.#isOver) this.exclusively(task).catch(() => undefined);
+  }
+
+  /** Cleans the segments that `choose` names, again and again, until it names none or other work waits. */
+  async #cleanWhile(choose: () => Promise<readonly number[]> | readonly number[]): Promise<void> {
+    for (;;) {
+      await this.settle();
+      await this.cleaner.removeCleaned();
+      if (this.#isOver || this.#tasks > 1) return;
+      const segments = await choose();
+      if (segments.length === 0) return;
+      for (const segment of segments) await this.cleaner.clean(segment);
+    }
+  }
+
+  #reviewLater(): void {
+    this.#timer = this.#disk.runtime.after(REVIEW_MS, () => {
+      this.#reviewLater();
+      this.#review();
+    });
+    this.#timer.unref?.();
+  }
+
+  #review(): void {
+    const load = this.#currentLoad();
+    this.#loads.pop();
+    this.#loads.unshift(0);
+    if (load === undefined) return;
+    const { index } = this.#disk;
+    if (this.#mostWasteful().length > 0) {
+      this.#startUnlessBusy(() => this.#cleanWhile(() => this.#closed(this.#mostWasteful())));
+    } else if (index.churnBytes > Math.max(this.#slackBytes(load), index.bytes * INDEX_CHURN)) {
+      this.#startUnlessBusy(async () => {
+        await this.#disk.whenRoomy();
+        await index.compact();
+      });
+    }
+  }
+
+  /** Undefined if the node is busy. */
+  #currentLoad(): Load | undefined {
+    const bytes = this.#loads.reduce((sum, each) => sum + each);
+    return LOADS.find(({ maxBytes }) => bytes <= maxBytes);
+  }
+
+  #mostWasteful(): number[] {
+    const load = this.#currentLoad();
+    return load === undefined ? [] : this.cleaner.mostWasteful(this.#slackBytes(load), load.share);
+  }
+
+  #slackBytes({ slack }: Load): number {
+    return Math.max(MIN_SLACK_BYTES, slack * this.#disk.segmentBytes);
+  }
+
+  /** Returns `segments` when they are closed for writing, and no start needs them. */
+  async #closed(segments: readonly number[]): Promise<readonly number[]> {
+    const { log, index } = this.#disk;
+    if (segments.every((segment) => segment < index.replayStart.segment)) return segments;
+    if (segments.includes(log.activeSegment ?? 0)) log.endSegment();
+    await this.#disk.writeThrough([]);
+    await this.settle();
+    return segments;
+  }
+
+  #planErasure(): { readonly erased: Erased; readonly done: Promise<void> } {
+    const erased: Erased = new Map();
+    const { runtime } = this.#disk;
+    const pause = new Promise<void>((resolve) => {
+      runtime.after(Math.max(0, this.#erasableAtMs - runtime.monotonicMs()), resolve).unref?.();
+    });
+    const erase = async (): Promise<void> => {
+      const startMs = runtime.monotonicMs();
+      this.#nextErasure = undefined;
+      await this.#erase(erased);
+      const endMs = runtime.monotonicMs();
+      this.#erasableAtMs = endMs + Math.min(MAX_ERASE_PAUSE_MS, (endMs - startMs) * ERASE_PAUSES);
+    };
+    const done = pause.then(async () => {
+      if (!this.#isOver) await this.exclusively(erase);
+      // The caller must not take an erasure that was cut short for a finished one.
+      if (this.#isOver) throw new StorageError('STORAGE_CLOSED', 'the storage is closed');
+    });
+    return { erased, done };
+  }
+
+  async #erase(erased: Erased): Promise<void> {
+    const { log, index } = this.#disk;
+    const isErased = ({ group, first, last }: EntrySpan): boolean => erased.get(group)?.overlaps(first, last) === true;
+    await this.#disk.writeThrough([]);
+    for (const segment of log.segments()) {
+      if (this.#isOver) return;
+      const mayHaveCopies = await this.#contents.mayHave(segment, isErased);
+      if (!mayHaveCopies || !(await this.#hasStaleCopy(segment, isErased))) continue;
+      await this.#closed([segment]);
+      await this.cleaner.clean(segment, { mustGo: true });
+      await this.settle();
+      await this.cleaner.removeCleaned();
+    }
+    await this.#disk.whenRoomy();
+    for (const group of erased.keys()) for (const range of rangesWithUserData(group)) await index.compact(range);
+  }
+
+  /** True if the segment has a value with erased entries to which no key refers, or may have one. */
+  async #hasStaleCopy(segment: number, isErased: (span: EntrySpan) => boolean): Promise<boolean> {
+    for await (const batch of this.#disk.log.batches(segment, 0, true)) {
+      for (const change of batch.changes) {
+        const span = entriesOfKey(change.key);
+        if (change.kind === 'delete' || span === undefined || !isErased(span)) continue;
+        if (change.kind === 'put') return true;
+        const [place] = await this.#disk.index.places([change.key]);
+        if (place === undefined || !isSamePlace(place, placeOf(change, batch))) return true;
+      }
+    }
+    // A write that a power cut has torn, or a batch with a damaged header, can't tell what it holds.
+    return this.#disk.log.hasUnreadablePart(segment);
+  }
+}

@@ -1,0 +1,358 @@
+/**
+ * Owns the node's disk: a batch log (batch-log.ts) with an index in LevelDB (value-index.ts). A batch is written once,
+ * at the end of the log, and is complete when that is durable; the index is updated later. LevelDB alone would write a
+ * message to its own log, to a table, and again whenever tables are merged, and each write would have to wait for a
+ * growing file.
+ */
+import { invariant, StorageError } from '../../base/errors.ts';
+import { cacheBytes } from '../../base/platform/memory-limit.ts';
+import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
+import type { GroupId } from '../format/entry.ts';
+import { BatchLog, type LogPosition } from './batch-log.ts';
+import { type Change, type Place } from './batch-record.ts';
+import type { IndexRanges } from '../index-ranges.ts';
+import type { DiskBatch, DiskUsage, Glance, KeyRange, KeyValueDisk, PutFacts } from '../key-value-disk.ts';
+import type { SegmentFiles } from './segment-files.ts';
+import { findReplay } from './log-replay.ts';
+import { LogUpkeep } from './log-upkeep.ts';
+import { recodeValues, type Recoding } from '../encryption/recode-values.ts';
+import { UnindexedBatches } from './unindexed-batches.ts';
+import { isSamePlace, ValueIndex, type IndexDatabase } from './value-index.ts';
+
+/**
+ * Values from this size on stay in the log, if their key allows it. Smaller ones are stored in the index: LevelDB writes
+ * them several times, but reads hundreds with one call.
+ */
+const LARGE_VALUE_BYTES = 1024;
+/** Small values that are not in the index yet are kept in memory. Above this size of their batches, writes wait. */
+const MAX_BEHIND_BYTES = Math.max(8 * 1024 * 1024, cacheBytes(16));
+/** A smaller batch waits for the disk and grows meanwhile: each batch costs processor time, and a padded page. */
+const OVERLAP_BYTES = 128 * 1024;
+/** Size of a segment, which is cleaned and removed as a whole. */
+export const SEGMENT_BYTES = 64 * 1024 * 1024;
+/** With more segments of earlier starts than this, a start checks at once whether some can be removed. */
+const MAX_SEGMENTS_LEFT = 4;
+/** Batches added to the index at a time during a start. */
+const REPLAY_SLICE = 256;
+/**
+ * Batches are collected for this long, or up to this number or size, before they are added to the index: each update
+ * takes three calls of the thread pool, whatever its size.
+ */
+const GATHERING_MS = 200;
+/** An update of this many changes takes the event loop a few milliseconds. */
+const GATHERED_CHANGES = 1024;
+const GATHERED_BYTES = 4 * 1024 * 1024;
+/** Returned for an unreadable value. It is shorter than any record. */
+const LOST = Buffer.alloc(1);
+
+export interface LoggedDiskOptions {
+  readonly files: SegmentFiles;
+  readonly database: IndexDatabase;
+  /** Default: the system's. */
+  readonly runtime?: Runtime;
+  /** Distinguishes this node's log from others. An unsigned 32-bit number. */
+  readonly databaseMark: number;
+  readonly mayBeLarge: (key: Buffer) => boolean;
+  /** Size of a log segment. A start may have to replay about this much of the log. */
+  readonly segmentBytes?: number;
+  /** A conversion of all values before the disk is used. */
+  readonly recoding?: Recoding | undefined;
+}
+
+class LogBatch implements DiskBatch {
+  readonly changes: Change[] = [];
+  readonly #mayBeLarge: (key: Buffer) => boolean;
+
+  constructor(mayBeLarge: (key: Buffer) => boolean) {
+    this.#mayBeLarge = mayBeLarge;
+  }
+
+  put(key: Buffer, value: Buffer, facts?: PutFacts): void {
+    const formerBytes = facts?.isNew === true ? 0 : undefined;
+    if (value.length >= LARGE_VALUE_BYTES && this.#mayBeLarge(key)) {
+      this.changes.push({ kind: 'bulk', key, value, isRecord: facts?.isRecord === true, formerBytes });
+    } else {
+      this.changes.push({ kind: 'put', key, value, formerBytes });
+    }
+  }
+
+  delete(key: Buffer, smallBytes?: number): void {
+    this.changes.push({ kind: 'delete', key, formerBytes: smallBytes });
+  }
+}
+
+export class LoggedDisk implements KeyValueDisk {
+  readonly overlapBytes = OVERLAP_BYTES;
+  readonly #options: LoggedDiskOptions;
+  readonly #runtime: Runtime;
+  readonly #log: BatchLog;
+  readonly #index: ValueIndex;
+  readonly #upkeep: LogUpkeep;
+  readonly #unindexed = new UnindexedBatches();
+  #lastNumber: number;
+  #indexed: LogPosition & { readonly number: number };
+  #indexing = false;
+  #failure: StorageError | undefined;
+  /** Callers that wait for the index. Those in `#patient` don't make it hurry. */
+  readonly #progress: (() => void)[] = [];
+  readonly #patient: (() => void)[] = [];
+  /** Ends the current wait for more batches. */
+  #stopGathering: (() => void) | undefined;
+
+  private constructor(options: LoggedDiskOptions, log: BatchLog, index: ValueIndex, start: LogPosition, last: number) {
+    this.#options = options;
+    this.#runtime = options.runtime ?? new SystemRuntime();
+    this.#log = log;
+    this.#index = index;
+    this.#lastNumber = last;
+    log.numberAfter(last);
+    this.#indexed = { ...start, number: last };
+    this.#upkeep = new LogUpkeep({
+      runtime: this.#runtime,
+      log,
+      index,
+      segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
+      indexed: () => this.#indexed,
+      writeThrough: (changes) => this.#writeThrough(changes),
+      whenRoomy: () => options.files.whenRoomy?.(),
+      failed: (error) => this.#fail(error),
+    });
+  }
+
+  /** Opens the log and the index, and adds missing batches to the index. */
+  static async open(options: LoggedDiskOptions): Promise<LoggedDisk> {
+    const log = await BatchLog.open(options.files, options.databaseMark, options.segmentBytes ?? SEGMENT_BYTES);
+    const index = await ValueIndex.open(options.database, options.mayBeLarge);
+    log.startAfter(index.replayStart.segment);
+    const replay = await findReplay(log, index);
+    // Unfinished batches must go, because their numbers are used again. The others may still be in the page cache of a
+    // killed process, and must be durable before the index has them.
+    if (replay.finishedEnd !== undefined) await log.truncate(replay.finishedEnd);
+    for (let at = 0; at < replay.batches.length; at += REPLAY_SLICE) {
+      await index.apply(replay.batches.slice(at, at + REPLAY_SLICE));
+    }
+    const disk = new LoggedDisk(options, log, index, replay.end, replay.lastNumber);
+    if (replay.lastNumber !== index.replayStart.number) await index.settle(disk.#indexed);
+    if (options.recoding !== undefined) await disk.#recode(options.recoding);
+    // Each start leaves a segment behind, even if little was written to it.
+    if (log.sealedSegments().length > MAX_SEGMENTS_LEFT) disk.#upkeep.cleanSoon();
+    return disk;
+  }
+
+  async #recode(recoding: Recoding): Promise<void> {
+    const upkeep = this.#upkeep;
+    const parts = {
+      log: this.#log,
+      index: this.#index,
+      cleaner: upkeep.cleaner,
+      write: (changes: readonly Change[]) => this.#writeThrough(changes),
+      settle: () => upkeep.settle(),
+    };
+    try {
+      await upkeep.exclusively(() => recodeValues(parts, recoding));
+    } catch (error) {
+      await upkeep.stop();
+      await this.#log.close();
+      throw error;
+    }
+  }
+
+  get(key: Buffer): Promise<Buffer | undefined> {
+    return this.#reading(async () => {
+      const found = await this.#find(key);
+      return found === undefined || Buffer.isBuffer(found) ? found : this.#valueOf(key, found);
+    });
+  }
+
+  getNow(key: Buffer): Buffer | undefined {
+    const recent = this.#unindexed.find(key);
+    return recent === undefined ? this.#index.getNow(key) : (recent.found as Buffer | undefined);
+  }
+
+  /** Returns the key's value, or its position in the log. */
+  async #find(key: Buffer): Promise<Buffer | Place | undefined> {
+    const recent = this.#unindexed.find(key);
+    return recent === undefined ? this.#index.get(key) : recent.found;
+  }
+
+  async #valueOf(key: Buffer, place: Place): Promise<Buffer | undefined> {
+    for (;;) {
+      const value = await this.#log.read(place);
+      if (value !== undefined) return value;
+      const found = await this.#find(key);
+      if (found === undefined || Buffer.isBuffer(found)) return found;
+      // The value was not moved meanwhile, so it is lost. No reader accepts this result as a valid value.
+      if (isSamePlace(found, place)) return LOST;
+      place = found;
+    }
+  }
+
+  async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer]> {
+    await this.#caughtUpIn(range);
+    for await (const [key, stored, place] of this.#index.entries(range)) {
+      const value = place === undefined ? stored : await this.#reading(() => this.#valueOf(key, place));
+      if (value !== undefined) yield [key, value];
+    }
+  }
+
+  async *keys(range: KeyRange): AsyncIterable<Buffer> {
+    await this.#caughtUpIn(range);
+    yield* this.#index.keys(range);
+  }
+
+  glance(range: KeyRange, limit: number): Promise<Glance> {
+    return this.#index.glance(range, limit);
+  }
+
+  whenIndexed(): Promise<void> {
+    return this.#caughtUp(() => new Promise((resolve) => this.#patient.push(resolve)));
+  }
+
+  scrub(group: GroupId, entries: IndexRanges): Promise<void> {
+    return this.#upkeep.scrub(group, entries);
+  }
+
+  usage(): DiskUsage {
+    const { bytes, liveBytes } = this.#upkeep.cleaner.totals();
+    return { fileBytes: bytes + this.#index.bytes, garbageBytes: Math.max(0, bytes - liveBytes) };
+  }
+
+  batch(): DiskBatch {
+    return new LogBatch(this.#options.mayBeLarge);
+  }
+
+  write(batch: DiskBatch, sync: boolean): Promise<void> {
+    invariant(batch instanceof LogBatch, 'a batch goes to the disk that made it');
+    return this.#append(batch.changes, sync, true);
+  }
+
+  async #append(changes: readonly Change[], sync: boolean, isLoad: boolean): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure;
+    try {
+      const whenReady = this.#unindexed.bytes > MAX_BEHIND_BYTES ? () => this.#whenLessBehind() : undefined;
+      const logged = await this.#log.append(changes, sync, whenReady);
+      this.#lastNumber = logged.number;
+      this.#unindexed.push(logged);
+      this.#upkeep.written(logged, isLoad);
+    } catch (error) {
+      throw this.#fail(error);
+    }
+    if (this.#hasGatheredEnough()) this.#stopGathering?.();
+    if (!this.#indexing) void this.#keepIndexing();
+  }
+
+  async #whenLessBehind(): Promise<void> {
+    while (this.#unindexed.bytes > MAX_BEHIND_BYTES && this.#failure === undefined) await this.#nextProgress();
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  /** Resolves when the changes are durable and in the index. */
+  async #writeThrough(changes: readonly Change[]): Promise<void> {
+    await this.#append(changes, true, false);
+    await this.#caughtUp();
+  }
+
+  /** Adds batches to the index as long as there are any, many at a time. */
+  async #keepIndexing(): Promise<void> {
+    this.#indexing = true;
+    try {
+      while (!this.#unindexed.isEmpty && this.#failure === undefined) {
+        if (this.#progress.length === 0 && !this.#hasGatheredEnough()) await this.#gather();
+        // The index must never contain more than the log, even if clients don't wait for a sync.
+        if (this.#unindexed.upTo(this.#log.durableNumber, 1).length === 0) await this.#log.sync();
+        await this.#indexDurable();
+      }
+    } catch (error) {
+      this.#fail(error);
+    } finally {
+      this.#indexing = false;
+    }
+  }
+
+  #hasGatheredEnough(): boolean {
+    return this.#unindexed.changes >= GATHERED_CHANGES || this.#unindexed.bytes > GATHERED_BYTES;
+  }
+
+  /** Resolves after a while, or as soon as a caller waits for the index. */
+  #gather(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#runtime.after(GATHERING_MS, resolve);
+      this.#stopGathering = () => {
+        timer.cancel();
+        resolve();
+      };
+    });
+  }
+
+  /** Adds all durable batches to the index. */
+  async #indexDurable(): Promise<void> {
+    const taken = this.#unindexed.upTo(this.#log.durableNumber, GATHERED_CHANGES);
+    if (taken.length === 0) return;
+    // Once LevelDB has run out of space, it accepts no more writes until it is opened again.
+    await this.#options.files.whenRoomy?.();
+    await this.#index.apply(taken);
+    const { number, segment, end } = taken.at(-1)!;
+    this.#indexed = { number, segment, offset: end };
+    this.#unindexed.shift(taken.length);
+    this.#madeProgress();
+    this.#upkeep.indexed();
+  }
+
+  /** Resolves when the index contains everything written before this call. */
+  async #caughtUp(nextProgress = () => this.#nextProgress()): Promise<void> {
+    const number = this.#lastNumber;
+    while (this.#indexed.number < number) {
+      if (this.#failure !== undefined) throw this.#failure;
+      await nextProgress();
+    }
+  }
+
+  /** Like `caughtUp`, for the keys in `range`. On a full disk the index stands still, and reads must go on. */
+  async #caughtUpIn(range: KeyRange): Promise<void> {
+    if (this.#unindexed.changesKeyIn(range)) await this.#caughtUp();
+  }
+
+  #nextProgress(): Promise<void> {
+    this.#stopGathering?.();
+    return new Promise((resolve) => {
+      this.#progress.push(resolve);
+    });
+  }
+
+  #madeProgress(): void {
+    const waiting = [...this.#progress.splice(0), ...this.#patient.splice(0)];
+    for (const resume of waiting) resume();
+  }
+
+  async #reading<T>(read: () => Promise<T>): Promise<T> {
+    try {
+      return await read();
+    } catch (cause) {
+      throw cause instanceof StorageError
+        ? cause
+        : new StorageError('STORAGE_READ', 'reading the log failed', { cause });
+    }
+  }
+
+  #fail(cause: unknown): StorageError {
+    this.#failure ??=
+      cause instanceof StorageError ? cause : new StorageError('STORAGE_WRITE', 'writing the log failed', { cause });
+    this.#madeProgress();
+    return this.#failure;
+  }
+
+  async close(): Promise<void> {
+    const stopped = this.#upkeep.stop();
+    this.#options.files.stopWaiting?.();
+    await this.#log.whenWritten();
+    try {
+      await stopped;
+      await this.#caughtUp();
+      if (this.#indexed.number !== this.#index.replayStart.number) await this.#upkeep.settle();
+    } catch {
+      // The failure was reported to the writer already, and closing writes nothing important.
+    }
+    await this.#log.close();
+    await this.#index.close();
+  }
+}

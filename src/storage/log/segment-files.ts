@@ -1,0 +1,246 @@
+/** Owns the segments of the batch log as files in a directory: their names, durable writes, and waiting for space. */
+import { dirname, join } from 'node:path';
+import type { FileSystem, OpenFile } from '../../base/file-system.ts';
+import { systemFiles } from '../../base/platform/system-files.ts';
+import type { DiskSpace } from '../disk-space.ts';
+
+/** One segment of the log. */
+export interface SegmentFile {
+  /**
+   * Writes `buffers` one after another from `offset` on. With `sync`, they are durable when the promise resolves, and
+   * so are all writes that had ended before the call. Writes to different pages may overlap, and end in any order.
+   */
+  write(buffers: readonly Buffer[], offset: number, sync: boolean): Promise<void>;
+  /** Makes everything written so far durable. */
+  sync(): Promise<void>;
+  /** Returns fewer bytes than requested at the end of the file. */
+  read(offset: number, bytes: number): Promise<Buffer>;
+  /** Releases what only writes need. No write may be in flight, here and in `close`. */
+  endWrites?(): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface SegmentFiles {
+  /** All segments in order of their numbers. */
+  list(): Promise<readonly { readonly segment: number; readonly bytes: number }[]>;
+  /** Creates a segment. Its name is durable when the promise resolves. */
+  create(segment: number): Promise<SegmentFile>;
+  /** Opens a segment for reading; undefined if it doesn't exist. */
+  open(segment: number): Promise<SegmentFile | undefined>;
+  /** Sets the length of a segment. All of it is durable when the promise resolves. */
+  truncate(segment: number, bytes: number): Promise<void>;
+  /** The removal is durable when the promise resolves, so that erased data can't come back. */
+  remove(segment: number): Promise<void>;
+  /** Resolves when there is enough space for the index's own writes. Default: there always is. */
+  whenRoomy?(): Promise<void>;
+  /** From now on, writes without enough space fail instead of waiting. */
+  stopWaiting?(): void;
+}
+
+const NAME = /^(\d{10})\.log$/;
+/**
+ * A write without sync ends in the page cache. Up to this size it is faster to do it synchronously than in another
+ * thread.
+ */
+const QUICK_WRITE_BYTES = 16 * 1024;
+/**
+ * Linux reports a failed write-back once per open file, to the first sync that asks. So each synced write in flight has
+ * its own handle; otherwise one could take the error of the other, which would then seem durable.
+ */
+const SYNCED_HANDLES = 2;
+
+/** Creates the log's directory. Durable when the promise resolves. */
+export async function createLogDirectory(directory: string, files = systemFiles): Promise<void> {
+  await files.makeDirectory(directory);
+  await files.syncDirectory(dirname(directory));
+}
+
+export class DirectoryFiles implements SegmentFiles {
+  readonly #directory: string;
+  readonly #files: FileSystem;
+  readonly #shared: SharedRoom;
+
+  /** Without `room`, a write fails if there is no space. */
+  constructor(directory: string, files = systemFiles, room?: DiskSpace) {
+    this.#directory = directory;
+    this.#files = files;
+    this.#shared = { room };
+  }
+
+  async whenRoomy(): Promise<void> {
+    for (let { room } = this.#shared; room !== undefined; room = this.#shared.room) {
+      if (await room.hasRoom()) return;
+      await room.makeRoom();
+    }
+  }
+
+  stopWaiting(): void {
+    this.#shared.room = undefined;
+  }
+
+  async list(): Promise<readonly { readonly segment: number; readonly bytes: number }[]> {
+    const found: { segment: number; bytes: number }[] = [];
+    for (const name of await this.#files.list(this.#directory)) {
+      const digits = NAME.exec(name)?.[1];
+      if (digits === undefined) continue;
+      const { size } = await this.#files.stat(join(this.#directory, name));
+      found.push({ segment: Number(digits), bytes: size });
+    }
+    return found.sort((a, b) => a.segment - b.segment);
+  }
+
+  async create(segment: number): Promise<SegmentFile> {
+    const path = this.#path(segment);
+    const plain = await this.#files.open(path, 'create');
+    const synced: OpenFile[] = [];
+    try {
+      // Through these, a durable write takes one call instead of two.
+      while (this.#files.writesCanSync && synced.length < SYNCED_HANDLES)
+        synced.push(await this.#files.open(path, 'writeSynced'));
+      await this.#files.syncDirectory(this.#directory);
+      return new Segment(plain, synced, this.#shared);
+    } catch (error) {
+      // The name must be free for the next attempt.
+      await new Segment(plain, synced, this.#shared).close().catch(() => undefined);
+      await this.#files.remove(path).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  async open(segment: number): Promise<SegmentFile | undefined> {
+    try {
+      return new Segment(await this.#files.open(this.#path(segment), 'read'), [], this.#shared);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+      throw error;
+    }
+  }
+
+  async truncate(segment: number, bytes: number): Promise<void> {
+    const file = await this.#files.open(this.#path(segment), 'write');
+    try {
+      await file.truncate(bytes);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+  }
+
+  async remove(segment: number): Promise<void> {
+    await this.#files.remove(this.#path(segment));
+    await this.#files.syncDirectory(this.#directory);
+  }
+
+  #path(segment: number): string {
+    return join(this.#directory, `${String(segment).padStart(10, '0')}.log`);
+  }
+}
+
+/** Shared by all files of a log. `room` becomes undefined when the log closes. */
+interface SharedRoom {
+  room: DiskSpace | undefined;
+}
+
+class Segment implements SegmentFile {
+  readonly #plain: OpenFile;
+  /** Handles for synced writes that are not in use. */
+  readonly #synced: OpenFile[];
+  readonly #shared: SharedRoom;
+  /** Number of ended writes through `#plain`, and how many of them are synced. */
+  #writes = 0;
+  #syncedWrites = 0;
+  /** The latest sync through `#plain`. These run one at a time, and after a failure all fail. */
+  #lastSync = Promise.resolve();
+
+  constructor(plain: OpenFile, synced: OpenFile[], shared: SharedRoom) {
+    this.#plain = plain;
+    this.#synced = synced;
+    this.#shared = shared;
+  }
+
+  async write(buffers: readonly Buffer[], offset: number, sync: boolean): Promise<void> {
+    // A synced write doesn't cover earlier writes without sync.
+    const synced = sync && this.#writes === this.#syncedWrites ? this.#synced.pop() : undefined;
+    const file = synced ?? this.#plain;
+    const bytes = buffers.reduce((sum, buffer) => sum + buffer.length, 0);
+    const isQuick = !sync && bytes <= QUICK_WRITE_BYTES;
+    try {
+      for (;;) {
+        let failure: Error | undefined;
+        try {
+          failure = shortfall(isQuick ? file.writeNow(buffers, offset) : await file.write(buffers, offset), bytes);
+        } catch (error) {
+          if (!isNoRoom(error)) throw error;
+          failure = error;
+        }
+        if (failure === undefined) break;
+        await this.#makeRoom(failure);
+      }
+    } finally {
+      if (synced !== undefined) this.#synced.push(synced);
+    }
+    if (synced !== undefined) {
+      this.#checkFileSystem();
+      return;
+    }
+    this.#writes++;
+    if (sync) await this.sync();
+  }
+
+  /** Resolves when a write that lacked space can be repeated from its start. It has promised nothing yet. */
+  async #makeRoom(failure: Error): Promise<void> {
+    const { room } = this.#shared;
+    if (room === undefined) throw failure;
+    // A later sync could hide that earlier writes were lost. So these are made durable first, or this call fails.
+    await this.sync();
+    await room.makeRoom();
+  }
+
+  sync(): Promise<void> {
+    return (this.#lastSync = this.#lastSync.then(() => this.#syncPlain()));
+  }
+
+  async #syncPlain(): Promise<void> {
+    const writes = this.#writes;
+    if (writes === this.#syncedWrites) return;
+    await this.#plain.syncData();
+    this.#checkFileSystem();
+    this.#syncedWrites = writes;
+  }
+
+  /**
+   * Call it after each sync. If ext4 is shut down during a sync, it may report success and still lose the data.
+   */
+  #checkFileSystem(): void {
+    this.#plain.checkMounted();
+  }
+
+  async read(offset: number, bytes: number): Promise<Buffer> {
+    const buffer = Buffer.allocUnsafeSlow(bytes);
+    let read = 0;
+    while (read < bytes) {
+      const bytesRead = await this.#plain.read(buffer.subarray(read), offset + read);
+      if (bytesRead === 0) break;
+      read += bytesRead;
+    }
+    return buffer.subarray(0, read);
+  }
+
+  async endWrites(): Promise<void> {
+    for (const handle of this.#synced.splice(0)) await handle.close();
+  }
+
+  async close(): Promise<void> {
+    await this.endWrites();
+    await this.#plain.close();
+  }
+}
+
+/** A file system without enough space writes only a part. */
+function shortfall(written: number, bytes: number): Error | undefined {
+  return written === bytes ? undefined : new Error(`only ${written} of ${bytes} bytes could be written`);
+}
+
+function isNoRoom(error: unknown): error is Error & { readonly code: 'ENOSPC' } {
+  return error instanceof Error && 'code' in error && error.code === 'ENOSPC';
+}

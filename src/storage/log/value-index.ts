@@ -1,0 +1,309 @@
+/**
+ * Owns the index of the batch log: a database with every small value, and the log position of each large one. The
+ * index is updated after the log and without sync: updates lost in a power failure are still in the log. Under its
+ * own keys, which begin with ff, the index also keeps:
+ *
+ *     ff 01 <u32 segment>   how many bytes of values in this segment are still referenced by a key
+ *     ff 02                 u64 number of the last batch in the index
+ *     ff 03                 u64 number | u32 segment | u32 offset: start of replay; earlier batches are in tables
+ *     ff 04 <u64 number>    never stored: a mark in the log (batch-record.ts)
+ *     ff 05 <u32 segment>   which entries the segment has copies of (segment-contents.ts)
+ *     ff 06                 u64 bytes that were written or deleted since the database was last compacted
+ *
+ * Each update is one batch of the database, with the counts that follow from it: applying a logged batch again changes
+ * nothing. Only a power cut that loses an update but keeps later ones can leave a count wrong, so nothing is ever
+ * removed or kept because of a count alone.
+ */
+import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
+import type { LoggedBatch, LogPosition } from './batch-log.ts';
+import { placeOf, type LoggedChange, type Place } from './batch-record.ts';
+import { firstEntries, type DiskBatch, type Glance, type KeyRange, type KeyValueDisk } from '../key-value-disk.ts';
+import { openValue, sealValue } from '../sealed-value.ts';
+
+const SPACE = 0xff;
+const OTHERS_KEYS: KeyRange = { from: Buffer.from([0]), to: Buffer.from([SPACE]) };
+const COUNTS: KeyRange = { from: Buffer.from([SPACE, 1]), to: Buffer.from([SPACE, 2]) };
+const LATEST_KEY = Buffer.from([SPACE, 2]);
+const START_KEY = Buffer.from([SPACE, 3]);
+const CHURN_KEY = Buffer.from([SPACE, 6]);
+const COUNT = 1;
+const CONTENTS = 5;
+const SEGMENT_KEY_BYTES = 6;
+/** Bytes that the database stores for a change, beside its key and value. */
+const CHANGE_OVERHEAD_BYTES = 16;
+/** Length of an encoded position in the log. Large values are always longer. */
+const PLACE_BYTES = 16;
+
+/** The database that contains the index. */
+export interface IndexDatabase extends KeyValueDisk {
+  getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]>;
+  /** Moves everything written before this call into synced files. */
+  flush(): Promise<void>;
+  /** Merges tables, so that no file has values in `range` that were replaced or deleted before this call. Default: all. */
+  compact(range?: KeyRange): Promise<void>;
+  /** Size of the tables. */
+  size(): Promise<number>;
+}
+
+/** Everything up to and including this batch is permanently in the index. */
+export interface ReplayStart extends LogPosition {
+  readonly number: number;
+}
+
+export class ValueIndex {
+  readonly #database: IndexDatabase;
+  /** Returns whether the value of a key may be in the log. Other values are never interpreted as positions. */
+  readonly #mayBeLarge: (key: Buffer) => boolean;
+  readonly #liveBytes = new Map<number, number>();
+  #freedBytes = 0;
+  #churnBytes = 0;
+  #bytes = 0;
+  #latest = 0;
+  #start: ReplayStart = { number: 0, segment: 0, offset: 0 };
+
+  private constructor(database: IndexDatabase, mayBeLarge: (key: Buffer) => boolean) {
+    this.#database = database;
+    this.#mayBeLarge = mayBeLarge;
+  }
+
+  static async open(database: IndexDatabase, mayBeLarge: (key: Buffer) => boolean): Promise<ValueIndex> {
+    const index = new ValueIndex(database, mayBeLarge);
+    const latest = await index.#own(LATEST_KEY);
+    if (latest !== undefined) index.#latest = readSafeInteger(latest, 0);
+    const start = await index.#own(START_KEY);
+    if (start !== undefined) {
+      const number = readSafeInteger(start, 0);
+      index.#start = { number, segment: start.readUInt32BE(8), offset: start.readUInt32BE(12) };
+    }
+    for await (const [key, value] of database.entries(COUNTS)) {
+      const content = openValue(key, value);
+      if (content !== undefined) index.#liveBytes.set(key.readUInt32BE(2), readSafeInteger(content, 0));
+    }
+    const churn = await index.#own(CHURN_KEY);
+    index.#bytes = await database.size();
+    index.#churnBytes = churn === undefined ? index.#bytes : readSafeInteger(churn, 0);
+    return index;
+  }
+
+  async #own(key: Buffer): Promise<Buffer | undefined> {
+    const value = await this.#database.get(key);
+    return value && openValue(key, value);
+  }
+
+  /** Number of the last batch in the index. */
+  get latest(): number {
+    return this.#latest;
+  }
+
+  get replayStart(): ReplayStart {
+    return this.#start;
+  }
+
+  /** Bytes of values that went out of use since the last `settle`. */
+  get freedBytes(): number {
+    return this.#freedBytes;
+  }
+
+  /** Bytes that were written or deleted since the database was last compacted: at most this much of it is garbage. */
+  get churnBytes(): number {
+    return this.#churnBytes;
+  }
+
+  /** Size of the database, as of the last `settle` or `compact`. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  liveBytesOf(segment: number): number {
+    return this.#liveBytes.get(segment) ?? 0;
+  }
+
+  /** Returns the value, or its position in the log. */
+  async get(key: Buffer): Promise<Buffer | Place | undefined> {
+    const value = await this.#database.get(key);
+    return value && (this.#placeIn(key, value) ?? value);
+  }
+
+  /** Only for a key whose value is never in the log. */
+  getNow(key: Buffer): Buffer | undefined {
+    return this.#database.getNow(key);
+  }
+
+  async *entries(range: KeyRange): AsyncIterable<readonly [Buffer, Buffer, Place | undefined]> {
+    for await (const [key, value] of this.#database.entries(range)) yield [key, value, this.#placeIn(key, value)];
+  }
+
+  async glance(range: KeyRange, limit: number): Promise<Glance> {
+    const found = await firstEntries(this.#database, range, limit);
+    return found.map(([key, value]) => [key, this.#placeIn(key, value)?.bytes ?? value]);
+  }
+
+  keys(range: KeyRange): AsyncIterable<Buffer> {
+    return this.#database.keys(range);
+  }
+
+  /** Position of each key's value, if it is in the log. */
+  async places(keys: readonly Buffer[]): Promise<(Place | undefined)[]> {
+    if (keys.length === 0) return [];
+    const values = await this.#database.getMany(keys);
+    return values.map((value, at) => value && this.#placeIn(keys[at]!, value));
+  }
+
+  /** The keys whose values are in `segment`. It reads the whole index. */
+  async *keysIn(segment: number): AsyncIterable<readonly [Buffer, Place]> {
+    for await (const [key, , place] of this.entries(OTHERS_KEYS)) if (place?.segment === segment) yield [key, place];
+  }
+
+  #placeIn(key: Buffer, value: Buffer): Place | undefined {
+    if (value.length !== PLACE_BYTES || !this.#mayBeLarge(key)) return undefined;
+    const content = openValue(key, value);
+    if (content === undefined) return undefined;
+    return { segment: content.readUInt32BE(0), offset: content.readUInt32BE(4), bytes: content.readUInt32BE(8) };
+  }
+
+  /** Adds batches of the log, in order. Calls must not overlap. */
+  async apply(batches: readonly LoggedBatch[]): Promise<void> {
+    const places = await this.#placesBefore(batches);
+    const update = this.#database.batch();
+    const counted = new Set<number>();
+    for (const batch of batches) {
+      for (const change of batch.changes) this.#apply(update, batch, change, places, counted);
+    }
+    for (const segment of counted) putNumber(update, segmentKey(COUNT, segment), this.liveBytesOf(segment));
+    const latest = batches.at(-1)!.number;
+    putNumber(update, LATEST_KEY, latest);
+    await this.#database.write(update, false);
+    this.#latest = latest;
+  }
+
+  /**
+   * Current positions by key as latin1, for keys whose values may be in the log. Keys that the writer knew about are not
+   * looked up: after a few hundred reads that pass over a table, LevelDB merges it with all tables that it overlaps.
+   */
+  async #placesBefore(batches: readonly LoggedBatch[]): Promise<Map<string, Place>> {
+    const keys: Buffer[] = [];
+    for (const { changes } of batches) {
+      for (const { kind, key, formerBytes } of changes) {
+        if (formerBytes !== undefined) this.#churnBytes += formerBytes;
+        else if (kind === 'delete' || this.#mayBeLarge(key)) keys.push(key);
+      }
+    }
+    const values = keys.length === 0 ? [] : await this.#database.getMany(keys);
+    const places = new Map<string, Place>();
+    for (const [at, value] of values.entries()) {
+      this.#churnBytes += value?.length ?? 0;
+      const place = value && this.#placeIn(keys[at]!, value);
+      if (place !== undefined) places.set(keys[at]!.toString('latin1'), place);
+    }
+    return places;
+  }
+
+  #apply(
+    update: DiskBatch,
+    batch: LoggedBatch,
+    change: LoggedChange,
+    places: Map<string, Place>,
+    counted: Set<number>,
+  ): void {
+    const { key } = change;
+    this.#churnBytes += CHANGE_OVERHEAD_BYTES + key.length + (change.kind === 'put' ? change.value.length : 0);
+    const isPlaced = change.kind === 'bulk' || change.kind === 'move';
+    const name = isPlaced || (places.size > 0 && this.#mayBeLarge(key)) ? key.toString('latin1') : undefined;
+    const before = name === undefined ? undefined : places.get(name);
+    if (change.kind === 'move' && (before === undefined || !isSamePlace(before, change.from))) return;
+    const after = isPlaced ? placeOf(change, batch) : undefined;
+    if (before !== undefined) {
+      this.#freedBytes += before.bytes;
+      this.#count(before.segment, -before.bytes, counted);
+    }
+    if (after !== undefined) this.#count(after.segment, after.bytes, counted);
+    if (after !== undefined) places.set(name!, after);
+    else if (before !== undefined) places.delete(name!);
+    if (after !== undefined) update.put(key, sealPlace(key, after));
+    else if (change.kind === 'put') update.put(key, change.value);
+    else update.delete(key);
+  }
+
+  #count(segment: number, bytes: number, counted: Set<number>): void {
+    this.#liveBytes.set(segment, Math.max(0, this.liveBytesOf(segment) + bytes));
+    counted.add(segment);
+  }
+
+  /** See segment-contents.ts. Undefined if they were never stored. */
+  contents(segment: number): Promise<Buffer | undefined> {
+    return this.#own(segmentKey(CONTENTS, segment));
+  }
+
+  async putContents(segment: number, contents: Buffer): Promise<void> {
+    const key = segmentKey(CONTENTS, segment);
+    const update = this.#database.batch();
+    update.put(key, sealValue(key, contents));
+    await this.#database.write(update, false);
+  }
+
+  /**
+   * Moves everything up to `start` into tables. Afterwards a restart replays the log from there. `start` must have been
+   * applied before.
+   */
+  async settle(start: ReplayStart): Promise<void> {
+    this.#freedBytes = 0;
+    await this.#database.flush();
+    const update = this.#database.batch();
+    const content = Buffer.allocUnsafe(16);
+    writeSafeInteger(content, start.number, 0);
+    content.writeUInt32BE(start.segment, 8);
+    content.writeUInt32BE(start.offset, 12);
+    update.put(START_KEY, sealValue(START_KEY, content));
+    putNumber(update, CHURN_KEY, this.#churnBytes);
+    // If LevelDB has failed to write a table, it accepts no more writes, and this one reveals it.
+    await this.#database.write(update, true);
+    this.#start = start;
+    this.#bytes = await this.#database.size();
+  }
+
+  /** Resolves when replaced and deleted values in `range` are no longer in the database's files. Default: all. */
+  async compact(range?: KeyRange): Promise<void> {
+    if (range === undefined) this.#churnBytes = 0;
+    await this.#database.compact(range);
+    this.#bytes = await this.#database.size();
+  }
+
+  /** Removes a deleted segment from the index. */
+  async forget(segment: number): Promise<void> {
+    this.#liveBytes.delete(segment);
+    const update = this.#database.batch();
+    update.delete(segmentKey(COUNT, segment));
+    update.delete(segmentKey(CONTENTS, segment));
+    await this.#database.write(update, false);
+  }
+
+  close(): Promise<void> {
+    return this.#database.close();
+  }
+}
+
+export function isSamePlace(a: Place, b: Place): boolean {
+  return a.segment === b.segment && a.offset === b.offset && a.bytes === b.bytes;
+}
+
+function segmentKey(kind: number, segment: number): Buffer {
+  const key = Buffer.allocUnsafe(SEGMENT_KEY_BYTES);
+  key[0] = SPACE;
+  key[1] = kind;
+  key.writeUInt32BE(segment, 2);
+  return key;
+}
+
+function putNumber(update: DiskBatch, key: Buffer, number: number): void {
+  const content = Buffer.allocUnsafe(8);
+  writeSafeInteger(content, number, 0);
+  update.put(key, sealValue(key, content));
+}
+
+function sealPlace(key: Buffer, place: Place): Buffer {
+  const content = Buffer.allocUnsafe(12);
+  content.writeUInt32BE(place.segment, 0);
+  content.writeUInt32BE(place.offset, 4);
+  content.writeUInt32BE(place.bytes, 8);
+  return sealValue(key, content);
+}

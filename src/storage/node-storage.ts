@@ -1,0 +1,342 @@
+/**
+ * Owns all durable data of one node: a single database, written in batches, each with its journal record. Any
+ * failed write is final, and nothing is written or promised afterwards, because after a failed fsync the content of a
+ * disk is unknown.
+ */
+import type { NodeId } from '../base/brand.ts';
+import { StorageError } from '../base/errors.ts';
+import type { VolumeSpace } from '../base/file-system.ts';
+import type { Logger } from '../base/logger.ts';
+import type { Runtime } from '../base/runtime.ts';
+import { readSafeInteger, writeSafeInteger } from '../base/bytes/safe-integer.ts';
+import type { GroupId } from './format/entry.ts';
+import { openHardState, putHardState } from './hard-state.ts';
+import { Journal, type JournalGap } from './journal.ts';
+import {
+  DATABASE_KEY,
+  groupOfKey,
+  groupRange,
+  latestRootKey,
+  GROUPS_RANGE,
+  hardStateKey,
+  nodeOfPeerCounterKey,
+  PEER_COUNTER_RANGE,
+  peerCounterKey,
+} from './keys.ts';
+import type { KeyRange, KeyValueDisk } from './key-value-disk.ts';
+import { LostGroups } from './lost-groups.ts';
+import { openValue, sealValue } from './sealed-value.ts';
+import { WriteBatch } from './write-batch.ts';
+
+/**
+ * `always`: a write is complete when it would survive power loss. A number: data of up to this many milliseconds may be
+ * lost.
+ */
+export type SyncInterval = 'always' | number;
+
+/** Keys deleted per batch when a group is deleted. */
+const DESTROY_SLICE = 512;
+/** Reading this many keys takes about as long as opening another iterator. */
+const KEYS_WORTH_A_JUMP = 64;
+
+export interface NodeStorageOptions {
+  readonly disk: KeyValueDisk;
+  readonly node: NodeId;
+  /** Must match the id in the database. With `bootstrap` it is written to the new database. */
+  readonly databaseId: string;
+  readonly bootstrap: boolean;
+  /** True if the database was reconstructed from a damaged one, so that data may be missing. Default: false. */
+  readonly isSalvaged?: boolean;
+  /** False: if the journal has gaps, opening fails with INDEX_INCOMPLETE and changes nothing. Default: true. */
+  readonly mayHaveGaps?: boolean;
+  readonly syncInterval: SyncInterval;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  /** Returns true while publishes should be refused for lack of space. Default: never. */
+  readonly lowOnSpace?: () => boolean;
+  /** Default: not known. */
+  readonly space?: () => VolumeSpace | undefined;
+  /** Journal counter when the storage was last closed properly; undefined if it wasn't. */
+  readonly closedAt?: number | undefined;
+  /** Called after the storage was closed, with its last counter unless a write has failed. */
+  readonly release?: (closedAt: number | undefined) => Promise<void>;
+}
+
+export class NodeStorage {
+  readonly node: NodeId;
+  readonly disk: KeyValueDisk;
+  /** Batches that the journal lacked at start. Votes in them may be lost, so all groups were marked as repairing. */
+  readonly gaps: readonly JournalGap[];
+  /** True if the database was reconstructed from a damaged one. */
+  readonly isSalvaged: boolean;
+  /** Number of the last batch that was on disk when this storage was opened. */
+  readonly startCounter: number;
+  readonly lostGroups: LostGroups;
+  readonly #options: NodeStorageOptions;
+  readonly #journal: Journal;
+  readonly #groups: Set<GroupId>;
+  readonly #peerCounters: Map<NodeId, number>;
+  #changedPeerCounters = new Set<NodeId>();
+  #durableCounter: number;
+  #lastSyncMs: number;
+  #unsynced = false;
+  #writesInFlight = 0;
+  #failure: StorageError | undefined;
+  #onFatal: ((error: StorageError) => void) | undefined;
+
+  private constructor(
+    options: NodeStorageOptions,
+    state: {
+      readonly journal: Journal;
+      readonly gaps: readonly JournalGap[];
+      readonly groups: Set<GroupId>;
+      readonly peerCounters: Map<NodeId, number>;
+      readonly lostGroups: LostGroups;
+    },
+  ) {
+    this.node = options.node;
+    this.disk = options.disk;
+    this.gaps = state.gaps;
+    this.isSalvaged = options.isSalvaged ?? false;
+    this.startCounter = state.journal.counter;
+    this.lostGroups = state.lostGroups;
+    this.#options = options;
+    this.#journal = state.journal;
+    this.#groups = state.groups;
+    this.#peerCounters = state.peerCounters;
+    this.#durableCounter = state.journal.counter;
+    this.#lastSyncMs = options.runtime.monotonicMs();
+  }
+
+  /**
+   * Opens the storage, and checks identity and journal. If the journal has gaps, every stored group is durably marked
+   * as repairing before the promise resolves. @throws {StorageError}
+   */
+  static async open(options: NodeStorageOptions): Promise<NodeStorage> {
+    const { disk } = options;
+    const { isSalvaged = false } = options;
+    const isNamed = !options.bootstrap && (await checkDatabase(disk, options.databaseId, isSalvaged));
+    const { journal, gaps } = await Journal.recover(disk);
+    const { closedAt = 0 } = options;
+    if (closedAt > journal.counter) gaps.push({ from: journal.counter + 1, through: closedAt });
+    if (gaps.length > 0 && options.mayHaveGaps === false) {
+      throw new StorageError('INDEX_INCOMPLETE', 'the journal has gaps');
+    }
+    // Batches that the journal no longer covers may be missing, too.
+    if (isSalvaged) gaps.push({ from: 0, through: journal.counter });
+    const groups = await findGroups(disk);
+    const [peerCounters, lostGroups] = [await readPeerCounters(disk), await LostGroups.read(disk)];
+    // The old index may have held the only trace of a group.
+    if (isSalvaged) lostGroups.lossFound();
+    const storage = new NodeStorage(options, { journal, gaps, groups, peerCounters, lostGroups });
+    const batch = storage.begin();
+    if (!isNamed) {
+      batch.put(DATABASE_KEY, sealValue(DATABASE_KEY, Buffer.from(options.databaseId, 'utf8')));
+    }
+    if (gaps.length > 0) {
+      options.logger.error({ gaps, groups: groups.size }, 'journal.gaps');
+      await storage.#markRepairing(batch, groups);
+      journal.restart(batch, Math.max(closedAt, journal.counter));
+    }
+    // Written even without content: a disk that can't write this batch must not be used for promises.
+    await storage.commit(batch, true);
+    return storage;
+  }
+
+  /** Number of the last durable batch, which is sent with every promise. */
+  get durableCounter(): number {
+    return this.#durableCounter;
+  }
+
+  /** A batch of this size is worth writing while another one is in flight. Infinity: batches must not overlap. */
+  get overlapBytes(): number {
+    return this.#options.syncInterval === 'always' ? (this.disk.overlapBytes ?? Infinity) : Infinity;
+  }
+
+  get failure(): StorageError | undefined {
+    return this.#failure;
+  }
+
+  get lowOnSpace(): boolean {
+    return this.#options.lowOnSpace?.() ?? false;
+  }
+
+  get space(): VolumeSpace | undefined {
+    return this.#options.space?.();
+  }
+
+  /** The listener is called once, with the failure that ended this storage. */
+  set onFatal(listener: (error: StorageError) => void) {
+    this.#onFatal = listener;
+  }
+
+  /** Groups with stored data, sorted. */
+  groups(): GroupId[] {
+    return [...this.#groups].sort((a, b) => a - b);
+  }
+
+  hasGroup(group: GroupId): boolean {
+    return this.#groups.has(group);
+  }
+
+  addGroup(group: GroupId): void {
+    this.#groups.add(group);
+  }
+
+  begin(): WriteBatch {
+    return new WriteBatch(this.disk.batch());
+  }
+
+  /**
+   * Writes `batch` with its journal record. With `syncInterval` 'always', or with `force`, it is durable when the
+   * promise resolves. Calls may overlap if `overlapBytes` is finite, and then resolve in their order.
+   * @throws {StorageError} after which nothing more is written
+   */
+  async commit(batch: WriteBatch, force = false): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#writesInFlight > 0 && this.overlapBytes === Infinity) throw this.#fail(new Error('two batches at once'));
+    this.#writesInFlight++;
+    for (const node of this.#changedPeerCounters) putPeerCounter(batch, node, this.#peerCounters.get(node)!);
+    if (this.#changedPeerCounters.size > 0) this.#changedPeerCounters = new Set();
+    this.lostGroups.put(batch);
+    const counter = this.#journal.seal(batch.disk, batch);
+    const sync = force || this.#syncIsDue();
+    try {
+      await this.disk.write(batch.disk, sync);
+    } catch (error) {
+      throw this.#fail(error);
+    } finally {
+      this.#writesInFlight--;
+    }
+    this.#durableCounter = counter;
+    this.#unsynced = !sync;
+    if (sync) this.#lastSyncMs = this.#options.runtime.monotonicMs();
+  }
+
+  get hasUnsyncedWrites(): boolean {
+    return this.#unsynced;
+  }
+
+  /** True if the sync interval has passed, and some data is not durable yet. */
+  get needsSync(): boolean {
+    return this.#unsynced && this.#writesInFlight === 0 && this.#failure === undefined && this.#syncIsDue();
+  }
+
+  /** Highest journal counter that `node` was ever known to have; 0 if unknown. */
+  peerCounter(node: NodeId): number {
+    return this.#peerCounters.get(node) ?? 0;
+  }
+
+  /** Notes a peer's counter. It is written with the next batch, because it is not worth one of its own. */
+  notePeerCounter(node: NodeId, counter: number): void {
+    if (node === this.node || counter <= this.peerCounter(node)) return;
+    this.#peerCounters.set(node, counter);
+    this.#changedPeerCounters.add(node);
+  }
+
+  /**
+   * A peer has seen promises of this node up to `seenCounter` that are lost: marks every group as repairing. Durable
+   * when the promise resolves.
+   */
+  async markAmnesia(seenCounter: number): Promise<void> {
+    const batch = this.begin();
+    await this.#markRepairing(batch, this.#groups);
+    this.#journal.restart(batch, seenCounter);
+    await this.commit(batch, true);
+  }
+
+  /** Ends this storage: nothing more is written or promised. */
+  giveUp(error: StorageError): void {
+    if (this.#failure === undefined) this.#fail(error);
+  }
+
+  /** Deletes all data of `group`. */
+  async destroy(group: GroupId, write: (batch: WriteBatch) => Promise<void>): Promise<void> {
+    let batch = this.begin();
+    batch.delete(latestRootKey(group));
+    let count = 0;
+    for await (const key of this.disk.keys(groupRange(group))) {
+      batch.delete(key);
+      if (++count % DESTROY_SLICE !== 0) continue;
+      await write(batch);
+      batch = this.begin();
+    }
+    if (!batch.isEmpty) await write(batch);
+    this.#groups.delete(group);
+  }
+
+  async close(): Promise<void> {
+    const closedAt = this.#failure === undefined ? this.#durableCounter : undefined;
+    this.#failure ??= new StorageError('STORAGE_CLOSED', 'the storage is closed');
+    await this.disk.close();
+    await this.#options.release?.(closedAt);
+  }
+
+  #syncIsDue(): boolean {
+    const { syncInterval, runtime } = this.#options;
+    return syncInterval === 'always' || runtime.monotonicMs() - this.#lastSyncMs >= syncInterval;
+  }
+
+  async #markRepairing(batch: WriteBatch, groups: Iterable<GroupId>): Promise<void> {
+    for (const group of groups) {
+      const stored = openHardState(group, await this.disk.get(hardStateKey(group)));
+      if (stored !== undefined) putHardState(batch, group, { hardState: stored.hardState, repairing: true });
+    }
+  }
+
+  #fail(cause: unknown): StorageError {
+    this.#failure ??=
+      cause instanceof StorageError ? cause : new StorageError('STORAGE_WRITE', 'writing failed', { cause });
+    this.#options.logger.error({ error: this.#failure }, 'storage.failed');
+    this.#onFatal?.(this.#failure);
+    return this.#failure;
+  }
+}
+
+/** True if the database has the expected id. False if the id is lost, which is only accepted with `isSalvaged`. */
+async function checkDatabase(disk: KeyValueDisk, expected: string, isSalvaged: boolean): Promise<boolean> {
+  const value = await disk.get(DATABASE_KEY);
+  const found = value === undefined ? undefined : openValue(DATABASE_KEY, value)?.toString('utf8');
+  if (found === expected) return true;
+  if (found !== undefined) {
+    throw new StorageError('STORAGE_IDENTITY', `the database is another one (${found}), expected ${expected}`);
+  }
+  if (!isSalvaged) throw new StorageError('INDEX_DAMAGED', 'the database is empty, or its name is damaged');
+  return false;
+}
+
+/** Finds the stored groups. It reads through the keys of small groups, and jumps over those of large ones. */
+async function findGroups(disk: KeyValueDisk): Promise<Set<GroupId>> {
+  const groups = new Set<GroupId>();
+  let from: Buffer | undefined = GROUPS_RANGE.from;
+  while (from !== undefined) {
+    const range: KeyRange = { from, to: GROUPS_RANGE.to };
+    from = undefined;
+    let keysOfGroup = 0;
+    for await (const key of disk.keys(range)) {
+      const group = groupOfKey(key);
+      keysOfGroup = groups.has(group) ? keysOfGroup + 1 : 1;
+      groups.add(group);
+      if (keysOfGroup < KEYS_WORTH_A_JUMP) continue;
+      from = groupRange(group).to;
+      break;
+    }
+  }
+  return groups;
+}
+
+async function readPeerCounters(disk: KeyValueDisk): Promise<Map<NodeId, number>> {
+  const counters = new Map<NodeId, number>();
+  for await (const [key, value] of disk.entries(PEER_COUNTER_RANGE)) {
+    const content = openValue(key, value);
+    if (content !== undefined) counters.set(nodeOfPeerCounterKey(key), readSafeInteger(content, 0));
+  }
+  return counters;
+}
+
+function putPeerCounter(batch: WriteBatch, node: NodeId, counter: number): void {
+  const key = peerCounterKey(node);
+  const content = Buffer.allocUnsafe(8);
+  writeSafeInteger(content, counter, 0);
+  batch.put(key, sealValue(key, content));
+}

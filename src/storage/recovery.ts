@@ -1,0 +1,153 @@
+/**
+ * Owns the check of a stored group at start: which part of its log is valid, and whether promises may be lost. A log
+ * that only lacks its end looks complete to this node; its peers know better (see ../host/amnesia.ts).
+ */
+import type { Logger } from '../base/logger.ts';
+import { StorageError } from '../base/errors.ts';
+import type { HardState, OtherHolders, RecoveredState, SnapshotPoint, StoredEntry } from './format/stored-state.ts';
+import { decodeMembership, type Membership } from './format/membership.ts';
+import { chainChecksum, chains, isCompacted, openRecord } from './format/record.ts';
+import type { LogIndex, Term } from './format/entry.ts';
+import type { GroupStorage } from './group-storage.ts';
+import { INITIAL_HARD_STATE, openHardState } from './hard-state.ts';
+import { hardStateKey } from './keys.ts';
+import { NO_POINT, type LastingPoint } from './lasting-store.ts';
+
+export interface RecoveredGroup {
+  readonly state: RecoveredState;
+  readonly repairing: boolean;
+  /** True if this start has found a defect in the group's files. */
+  readonly isDamaged: boolean;
+  /**
+   * False if the group's description is missing and must be stored again. Otherwise the next start would consider the
+   * group damaged, too.
+   */
+  readonly isDescribed: boolean;
+  /** True if the state machine must be restored from the checkpoint. */
+  readonly hasCheckpoint: boolean;
+}
+
+interface LogFinding {
+  readonly log: StoredEntry[];
+  readonly memberships: { readonly index: LogIndex; readonly membership: Membership }[];
+  readonly top: LogIndex;
+  /** Why the log is invalid from some entry on; undefined if it is valid to its end. */
+  readonly defect: string | undefined;
+}
+
+/**
+ * Recovers a group; undefined if nothing is stored of it. If promises may be lost, the group is durably marked as
+ * repairing with the next batch, before it sends anything.
+ * @throws {StorageError} STORAGE_CORRUPT if the group is damaged and has no other voter to repair it
+ */
+export async function recoverGroup(
+  storage: GroupStorage,
+  options: { readonly bootstrap: Membership; readonly others?: OtherHolders | undefined; readonly logger: Logger },
+): Promise<RecoveredGroup | undefined> {
+  if (!storage.hasAnything) return undefined;
+  const defects: string[] = [];
+  const info = await storage.readInfo();
+  if (info === undefined) defects.push('its description is missing or damaged');
+  const stored = openHardState(storage.group, await storage.node.disk.get(hardStateKey(storage.group)));
+  if (stored === undefined) defects.push('its term and vote are missing or damaged');
+  const first = info?.membership ?? options.bootstrap;
+  const hasOthers = (options.others?.nodes.length ?? 0) > 0;
+  if (storage.storage === 'memory') {
+    if (!(await storage.lasting.load())) options.logger.error({ group: storage.group }, 'group.lastingDamaged');
+    // With other members, all of them must agree that none remembers more.
+    if (!hasOthers && isAlone(first)) await storage.beginFromLasting(first);
+  }
+  const root = await storage.checkpoints.readRoot();
+  if (typeof root !== 'object') await storage.checkpoints.skipLeftovers();
+  if (root === 'damaged') defects.push('its checkpoint is damaged');
+  if (storage.storage === 'memory') defects.push('its log was in memory');
+
+  const snapshot = typeof root === 'object' ? root : emptyState(first).snapshot;
+  const found = await followLog(storage, snapshot);
+  const staged = await storage.readStaged();
+  if (found.defect !== undefined && staged === undefined) defects.push(found.defect);
+
+  const membership = found.memberships.at(-1)?.membership ?? snapshot.membership;
+  const seemsAlone = isAlone(membership);
+  const alone = seemsAlone && !hasOthers;
+  if (seemsAlone && hasOthers && options.others?.areMembers === true)
+    defects.push('it knows nothing of its other members');
+  if (alone && defects.length > 0 && storage.storage === 'file') {
+    throw new StorageError('STORAGE_CORRUPT', `group ${storage.group} has no other replica, and ${defects.join(', ')}`);
+  }
+  // A memory group loses its memory at every restart. That is no damage.
+  if (storage.storage === 'memory') options.logger.info({ group: storage.group }, 'group.beginsAgain');
+  else if (defects.length > 0) options.logger.error({ group: storage.group, defects }, 'group.damaged');
+  const repairing = !alone && (stored?.repairing === true || defects.length > 0);
+  const hardState = atLeastTermOfLog(stored?.hardState, found.log.at(-1)?.term ?? snapshot.term);
+  storage.restoreState({ hardState, repairing, top: found.top, staged });
+  // Packs were trimmed for a state that this replica has given up. The leader sends their records again.
+  if (repairing && typeof root !== 'object') storage.cold.packs.void();
+  return {
+    state: { hardState, snapshot, log: found.log, memberships: found.memberships, commitIndex: snapshot.index },
+    repairing,
+    isDamaged: storage.storage === 'file' && defects.length > 0,
+    isDescribed: info !== undefined,
+    hasCheckpoint: typeof root === 'object',
+  };
+}
+
+/**
+ * The state with which a group starts again while its node runs. A file group keeps the valid part of its log. A memory
+ * group has nothing, or only the lasting pages at `lasting`.
+ */
+export async function stateToStartOver(
+  storage: GroupStorage,
+  { membership, hardState }: { readonly membership: Membership; readonly hardState: HardState },
+  { lasting, logger }: { readonly lasting: LastingPoint | undefined; readonly logger: Logger },
+): Promise<RecoveredState> {
+  if (storage.storage === 'file') return (await recoverGroup(storage, { bootstrap: membership, logger }))!.state;
+  // The lasting pages may come from a member that has seen later terms.
+  const atLeast = atLeastTermOfLog(hardState, lasting?.term ?? hardState.term);
+  return { ...emptyState(membership, lasting), hardState: atLeast };
+}
+
+function isAlone({ voters, outgoing }: Membership): boolean {
+  return voters.length === 1 && outgoing.length === 0;
+}
+
+/** The stored term may come from an older write that reappeared. The term of the last log entry is a lower limit. */
+function atLeastTermOfLog(stored: HardState | undefined, term: Term): HardState {
+  const known = stored ?? INITIAL_HARD_STATE;
+  return known.term < term ? { ...known, term, votedFor: undefined } : known;
+}
+
+/** Reads the log after `snapshot` as long as each record matches the previous one. */
+async function followLog(storage: GroupStorage, snapshot: SnapshotPoint): Promise<LogFinding> {
+  const log: StoredEntry[] = [];
+  const memberships: LogFinding['memberships'] = [];
+  let { index, term, checksum } = snapshot;
+  let top = index;
+  let defect: string | undefined;
+  for await (const [at, record] of storage.recordsFrom((index + 1) as LogIndex)) {
+    top = at;
+    if (defect !== undefined) continue;
+    const entry = openRecord(record, { group: storage.group, index: at });
+    if (at !== index + 1) defect = `entries ${index + 1} to ${at - 1} are missing`;
+    else if (typeof entry === 'string') defect = `entry ${at} is damaged (${entry})`;
+    else if (!chains(record, checksum)) defect = `entry ${at} does not follow entry ${index}`;
+    else if (entry.term < term) defect = `the term falls at entry ${at}`;
+    // The state machine had applied this entry. Its compacted form may not lead to the same state again.
+    else if (isCompacted(record)) defect = `entry ${at} was compacted`;
+    else {
+      index = at;
+      term = entry.term;
+      checksum = chainChecksum(record);
+      log.push({ index, term, checksum });
+      const membership = entry.kind === 'membership' ? decodeMembership(entry.body) : undefined;
+      if (membership !== undefined) memberships.push({ index, membership });
+    }
+  }
+  return { log, memberships, top, defect };
+}
+
+/** State of a group without stored data. A memory group may have lasting pages, after which its log continues. */
+export function emptyState(membership: Membership, { index, term, checksum } = NO_POINT): RecoveredState {
+  const snapshot: SnapshotPoint = { index, term, checksum, membership };
+  return { hardState: INITIAL_HARD_STATE, snapshot, log: [], memberships: [], commitIndex: snapshot.index };
+}

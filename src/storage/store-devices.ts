@@ -1,0 +1,24 @@
+/** Owns what a node's storage needs from its machine: files for the batch log, and a database for the index. */
+import type { StorageError } from '../base/errors.ts';
+import type { FileSystem } from '../base/file-system.ts';
+import type { IndexDatabase } from './log/value-index.ts';
+
+/** Databases that each live in a directory of the file system. */
+export interface IndexDatabases {
+  /**
+   * Opens the database. `onDamaged` is called whenever a later call finds damage.
+   * @throws {StorageError} INDEX_DAMAGED, also if the database is missing although `create` is false, or exists
+   * although it is true; STORAGE_OPEN if another process uses the database
+   */
+  open(
+    directory: string,
+    options: { readonly create: boolean; readonly onDamaged?: (error: StorageError) => void },
+  ): Promise<IndexDatabase>;
+  /** Creates a database from the readable tables in `directory`, and drops the others. */
+  repair(directory: string): Promise<void>;
+}
+
+export interface StoreDevices {
+  readonly files: FileSystem;
+  readonly indexes: IndexDatabases;
+}
