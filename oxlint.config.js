@@ -9,7 +9,7 @@ const MAY_IMPORT = {
   base: [],
   archive: ['base'],
   redrive: ['base'],
-  console: [],
+  console: ['base'],
   protocol: ['base'],
   storage: ['base'],
   raft: ['base', 'storage'],
@@ -48,7 +48,10 @@ const SERVER_MAY_IMPORT = {
 /** The folders of src/raft/, lowest first. None imports a later one. */
 const RAFT_FOLDERS = ['core', 'wire', 'group', 'host'];
 
-/** Every folder has one door, index.ts (base is a leaf whose files are imported one by one). */
+/** Folders with a door other than their index.ts. The console's page shares only the shapes of its JSON. */
+const DOORS = { storage: ['index.ts', 'format/index.ts'], console: ['shapes.ts'] };
+
+/** Every folder is imported through its door (base is a leaf whose files are imported one by one). */
 function importDirection(folder, allowed) {
   const forbidden = FOLDERS.filter((other) => other !== folder && !allowed.includes(other));
   const patterns = forbidden.map((other) => ({
@@ -56,9 +59,10 @@ function importDirection(folder, allowed) {
     message: `${folder}/ must not import ${other}/.`,
   }));
   for (const other of allowed.filter((name) => name !== 'base')) {
+    const doors = DOORS[other] ?? ['index.ts'];
     patterns.push({
-      group: [`../**/${other}/**`, `!../**/${other}/index.ts`],
-      message: `Import ${other}/ through its index.ts.`,
+      group: [`../**/${other}/**`, ...doors.map((door) => `!../**/${other}/${door}`)],
+      message: `Import ${other}/ through its ${doors.join(' or ')}.`,
     });
   }
   return patterns;
@@ -85,6 +89,8 @@ function importDirectionInRaft(folder) {
     message: `raft/${folder}/ must not import raft/${other}/.`,
   }));
 }
+
+const ONLY_FORMATS = { regex: '/storage/index', message: 'The core knows only storage/format/.' };
 
 const FROM_SERVER = importDirection('server', Object.keys(MAY_IMPORT));
 
@@ -142,7 +148,11 @@ export default {
     { files: ['bin/*.js', '**/*.cjs'], env: { node: true }, rules: { 'typescript/no-require-imports': 'off' } },
     ...IMPORT_RULES.map(withinBorder),
     ...BEYOND_BORDER.map(beyondBorder),
-    pureCore('src/raft/core/**/*.ts', [...importDirection('raft', MAY_IMPORT.raft), ...importDirectionInRaft('core')]),
+    pureCore('src/raft/core/**/*.ts', [
+      ...importDirection('raft', MAY_IMPORT.raft),
+      ...importDirectionInRaft('core'),
+      ONLY_FORMATS,
+    ]),
     pureCore('src/consumer/{core,acks,delivery,pull}/**/*.ts', importDirection('consumer', MAY_IMPORT.consumer)),
   ],
 };

@@ -27,6 +27,7 @@ export const BEYOND_BORDER = [
   'server/login/bcrypt-threads.ts',
   'server/operator/{claims-directory,claims-download}.ts',
   // Clients.
+  'console/**',
   'redrive/**',
   'tool/**',
 ];

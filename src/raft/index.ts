@@ -3,14 +3,19 @@ export type { CheckpointPolicy } from './group/checkpoints/checkpointer.ts';
 export { createRaftHost } from './host/host.ts';
 export type { HostMetrics } from './host-metrics.ts';
 export * from './kept-records.ts';
-export { allocateRecord, pointAtBody, RECORD_HEADER_BYTES } from '../storage/format/record.ts';
-export { IndexRanges } from '../storage/index-ranges.ts';
-export type { DiskBatch, KeyRange, KeyValueDisk } from '../storage/key-value-disk.ts';
-export { NodeStorage } from '../storage/node-storage.ts';
-export { openNodeStorage } from '../storage/open-node-storage.ts';
-export type { IndexDatabases, StoreDevices } from '../storage/store-devices.ts';
-export { systemDevices } from '../storage/system-devices.ts';
-export type { EncryptionOptions } from '../storage/encryption/store-lock.ts';
-export type { CipherName } from '../storage/encryption/value-cipher.ts';
-export { openVolatileStorage } from '../storage/volatile-storage.ts';
+export { allocateRecord, pointAtBody, RECORD_HEADER_BYTES } from '../storage/format/index.ts';
+export {
+  type CipherName,
+  type DiskBatch,
+  type EncryptionOptions,
+  type IndexDatabases,
+  IndexRanges,
+  type KeyRange,
+  type KeyValueDisk,
+  NodeStorage,
+  openNodeStorage,
+  openVolatileStorage,
+  type StoreDevices,
+  systemDevices,
+} from '../storage/index.ts';
 export * from './types.ts';

@@ -2,8 +2,8 @@
  * Owns the contract of a state machine that keeps the records of its entries as its data, after they have left the log.
  * The group asks what is still needed, and deletes, trims, packs and compresses the rest in the background.
  */
-import type { Entry, LogIndex } from '../storage/format/entry.ts';
-import type { IndexRanges } from '../storage/index-ranges.ts';
+import type { Entry, LogIndex } from '../storage/format/index.ts';
+import type { IndexRanges } from '../storage/index.ts';
 
 export interface KeptRecords {
   /** Size of the data that was removed since the last checkpoint began. Another checkpoint would free it. */

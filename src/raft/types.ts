@@ -3,28 +3,36 @@
  * and their host. The algorithm is in core/; timers, disk and network belong to the host.
  */
 import type { NodeId } from '../base/brand.ts';
-import type { BodySpan, Entry, GroupId, LogIndex, Term } from '../storage/format/entry.ts';
+import type {
+  BodySpan,
+  Entry,
+  FormerFormat,
+  GroupId,
+  LastingPages,
+  LogIndex,
+  OtherHolders,
+  PageReader,
+  Pages,
+  PageSink,
+  Term,
+} from '../storage/format/index.ts';
 import type { KeptRecords } from './kept-records.ts';
-import type { FormerFormat, LastingPages, PageReader, Pages, PageSink } from '../storage/format/pages.ts';
-import type { OtherHolders } from '../storage/format/stored-state.ts';
 
 export {
   type BodySpan,
+  BULK_PAGES,
   type Entry,
   type EntryKind,
+  type FormerFormat,
   type GroupId,
+  type LastingPages,
   type LogIndex,
   META_GROUP,
-  type Term,
-} from '../storage/format/entry.ts';
-export {
-  BULK_PAGES,
-  type FormerFormat,
-  type LastingPages,
   type PageReader,
   type Pages,
   type PageSink,
-} from '../storage/format/pages.ts';
+  type Term,
+} from '../storage/format/index.ts';
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader' | 'learner';
 

@@ -54,10 +54,9 @@ import type { Effects } from './effects.ts';
 import { answerVote, refuseVote, requestVotes, Tally } from './election.ts';
 import { acknowledgeSnapshot, refuseAppend, takeAppend } from './follower.ts';
 import type { CoreOptions, NodeContact, RaftInput } from './input.ts';
-import type { HardState, SnapshotPoint } from '../../storage/format/stored-state.ts';
+import type { HardState, Membership, SnapshotPoint } from '../../storage/format/index.ts';
 import { Leader } from './leader.ts';
 import { isVoter, members } from './membership.ts';
-import type { Membership } from '../../storage/format/membership.ts';
 import type { Progress } from './progress.ts';
 import { MemberState, type Transfer } from './member-state.ts';
 

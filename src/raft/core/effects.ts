@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { PeerMessage } from '../messages.ts';
 import type { Entry, LogIndex } from '../types.ts';
-import type { HardState, SnapshotPoint } from '../../storage/format/stored-state.ts';
+import type { HardState, SnapshotPoint } from '../../storage/format/index.ts';
 
 export interface LoadRequest {
   /** The follower that needs the entries; or this node itself, which will apply them. */

@@ -1,10 +1,9 @@
 /** Owns how a member handles a leader's entries: the receiver's half of AppendEntries (§5.3). */
 import type { NodeId } from '../../base/brand.ts';
 import type { AppendEntries, AppendEntriesReply } from '../messages.ts';
-import { chainChecksum, chains } from '../../storage/format/record.ts';
+import { chainChecksum, chains, decodeMembership } from '../../storage/format/index.ts';
 import type { Entry, LogIndex, Term } from '../types.ts';
 import type { Effects } from './effects.ts';
-import { decodeMembership } from '../../storage/format/membership.ts';
 import type { MemberState } from './member-state.ts';
 
 const NONE = 0 as LogIndex;

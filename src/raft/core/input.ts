@@ -1,9 +1,8 @@
 /** Owns the inputs of a core, and the options that it starts from. */
 import type { NodeId } from '../../base/brand.ts';
 import type { PeerMessage } from '../messages.ts';
-import type { HardState, RecoveredState, SnapshotPoint } from '../../storage/format/stored-state.ts';
+import type { HardState, Membership, RecoveredState, SnapshotPoint } from '../../storage/format/index.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../types.ts';
-import type { Membership } from '../../storage/format/membership.ts';
 import type { MembershipChange } from './membership.ts';
 
 /** When a node was last heard from, in milliseconds on the core's clock; undefined if never. */

@@ -6,7 +6,7 @@
 import type { NodeContact } from './input.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { AppendEntriesReply } from '../messages.ts';
-import { allocateRecord } from '../../storage/format/record.ts';
+import { allocateRecord } from '../../storage/format/index.ts';
 import type { LogIndex, Term } from '../types.ts';
 import type { Effects } from './effects.ts';
 import { isJoint, isVoter, members, type MembershipChange } from './membership.ts';

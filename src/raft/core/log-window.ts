@@ -3,9 +3,8 @@
  * themselves. Older entries are on disk, and are loaded when a follower needs them.
  */
 import { invariant, InvariantError } from '../../base/errors.ts';
-import { chainChecksum } from '../../storage/format/record.ts';
+import { chainChecksum, type RecoveredState } from '../../storage/format/index.ts';
 import type { Entry, LogIndex, Term } from '../types.ts';
-import type { RecoveredState } from '../../storage/format/stored-state.ts';
 
 const INITIAL_CHECKSUMS = 64;
 

@@ -5,13 +5,18 @@
 import type { NodeId } from '../../base/brand.ts';
 import { invariant, InvariantError } from '../../base/errors.ts';
 import type { PeerMessage } from '../messages.ts';
-import { sealRecord } from '../../storage/format/record.ts';
+import {
+  decodeMembership,
+  type HardState,
+  makeMembership,
+  type Membership,
+  sealRecord,
+  type SnapshotPoint,
+} from '../../storage/format/index.ts';
 import type { Entry, EntryKind, GroupId, LogIndex, Term } from '../types.ts';
 import type { Effects } from './effects.ts';
 import { type CommitRule, type CoreLimits, type CoreOptions, DEFAULT_LIMITS } from './input.ts';
-import type { HardState, SnapshotPoint } from '../../storage/format/stored-state.ts';
 import { LogWindow } from './log-window.ts';
-import { decodeMembership, makeMembership, type Membership } from '../../storage/format/membership.ts';
 import { MembershipHistory, membershipRecord } from './membership.ts';
 
 /** Lease as a part of the shortest election timeout. The rest allows for clocks that run at different rates. */

@@ -9,7 +9,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Effects } from './effects.ts';
 import { isJoint, members, type MembershipChange, membershipRecord, sameMembership } from './membership.ts';
-import { makeMembership, type Membership } from '../../storage/format/membership.ts';
+import { makeMembership, type Membership } from '../../storage/format/index.ts';
 import type { Progress } from './progress.ts';
 import type { MemberState } from './member-state.ts';
 

@@ -3,8 +3,13 @@
  * not (§6). If its entry is replaced, the previous one is in effect again.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { encodeMembership, type Membership, sortedUnique } from '../../storage/format/membership.ts';
-import { allocateRecord, RECORD_HEADER_BYTES } from '../../storage/format/record.ts';
+import {
+  allocateRecord,
+  encodeMembership,
+  type Membership,
+  RECORD_HEADER_BYTES,
+  sortedUnique,
+} from '../../storage/format/index.ts';
 import type { LogIndex } from '../types.ts';
 
 export interface MembershipChange {

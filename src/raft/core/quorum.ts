@@ -1,6 +1,6 @@
 /** Owns the computation of majorities. During a change of membership, the old and the new one must both agree (§6). */
 import type { NodeId } from '../../base/brand.ts';
-import type { Membership } from '../../storage/format/membership.ts';
+import type { Membership } from '../../storage/format/index.ts';
 
 /** The highest value that a quorum has reached. `valueOf` returns the value that one voter has reached. */
 export function reachedByQuorum(membership: Membership, valueOf: (voter: NodeId) => number): number {

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { RaftInput } from '../core/input.ts';
-import type { SnapshotPoint } from '../../storage/format/stored-state.ts';
+import type { SnapshotPoint } from '../../storage/format/index.ts';
 import type { BatchChange } from './group-disk.ts';
 import type { PeerMessage } from '../messages.ts';
 import type { LogIndex } from '../types.ts';

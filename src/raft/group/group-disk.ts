@@ -3,8 +3,7 @@ import { clearArray } from '../../base/collections.ts';
 import type { Checkpointer } from './checkpoints/checkpointer.ts';
 import type { Effects } from '../core/effects.ts';
 import type { PeerMessage } from '../messages.ts';
-import type { GroupStorage } from '../../storage/group-storage.ts';
-import type { WriteBatch } from '../../storage/write-batch.ts';
+import type { GroupStorage, WriteBatch } from '../../storage/index.ts';
 import type { LogIndex, Term } from '../types.ts';
 
 /** One group's part of a batch, and the actions that follow when the batch is durable. */

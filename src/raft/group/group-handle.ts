@@ -13,8 +13,8 @@ import type { GroupView } from './group-view.ts';
 import type { NodeView } from './node-view.ts';
 import { OpenRequests } from './open-requests.ts';
 import { ProposalMeter } from './proposal-meter.ts';
-import type { GroupStorage } from '../../storage/group-storage.ts';
-import { pointAtBody } from '../../storage/format/record.ts';
+import type { GroupStorage } from '../../storage/index.ts';
+import { pointAtBody } from '../../storage/format/index.ts';
 import type {
   BodySpan,
   Entry,

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { isJoint, isVoter, members } from '../core/membership.ts';
-import type { Membership } from '../../storage/format/membership.ts';
+import type { Membership } from '../../storage/format/index.ts';
 import type { NodeView } from './node-view.ts';
 
 export class GroupMembers {

@@ -26,9 +26,7 @@ import { loadEntries } from './record-access.ts';
 import { GroupRepair } from './repair/group-repair.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { GroupUpkeep, type UpkeptGroup } from './upkeep/group-upkeep.ts';
-import type { GroupStorage } from '../../storage/group-storage.ts';
-import { stateToStartOver, type RecoveredGroup } from '../../storage/recovery.ts';
-import type { WriteBatch } from '../../storage/write-batch.ts';
+import { type GroupStorage, type RecoveredGroup, stateToStartOver, type WriteBatch } from '../../storage/index.ts';
 import type { GroupId, GroupOptions, GroupStatus, LogIndex, StateMachine } from '../types.ts';
 import type { GroupFrame } from '../wire/node-frame.ts';
 

@@ -1,7 +1,7 @@
 /** Owns loading stored entries for a core that no longer has them in memory. */
 import type { Action } from './actions.ts';
 import type { LoadRequest } from '../core/effects.ts';
-import type { GroupStorage } from '../../storage/group-storage.ts';
+import type { GroupStorage } from '../../storage/index.ts';
 import type { Entry } from '../types.ts';
 
 /** With a read for each entry, a follower of a busy stream would never catch up, so a single pass is tried first. */

@@ -6,10 +6,9 @@ import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { CoreOptions } from '../core/input.ts';
-import type { Membership } from '../../storage/format/membership.ts';
+import type { Membership } from '../../storage/format/index.ts';
 import type { Peers } from './peers.ts';
-import type { NodeStorage } from '../../storage/node-storage.ts';
-import { emptyState, type RecoveredGroup } from '../../storage/recovery.ts';
+import { emptyState, type NodeStorage, type RecoveredGroup } from '../../storage/index.ts';
 import type { GroupOptions } from '../types.ts';
 
 export interface AmnesiaOptions {

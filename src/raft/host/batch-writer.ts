@@ -8,8 +8,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupWrite } from '../group/group-disk.ts';
 import type { HostMetrics } from '../host-metrics.ts';
-import type { NodeStorage } from '../../storage/node-storage.ts';
-import type { WriteBatch } from '../../storage/write-batch.ts';
+import type { NodeStorage, WriteBatch } from '../../storage/index.ts';
 
 /** Most bytes of one batch. Groups that don't fit wait for the next one. */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;

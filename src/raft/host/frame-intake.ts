@@ -11,7 +11,7 @@ import type { PeerMessage } from '../messages.ts';
 import { decodeNodeFrame, isNodeFrame, type Beat } from '../wire/node-frame.ts';
 import type { Peers } from './peers.ts';
 import type { RecordRepair } from './record-repair.ts';
-import type { NodeStorage } from '../../storage/node-storage.ts';
+import type { NodeStorage } from '../../storage/index.ts';
 import type { GroupId } from '../types.ts';
 import type { UnopenedGroups } from './unopened-groups.ts';
 

@@ -5,7 +5,7 @@
 import { yieldToEventLoop } from '../../base/runtime.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
-import { IndexRanges } from '../../storage/index-ranges.ts';
+import { IndexRanges } from '../../storage/index.ts';
 import type { GroupCare, LogIndex, RecordCheck, StateDigest } from '../types.ts';
 
 /** Bytes verified between two turns of the event loop: about a millisecond of checksums. */

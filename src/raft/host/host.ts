@@ -16,7 +16,7 @@ import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/check
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
 import { worthReleasing } from '../group/upkeep/log-budget.ts';
 import { TidyLanes } from '../group/upkeep/tidy-lanes.ts';
-import { makeMembership } from '../../storage/format/membership.ts';
+import { makeMembership } from '../../storage/format/index.ts';
 import { FirstElections } from './first-elections.ts';
 import { FrameIntake } from './frame-intake.ts';
 import { Group } from '../group/group.ts';
@@ -27,13 +27,15 @@ import { encodeNodeFrame, type NodeFrame } from '../wire/node-frame.ts';
 import { MessageOutbox } from './message-outbox.ts';
 import { Peers } from './peers.ts';
 import { RecordRepair } from './record-repair.ts';
-import { GroupStorage } from '../../storage/group-storage.ts';
-import { INITIAL_HARD_STATE } from '../../storage/hard-state.ts';
-import { IndexRanges } from '../../storage/index-ranges.ts';
-import type { NodeStorage } from '../../storage/node-storage.ts';
-import { MemoryArena } from '../../storage/memory/memory-arena.ts';
-import { RecordMemory } from '../../storage/memory/record-memory.ts';
-import { recoverGroup } from '../../storage/recovery.ts';
+import {
+  GroupStorage,
+  IndexRanges,
+  INITIAL_HARD_STATE,
+  MemoryArena,
+  type NodeStorage,
+  RecordMemory,
+  recoverGroup,
+} from '../../storage/index.ts';
 import { TickTimer } from './tick-timer.ts';
 import { DEFAULT_TIMING, TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
 import type {

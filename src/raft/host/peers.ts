@@ -13,7 +13,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { Patience } from './patience.ts';
-import type { NodeStorage } from '../../storage/node-storage.ts';
+import type { NodeStorage } from '../../storage/index.ts';
 import type { Timing } from '../timing.ts';
 import type { Beat } from '../wire/node-frame.ts';
 

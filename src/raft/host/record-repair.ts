@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
-import { isCompacted, openRecord } from '../../storage/format/record.ts';
+import { isCompacted, openRecord } from '../../storage/format/index.ts';
 import type { LogIndex } from '../types.ts';
 
 /** Shortest interval between two requests for the same entry. */

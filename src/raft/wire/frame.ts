@@ -9,7 +9,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { GroupMessage, InstallSnapshotReply, PeerMessage } from '../messages.ts';
-import { openRecord, recordBytesAt, recordToKeep } from '../../storage/format/record.ts';
+import { openRecord, recordBytesAt, recordToKeep } from '../../storage/format/index.ts';
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../types.ts';
 

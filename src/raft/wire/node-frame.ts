@@ -14,8 +14,8 @@
  *           page          u16 key bytes | u32 value bytes | key | value
  */
 import { FrameReader, FrameWriter } from '../../base/bytes/frame-fields.ts';
-import { recordBytesAt } from '../../storage/format/record.ts';
-import type { LastingPoint } from '../../storage/lasting-store.ts';
+import { recordBytesAt } from '../../storage/format/index.ts';
+import type { LastingPoint } from '../../storage/index.ts';
 import type { GroupId, LogIndex, Term } from '../types.ts';
 
 const BEAT = 0x81;

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { LoadRequest } from '../../core/effects.ts';
 import type { Progress } from '../../core/progress.ts';
-import type { GroupStorage } from '../../../storage/group-storage.ts';
+import type { GroupStorage } from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
 import type { Action } from '../actions.ts';
 import type { GroupView } from '../group-view.ts';

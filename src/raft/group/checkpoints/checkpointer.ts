@@ -3,10 +3,8 @@
  * last batch makes it valid. Afterwards the pages that it replaces are deleted.
  */
 import type { Runtime } from '../../../base/runtime.ts';
-import type { SnapshotPoint } from '../../../storage/format/stored-state.ts';
-import type { CheckpointRoot } from '../../../storage/checkpoint-store.ts';
-import type { GroupStorage } from '../../../storage/group-storage.ts';
-import type { DiskBatch } from '../../../storage/key-value-disk.ts';
+import type { SnapshotPoint } from '../../../storage/format/index.ts';
+import type { CheckpointRoot, DiskBatch, GroupStorage } from '../../../storage/index.ts';
 import type { LogIndex, StateMachine } from '../../types.ts';
 import { checkpointMs } from './replay-bound.ts';
 

@@ -5,9 +5,9 @@
 import { NO_ACTIONS, type Actions } from '../actions.ts';
 import type { Applier } from '../applier.ts';
 import { sameMembership } from '../../core/membership.ts';
-import type { Membership } from '../../../storage/format/membership.ts';
+import type { Membership } from '../../../storage/format/index.ts';
 import type { GroupView } from '../group-view.ts';
-import type { GroupStorage } from '../../../storage/group-storage.ts';
+import type { GroupStorage } from '../../../storage/index.ts';
 import type { StateMachine } from '../../types.ts';
 
 export interface LastingGroup {

@@ -2,10 +2,9 @@
  * Owns the offer with which the transfer of a checkpoint starts, and the answer that names what the receiver lacks.
  * Both are JSON in the body of a message.
  */
-import type { SnapshotPoint } from '../../../storage/format/stored-state.ts';
-import { decodeMembership, encodeMembership } from '../../../storage/format/membership.ts';
+import { decodeMembership, encodeMembership, type SnapshotPoint } from '../../../storage/format/index.ts';
 import type { InstallSnapshot } from '../../messages.ts';
-import { IndexRanges } from '../../../storage/index-ranges.ts';
+import { IndexRanges } from '../../../storage/index.ts';
 
 export interface SnapshotOffer {
   readonly point: SnapshotPoint;

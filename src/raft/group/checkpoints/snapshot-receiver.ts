@@ -5,14 +5,11 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
-import type { SnapshotPoint } from '../../../storage/format/stored-state.ts';
+import { openRecord, type SnapshotPoint } from '../../../storage/format/index.ts';
 import type { GroupView } from '../group-view.ts';
 import type { InstallSnapshot, InstallSnapshotReply } from '../../messages.ts';
 import type { NodeView } from '../node-view.ts';
-import { openRecord } from '../../../storage/format/record.ts';
-import type { GroupStorage } from '../../../storage/group-storage.ts';
-import { IndexRanges } from '../../../storage/index-ranges.ts';
-import type { WriteBatch } from '../../../storage/write-batch.ts';
+import { type GroupStorage, IndexRanges, type WriteBatch } from '../../../storage/index.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../../types.ts';
 import type { SnapshotChunk, SnapshotItem } from '../../wire/node-frame.ts';
 import type { Checkpointer } from './checkpointer.ts';

@@ -9,7 +9,7 @@ import type { Applier } from '../applier.ts';
 import type { GroupCheckpoints } from '../checkpoints/group-checkpoints.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
-import type { GroupStorage } from '../../../storage/group-storage.ts';
+import type { GroupStorage } from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
 import type { DigestNotice, LastingNotice, NothingLeft } from '../../wire/node-frame.ts';
 import { DigestVote } from './digest-vote.ts';

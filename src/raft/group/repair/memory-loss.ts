@@ -14,8 +14,7 @@ import type { Logger } from '../../../base/logger.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
-import type { GroupStorage } from '../../../storage/group-storage.ts';
-import { isLater, type LastingPoint } from '../../../storage/lasting-store.ts';
+import { type GroupStorage, isLater, type LastingPoint } from '../../../storage/index.ts';
 import type { LastingNotice } from '../../wire/node-frame.ts';
 import { MajorityLoss } from './majority-loss.ts';
 

@@ -5,7 +5,7 @@
  */
 import type { Runtime } from '../../../base/runtime.ts';
 import type { Erasure } from '../../kept-records.ts';
-import { IndexRanges } from '../../../storage/index-ranges.ts';
+import { IndexRanges } from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
 import type { KeptGroup } from './kept-group.ts';
 import type { RecordTidier } from './record-tidier.ts';

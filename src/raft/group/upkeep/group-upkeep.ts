@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { Erasure } from '../../kept-records.ts';
-import type { GroupStorage } from '../../../storage/group-storage.ts';
+import type { GroupStorage } from '../../../storage/index.ts';
 import type { LogIndex, StateMachine } from '../../types.ts';
 import type { Action } from '../actions.ts';
 import type { Applier } from '../applier.ts';

@@ -1,5 +1,5 @@
 /** Owns the view of a group that its upkeep needs. */
-import type { GroupStorage } from '../../../storage/group-storage.ts';
+import type { GroupStorage } from '../../../storage/index.ts';
 import type { LogIndex, StateMachine } from '../../types.ts';
 import type { Checkpointer } from '../checkpoints/checkpointer.ts';
 import type { BatchChange } from '../group-disk.ts';

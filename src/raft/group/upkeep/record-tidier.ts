@@ -4,10 +4,7 @@
  * this is stored: after a start or a received checkpoint, all records are looked at once.
  */
 import { yieldToEventLoop } from '../../../base/runtime.ts';
-import type { Replacement } from '../../../storage/cold-records.ts';
-import { IndexRanges } from '../../../storage/index-ranges.ts';
-import type { KeyRange } from '../../../storage/key-value-disk.ts';
-import { packsRange } from '../../../storage/keys.ts';
+import { IndexRanges, type KeyRange, packsRange, type Replacement } from '../../../storage/index.ts';
 import type { NodeView } from '../node-view.ts';
 import type { KeptGroup } from './kept-group.ts';
 import { prepareStep, type StepResult } from './tidy-step.ts';

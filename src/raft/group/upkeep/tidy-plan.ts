@@ -5,7 +5,7 @@
  * flood is written once.
  */
 import type { NeededEntry } from '../../kept-records.ts';
-import type { Cell } from '../../../storage/cold-records.ts';
+import type { Cell } from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
 
 /** Garbage beyond this share of the needed bytes is worth a rewrite. */

@@ -3,10 +3,15 @@
  * and prepares the replacement that tidy-plan.ts asks for. It writes nothing.
  */
 import { nothingNeeded, type KeptRecords, type NeededEntries, type NeededEntry } from '../../kept-records.ts';
-import type { Cell, ColdRecords, Replacement } from '../../../storage/cold-records.ts';
-import type { IndexRanges } from '../../../storage/index-ranges.ts';
-import { encodePack, type PackedEntry } from '../../../storage/packs/pack-format.ts';
-import type { NewPack } from '../../../storage/packs/pack-store.ts';
+import {
+  type Cell,
+  type ColdRecords,
+  encodePack,
+  type IndexRanges,
+  type NewPack,
+  type PackedEntry,
+  type Replacement,
+} from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
 import { isTiny, JOINED_PACKS_PER_PLAN, planTidying, type Rewrite } from './tidy-plan.ts';
 
