@@ -52,6 +52,7 @@ export type CloseReason =
   | 'No Responders Requires Headers'
   | 'Missing Account'
   | 'Memory Limit Exceeded'
+  | 'Duplicate Client ID'
   | 'Server Shutdown'
   | 'Kicked';
 

@@ -12,6 +12,7 @@ import { createJetStream, type JetStreamParts, shareSubjects } from './assembly/
 import { Listeners } from './assembly/listeners.ts';
 import { createLogins, type Logins } from './assembly/logins.ts';
 import { type Machine, systemMachine } from './assembly/machine.ts';
+import type { RunningMqtt } from './assembly/mqtt.ts';
 import { openNode, type OpenNode } from './assembly/node.ts';
 import { PortsFile } from './assembly/ports-file.ts';
 import { reload } from './assembly/reload.ts';
@@ -23,6 +24,7 @@ import { createRouting, type Routing } from './client/routing.ts';
 import {
   LISTENERS,
   type LoadedOptions,
+  mqttStartProblem,
   type ServerOptions,
   storageBudget,
   type StorageBudget,
@@ -86,6 +88,7 @@ export class Server {
   /** Undefined until it runs, and always on a server without streams and other nodes. */
   #node: RunningNode | undefined;
   #monitoring: MonitoringServer | undefined;
+  #mqtt: RunningMqtt | undefined;
   #leafNodes: LeafNodes | undefined;
   /** True from the moment at which the leaf links begin to load. */
   #wantsLeafNodes = false;
@@ -179,6 +182,8 @@ export class Server {
     this.#logger.info({}, `  Version:  ${ownVersion()} (compatible with nats-server ${COMPATIBLE_VERSION})`);
     this.#logger.info({}, `  Name:     ${this.#introduction.serverName}`);
     this.#logger.info({}, `  ID:       ${this.#serverId}`);
+    const problem = mqttStartProblem(options);
+    if (problem !== undefined) throw new Error(problem);
     await this.#logins.operator?.loadAccounts();
     this.#clockReport = new ClockReport(this.#runtime, this.#logger);
     const endpoints = new MonitoringEndpoints(this.#sources, this.#metrics);
@@ -189,6 +194,7 @@ export class Server {
     this.#startSystemServices(endpoints);
     // A client that came earlier would miss the subscribers on other nodes, and would not be told their addresses.
     await this.#cluster?.peersReached();
+    await this.#startMqtt();
     await this.#startWebSocket();
     await this.#frontEnd.listen();
     this.#listeners.opened('client', { port: this.#frontEnd.port });
@@ -227,6 +233,8 @@ export class Server {
     this.#state.listening = false;
     this.#logger.info({}, 'Entering lame duck mode, stop accepting new clients');
     this.#events.lameDuck();
+    // MQTT clients know no other node, so only a refusal sends them to one.
+    this.#mqtt?.listener.close();
     // The other nodes stop telling their clients to come here.
     this.#cluster?.setClientUrls([], []);
     await this.#transferLeaderships();
@@ -402,6 +410,23 @@ export class Server {
     operator?.start({ frontEnd: this.#frontEnd, doors, header: () => this.#header.next(), hasHub });
   }
 
+  async #startMqtt(): Promise<void> {
+    const { mqtt: options } = this.#state.options;
+    if (options === undefined) return;
+    const { startMqtt } = await import('./assembly/mqtt.ts');
+    this.#mqtt = await startMqtt({
+      options,
+      serverOptions: () => this.#state.options,
+      frontEnd: this.#frontEnd,
+      runtime: this.#runtime,
+      logger: this.#logger,
+      authenticator: this.#logins.doors.door('mqtt'),
+      tls: this.#listeners.handshakes('mqtt'),
+      createDoor: this.#machine.createMqttDoor,
+    });
+    this.#listeners.opened('mqtt', { port: this.#mqtt.listener.port });
+  }
+
   async #startWebSocket(): Promise<void> {
     const { webSocket: options } = this.#state.options;
     if (options === undefined) return;
@@ -416,6 +441,7 @@ export class Server {
       tls: this.#listeners.handshakes('websocket'),
       serverInfo: () => this.#introduction.info('websocket'),
       admitLeaf: () => this.#leafNodes?.admitWebSocket,
+      acceptMqtt: () => this.#mqtt?.listener.acceptWebSocket,
     });
     this.#listeners.opened('websocket', {
       port: listener.port,
@@ -475,6 +501,7 @@ export class Server {
   async #stop(): Promise<void> {
     this.#logger.info({}, 'Initiating Shutdown...');
     this.#state.listening = false;
+    this.#mqtt?.listener.close();
     this.#frontEnd.beginStop();
     const node = this.#node;
     node?.service.announceStop();

@@ -218,7 +218,7 @@ test('an answer finds its client although that was back at the stopping node in 
     await client.roundTrip('SUB inbox.* 1\r\n');
     if (asks) client.send('PUB ask inbox.1 0\r\n\r\n');
     await service.expect('MSG ask 1 inbox.1 0\r\n');
-    for (const connection of frontEnd.connections()) connection.handOver('Server Shutdown');
+    for (const connection of frontEnd.natsClients()) connection.handOver('Server Shutdown');
     await client.expectClosed();
   }
   await service.roundTrip('PUB inbox.1 1\r\nx\r\n');

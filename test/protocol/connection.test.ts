@@ -144,7 +144,7 @@ test('a paused connection parses nothing more, and resumes where it stopped', as
   const server = startServer();
   const client = await TestClient.connected(server);
   await client.roundTrip('SUB a 1\r\n');
-  const [connection] = server.frontEnd.connections();
+  const [connection] = server.frontEnd.natsClients();
   const removeService = server.frontEnd.router.addService('$G', 'hold', {
     handle: () => {
       connection?.pause();

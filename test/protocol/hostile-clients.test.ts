@@ -99,7 +99,7 @@ test('the server stops reading from a client that does not read its answers, and
     handle: ({ buffer, replyStart, replyEnd }) =>
       router.publishReply('$G', buffer, replyStart, replyEnd, answer, 1_000),
   });
-  const [connection] = server.frontEnd.connections();
+  const [connection] = server.frontEnd.natsClients();
   client.received = '';
   client.transport.pause();
   for (let i = 0; i < 1_000; i++) client.send(`PUB ask in.${i} 0\r\n\r\n`);

@@ -5,7 +5,8 @@
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
 import { type PeerNetwork, systemNetwork } from '../../cluster/index.ts';
 import { type StoreDevices, systemDevices } from '../../raft/index.ts';
-import type { FrontEndOptions } from '../client/front-end.ts';
+import type { Client } from '../client/client.ts';
+import type { AcceptConnection, ClientDoor, FrontEndOptions } from '../client/front-end.ts';
 import { createServerIdentity, type ServerIdentity } from '../client/server-identity.ts';
 import { type MemoryMeter, ProcessMemory } from '../jetstream/upkeep/process-memory.ts';
 
@@ -15,6 +16,8 @@ export interface Machine {
   readonly peers: PeerNetwork;
   /** Undefined: clients connect over TCP. */
   readonly createClientDoor?: FrontEndOptions['createDoor'];
+  /** The same for MQTT clients. */
+  readonly createMqttDoor?: ((accept: AcceptConnection<Client>) => ClientDoor) | undefined;
   readonly memory: MemoryMeter;
   readonly createIdentity: () => ServerIdentity;
 }

@@ -101,6 +101,6 @@ function reloadLogins({ state: { options }, logins, frontEnd }: ReloadedParts, b
   reviewLogins(frontEnd, security);
 }
 
-function loginsOf({ security, webSocket, leafNodes }: ServerOptions): string {
-  return JSON.stringify([security, webSocket?.security, leafNodes?.listener?.login]);
+function loginsOf({ security, webSocket, mqtt, leafNodes }: ServerOptions): string {
+  return JSON.stringify([security, webSocket?.security, mqtt?.security, leafNodes?.listener?.login]);
 }

@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { textsIn } from '../../base/json-fields.ts';
 import type { Claims } from '../../base/nats-jwt.ts';
+import { clientTypeOf } from '../client/connection-report.ts';
 import type { AuthenticationAttempt } from '../client/rights/connection-auth.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
 
@@ -32,10 +33,18 @@ export function clientFacts(attempt: CalloutAttempt): object {
   };
 }
 
-function clientInfo({ options, nonce, host, connectionId, connectionType, claims }: CalloutAttempt): object {
+function clientInfo({
+  options,
+  nonce,
+  host,
+  connectionId,
+  connectionType,
+  mqttClient,
+  claims,
+}: CalloutAttempt): object {
   const { user, authToken, nkey, sig } = options.credentials;
   const tags = claims === undefined ? [] : textsIn(claims.nats, 'tags');
-  const type = connectionType === 'WEBSOCKET' ? 'websocket' : 'nats';
+  const type = clientTypeOf(connectionType);
   return {
     host,
     id: connectionId,
@@ -44,6 +53,7 @@ function clientInfo({ options, nonce, host, connectionId, connectionType, claims
     tags: tags.length > 0 ? tags : undefined,
     name_tag: given(claims?.name ?? ''),
     ...(connectionType.startsWith('LEAFNODE') ? { kind: 'Leafnode' } : { kind: 'Client', type }),
+    mqtt_id: given(mqttClient ?? ''),
     nonce: sig === '' ? undefined : nonce,
   };
 }

@@ -1,11 +1,17 @@
 /** Owns the snapshot of a connection for monitoring, the same for open and closed connections. */
 import type { TimestampUs } from '../../base/brand.ts';
 import type { SignedUser } from '../../base/signed-user.ts';
+import type { ConnectionType } from '../config/index.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
 import type { CloseReason } from '../../protocol/index.ts';
 
 /** How the client connects, as monitoring and events name it. */
-export type ClientType = 'nats' | 'websocket';
+export type ClientType = 'nats' | 'websocket' | 'mqtt';
+
+export function clientTypeOf(connectionType: ConnectionType): ClientType {
+  if (connectionType === 'MQTT' || connectionType === 'MQTT_WS') return 'mqtt';
+  return connectionType === 'WEBSOCKET' ? 'websocket' : 'nats';
+}
 
 export interface SubscriptionReport {
   readonly subject: string;
@@ -26,6 +32,8 @@ export interface TrafficCounters {
 export interface ConnectionReport extends Readonly<TrafficCounters> {
   readonly connectionId: number;
   readonly clientType: ClientType;
+  /** The client id of an MQTT client. */
+  readonly mqttClient?: string | undefined;
   readonly ip: string;
   readonly port: number;
   readonly startUs: TimestampUs;

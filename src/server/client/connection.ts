@@ -7,11 +7,18 @@
 import type { Duplex } from 'node:stream';
 import type { TimestampUs } from '../../base/brand.ts';
 import { wallUsAt } from '../../base/runtime.ts';
+import type { Client } from './client.ts';
 import type { ConnectionContext } from './connection-context.ts';
 import { type AuthenticationAttempt, type Identity, mappedCertificate } from './rights/connection-auth.ts';
 import { ConnectionLiveness } from './connection-liveness.ts';
 import { ConnectionReadGate } from './connection-read-gate.ts';
-import type { ClientType, ConnectionReport, SubscriptionReport, TrafficCounters } from './connection-report.ts';
+import {
+  type ClientType,
+  clientTypeOf,
+  type ConnectionReport,
+  type SubscriptionReport,
+  type TrafficCounters,
+} from './connection-report.ts';
 import { ClientSession, type SessionConnection } from './connection-session.ts';
 import { LastPublishes } from './last-publishes.ts';
 import { ConnectionMemory } from './memory/connection-memory.ts';
@@ -74,7 +81,7 @@ export interface ConnectionOrigin {
   readonly credentials?: Partial<Credentials>;
 }
 
-export class ClientConnection implements SessionConnection, Flushable {
+export class ClientConnection implements Client, SessionConnection, Flushable {
   readonly connectionId: number;
   readonly host: string;
   readonly liveness: ConnectionLiveness;
@@ -267,7 +274,7 @@ export class ClientConnection implements SessionConnection, Flushable {
   }
 
   get #clientType(): ClientType {
-    return this.#context.connectionType === 'WEBSOCKET' ? 'websocket' : 'nats';
+    return clientTypeOf(this.#context.connectionType);
   }
 
   deliver(subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean {

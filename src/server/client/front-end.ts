@@ -10,6 +10,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ConnectionType } from '../config/index.ts';
 import { AccountClients } from './account-clients.ts';
+import type { Client, ForeignClient } from './client.ts';
 import { ClientListener } from './client-listener.ts';
 import { type Authenticator, openAuthenticator } from './rights/connection-auth.ts';
 import type { RightsHolder } from './rights/rights-holder.ts';
@@ -85,15 +86,18 @@ export interface Entrance {
   readonly connectionType: ConnectionType;
   readonly authenticator?: Authenticator;
   readonly limits?: Partial<ConnectionLimits>;
-  readonly serverInfo: () => ServerInfo;
+  readonly serverInfo?: () => ServerInfo;
 }
 
 /** With `hasRoom: false`, the client is told that there are too many connections, and disconnected. */
-export type AcceptConnection = (
+export type AcceptConnection<C extends Client = ClientConnection> = (
   transport: Duplex,
   origin: Omit<ConnectionOrigin, 'connectionId'>,
   hasRoom?: boolean,
-) => ClientConnection;
+) => C;
+
+/** Creates the connection of a client that speaks another protocol. */
+export type CreateClient = (transport: Duplex, origin: ConnectionOrigin, context: ConnectionContext) => ForeignClient;
 
 /** Counters of an account. `connections`: the number of connections, including closed ones. */
 export interface AccountTraffic extends TrafficCounters {
@@ -122,7 +126,7 @@ export class FrontEnd {
   /** For each additional listener: the limits in force, and those that it sets itself. */
   readonly #entranceLimits: { readonly inForce: ConnectionLimits; readonly own: Partial<ConnectionLimits> }[] = [];
   readonly #departures: QueueDepartures;
-  readonly #connections = new Map<number, ClientConnection>();
+  readonly #connections = new Map<number, ClientConnection | ForeignClient>();
   readonly #leafLinks = new Map<number, RightsHolder>();
   /** Traffic of closed connections, by account. */
   readonly #past = new Map<string, AccountTraffic>();
@@ -185,10 +189,15 @@ export class FrontEnd {
       onSocket: (socket, origin, hasRoom) => {
         const tls = options.tls?.();
         if (!hasRoom) this.accept(socket, origin, false);
-        else if (tls === undefined) this.accept(withSharedReads(socket, this.#context.memory), origin, true);
+        else if (tls === undefined) this.accept(this.withSharedReads(socket), origin, true);
         else entrance.admit(socket, origin, tls);
       },
     });
+  }
+
+  /** Returns a socket that replaces `accepted`, and whose chunks are valid only during their event. */
+  withSharedReads(accepted: Socket): Socket {
+    return withSharedReads(accepted, this.#context.memory);
   }
 
   /** Changes limits at once, also for existing connections. Closes surplus connections, chosen at random. */
@@ -227,11 +236,11 @@ export class FrontEnd {
     await this.#listener.listen(this.#options.host ?? '127.0.0.1', this.#options.port ?? 0);
   }
 
-  connections(): Iterable<ClientConnection> {
+  connections(): Iterable<Client> {
     return this.#connections.values();
   }
 
-  connection(id: number): ClientConnection | undefined {
+  connection(id: number): Client | undefined {
     return this.#connections.get(id);
   }
 
@@ -290,32 +299,34 @@ export class FrontEnd {
   }
 
   /** Adds a listener. Returns its `accept` function. */
-  addEntrance({ limits: own = {}, ...others }: Entrance): AcceptConnection {
+  addEntrance(entrance: Entrance): AcceptConnection {
+    const context = this.#contextOf(entrance);
+    return (transport, origin, hasRoom = true) => this.#accept(context, { transport, origin, hasRoom });
+  }
+
+  /** Adds a listener for clients of another protocol. Returns its `accept` function. */
+  addProtocol(entrance: Entrance, create: CreateClient): AcceptConnection<Client> {
+    const context = this.#contextOf(entrance);
+    return (transport, origin, hasRoom = true) => {
+      const client = create(transport, { connectionId: this.nextConnectionId(), ...origin }, context);
+      this.#open(client, context, hasRoom);
+      return client;
+    };
+  }
+
+  #contextOf({ limits: own = {}, ...others }: Entrance): ConnectionContext {
     const inForce = { ...this.#limits, ...own };
     this.#entranceLimits.push({ inForce, own });
-    const context = { ...this.#context, ...others, limits: inForce };
-    return (transport, origin, hasRoom = true) => this.#accept(context, { transport, origin, hasRoom });
+    return { ...this.#context, ...others, limits: inForce };
   }
 
   #accept(context: ConnectionContext, arrival: Arrival): ClientConnection {
     const { transport, origin, hasRoom } = arrival;
     const connectionId = origin.greeted?.connectionId ?? this.nextConnectionId();
     const connection = new ClientConnection(transport, { connectionId, ...origin }, context);
-    this.statistics.total++;
-    this.#transports++;
-    const lacksMemory = !context.memory.admitsConnection;
-    const full = !hasRoom || lacksMemory || this.#connections.size >= this.#limits.maxConnections;
-    this.#connections.set(connection.connectionId, connection);
-    connection.open();
+    this.#open(connection, context, hasRoom);
     if (context.authenticator.anonymous !== undefined) origin.admitted?.();
-    if (full)
-      connection.close(
-        'Maximum Connections Exceeded',
-        ERR.maxConnections,
-        lacksMemory ? 'the node is short of memory' : undefined,
-      );
-    this.#tickLater();
-    if (this.#sendsOn && !full) {
+    if (this.#sendsOn && !connection.closed) {
       connection.watchQuestions({ isNew: true });
       void sendOn(connection, {
         runtime: this.#options.runtime,
@@ -324,6 +335,27 @@ export class FrontEnd {
       });
     }
     return connection;
+  }
+
+  /** Counts the connection and starts it. If there is no room for it, it is closed again. */
+  #open(connection: ClientConnection | ForeignClient, context: ConnectionContext, hasRoom: boolean): void {
+    this.statistics.total++;
+    this.#transports++;
+    const lacksMemory = !context.memory.admitsConnection;
+    const full = !hasRoom || lacksMemory || this.#connections.size >= this.#limits.maxConnections;
+    this.#connections.set(connection.connectionId, connection);
+    connection.open();
+    if (full)
+      connection.close(
+        'Maximum Connections Exceeded',
+        ERR.maxConnections,
+        lacksMemory ? 'the node is short of memory' : undefined,
+      );
+    this.#tickLater();
+  }
+
+  *natsClients(): Iterable<ClientConnection> {
+    for (const connection of this.#connections.values()) if (connection instanceof ClientConnection) yield connection;
   }
 
   #createEntrance(): TlsEntrance {
@@ -356,7 +388,7 @@ export class FrontEnd {
 
   /** Sends INFO to every client that supports updates, for example when the addresses of the cluster have changed. */
   broadcastInfo(): void {
-    for (const connection of this.#connections.values()) if (connection.takesInfo) connection.sendInfo();
+    for (const connection of this.natsClients()) if (connection.takesInfo) connection.sendInfo();
   }
 
   /**
@@ -403,7 +435,7 @@ export class FrontEnd {
   }
 
   #watchQuestions(): void {
-    for (const connection of this.#connections.values()) connection.watchQuestions();
+    for (const connection of this.natsClients()) connection.watchQuestions();
     if (!this.#isAlone) this.router.keepLateReplies();
   }
 
@@ -432,7 +464,8 @@ export class FrontEnd {
     }
   }
 
-  #closeOnceAnswered(connection: ClientConnection, reason: CloseReason): Promise<void> {
+  #closeOnceAnswered(connection: ClientConnection | ForeignClient, reason: CloseReason): Promise<void> {
+    if (!(connection instanceof ClientConnection)) return connection.leave(reason);
     const { runtime } = this.#options;
     return closeOnceAnswered(connection, { runtime, departures: this.#departures, isAlone: this.#isAlone, reason });
   }

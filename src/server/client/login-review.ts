@@ -3,7 +3,6 @@
  * nothing.
  */
 import type { SecurityOptions } from '../config/index.ts';
-import type { ClientConnection } from './connection.ts';
 import type { FrontEnd } from './front-end.ts';
 import type { RightsHolder } from './rights/rights-holder.ts';
 import { ERR } from '../../protocol/index.ts';
@@ -14,7 +13,7 @@ export function reviewLogins(frontEnd: FrontEnd, { accounts, operator }: Securit
     if (operator === undefined || holder.identity?.signed === undefined) holder.reviewLogin();
   }
   const limits = new Map(accounts.map(({ name, maxConnections }) => [name, maxConnections]));
-  const clients = new Map<string, ClientConnection[]>();
+  const clients = new Map<string, RightsHolder[]>();
   for (const connection of frontEnd.connections()) {
     const account = connection.identity?.account;
     if (account === undefined || (limits.get(account) ?? -1) < 0) continue;

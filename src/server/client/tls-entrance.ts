@@ -24,7 +24,7 @@ export interface ClientTls {
 
 export interface TlsEntranceOptions {
   readonly runtime: Runtime;
-  /** Sends INFO. */
+  /** Sends INFO, if the protocol has one. */
   readonly greet: (socket: Socket, address: Address) => Greeting;
   /** Called when the client is ready for the protocol. */
   readonly enter: (transport: Duplex, origin: Omit<ConnectionOrigin, 'connectionId'>) => void;

@@ -6,6 +6,7 @@ import type { OptionsDraft } from './draft.ts';
 import { withDefaultDomains } from './default-domains.ts';
 import { checkGateway } from './gateway.ts';
 import { assembleLeafNodes } from './leafnodes.ts';
+import { assembleMqtt } from './mqtt.ts';
 import type { SecurityOptions } from './options.ts';
 import type { Problems } from './problems.ts';
 import { DEFAULT_HOST } from './readers.ts';
@@ -58,6 +59,7 @@ export function assemble(draft: OptionsDraft, source: ConfigSource, problems: Pr
     jetStream: jetStream(draft, problems),
     cluster: cluster(draft, limits, problems),
     webSocket: assembleWebSocket(draft.webSocket, { security, singleUser }, problems),
+    mqtt: assembleMqtt(draft.mqtt, { security, singleUser }, problems),
     leafNodes: assembleLeafNodes(draft.leafNodes, security, problems),
     security,
     ...limits,

@@ -2,6 +2,7 @@
 import type { CipherName } from '../../raft/index.ts';
 import type { GatewayDraft } from './gateway.ts';
 import type { LeafNodesDraft } from './leafnodes.ts';
+import type { MqttDraft } from './mqtt.ts';
 import type { OperatorDraft } from './operator.ts';
 import type { Position } from './problems.ts';
 import { emptySecurity, type SecurityDraft } from './security.ts';
@@ -34,6 +35,7 @@ export interface OptionsDraft extends GeneralDraft, DraftOf<typeof SERVER & type
   readonly security: SecurityDraft;
   readonly operator: OperatorDraft;
   readonly webSocket: WebSocketDraft;
+  readonly mqtt: MqttDraft;
   readonly leafNodes: LeafNodesDraft;
   readonly gateway: GatewayDraft;
   /** Positions in the file of options that are checked against others. */
@@ -51,7 +53,10 @@ export interface JetStreamDraft extends DraftOf<typeof JETSTREAM & typeof JETSTR
 export type ClusterDraft = DraftOf<typeof CLUSTER> & Draft<{ name: string; host: string; port: number }>;
 
 /** Options from the command line. They override those in the file. */
-export type FlagOverrides = Omit<OptionsDraft, 'positions' | 'operator' | 'webSocket' | 'leafNodes' | 'gateway'>;
+export type FlagOverrides = Omit<
+  OptionsDraft,
+  'positions' | 'operator' | 'webSocket' | 'mqtt' | 'leafNodes' | 'gateway'
+>;
 
 export function emptyOverrides(): FlagOverrides {
   return { log: {}, jetStream: {}, cluster: {}, security: emptySecurity() };
@@ -62,6 +67,7 @@ export function emptyDraft(): OptionsDraft {
     ...emptyOverrides(),
     operator: {},
     webSocket: { login: {}, cookies: {} },
+    mqtt: { login: {} },
     leafNodes: { remotes: [] },
     gateway: { remotes: [] },
     positions: new Map(),

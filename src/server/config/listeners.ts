@@ -72,6 +72,13 @@ const ROWS = {
     forClients: 'websocket',
     strangers: { most: 8192, shareOfFiles: 1 / 8 },
   },
+  mqtt: {
+    terms: ({ mqtt, security }) =>
+      mqtt && { ...mqtt, advertise: undefined, loginTimeoutMs: mqtt.loginTimeoutMs ?? security.timeoutMs },
+    inPortsFile: { name: 'mqtt', scheme: 'mqtt', secureScheme: 'mqtts' },
+    forClients: 'MQTT',
+    strangers: { most: 16_384, shareOfFiles: 1 / 8 },
+  },
   leafnode: {
     terms: ({ leafNodes }) =>
       leafNodes?.listener && { ...leafNodes.listener, loginTimeoutMs: leafNodes.listener.login.timeoutMs },

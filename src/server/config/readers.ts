@@ -69,6 +69,17 @@ export function nameText(what: string): Reader<string> {
   };
 }
 
+/** The name of a JetStream domain. */
+export function domain(reading: Reading): string | undefined {
+  const value = text(reading);
+  if (value === undefined || /^[^.*>\s]+$/.test(value)) return value;
+  reading.problems.error(
+    reading.position,
+    `${reading.name}: invalid domain name "${value}", it may not hold ". * >" or blanks`,
+  );
+  return undefined;
+}
+
 export const flag: Reader<boolean> = (reading) => {
   if (reading.value.kind === 'boolean') return reading.value.value;
   wrongKind(reading, 'a boolean');

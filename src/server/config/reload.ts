@@ -1,7 +1,8 @@
 /** Owns which options a reload may change. It applies all changes or none. */
 import { goDurationText } from '../../base/time/go-duration.ts';
 import { withoutLogins } from '../../base/withheld.ts';
-import { GLOBAL_ACCOUNT } from './options.ts';
+import { MQTT } from './mqtt.ts';
+import { GLOBAL_ACCOUNT, type SecurityOptions } from './options.ts';
 import { type ServerOptions, CLUSTER, JETSTREAM, LIMITS, LOG, SERVER } from './server-options.ts';
 import { firstName, type OptionTable, type ValuesOf } from './table.ts';
 import { describeDialingTls, describeTls } from './tls.ts';
@@ -82,6 +83,12 @@ function rulesOf<T extends OptionTable>(
   return Object.fromEntries(rules) as Record<keyof T, ReloadRule>;
 }
 
+/** Returns the part of a listener's logins that its own block has set. */
+function ownLogin(security: SecurityOptions | undefined): unknown {
+  const { token, anonymous, accounts } = security ?? {};
+  return [token, anonymous, accounts?.find(({ name }) => name === GLOBAL_ACCOUNT)?.users];
+}
+
 const OF_SERVER = rulesOf(SERVER, (options) => options);
 const OF_JETSTREAM = rulesOf(JETSTREAM, (options) => options.jetStream, 'JetStream ');
 const OF_CLUSTER = rulesOf(CLUSTER, (options) => options.cluster, 'cluster ');
@@ -127,11 +134,15 @@ const ORDERED: readonly ReloadRule[] = [
     const { tls, security, ...others } = webSocket ?? {};
     return webSocket && { ...others, tls: tls !== undefined, hasOwnLogin: security !== undefined };
   }),
-  secret('websocket authorization', ({ webSocket }) => {
-    const { token, anonymous, accounts } = webSocket?.security ?? {};
-    return [token, anonymous, accounts?.find(({ name }) => name === GLOBAL_ACCOUNT)?.users];
-  }),
+  secret('websocket authorization', ({ webSocket }) => ownLogin(webSocket?.security)),
   live('websocket tls', (options) => describeTls(options.webSocket?.tls)),
+  fixed('MQTT', ({ mqtt }) => {
+    if (mqtt === undefined) return undefined;
+    const { host, port, tls, loginTimeoutMs } = mqtt;
+    return { host, port, tls: tls !== undefined, loginTimeoutMs };
+  }),
+  ...Object.values(rulesOf(MQTT, ({ mqtt }) => mqtt, 'MQTT ')),
+  secret('MQTT authorization', ({ mqtt }) => ownLogin(mqtt?.security)),
   fixed('LeafNode', ({ leafNodes }) => {
     if (leafNodes?.listener === undefined) return undefined;
     const { listener, minVersion, isolate } = leafNodes;

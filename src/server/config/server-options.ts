@@ -1,13 +1,15 @@
 /**
  * Owns the options of a server, after file, flags and defaults were combined, and the tables that describe them. The
- * options are frozen, and read once. `websocket` and `leafnodes` have their tables beside their checks.
+ * options are frozen, and read once. `websocket`, `mqtt` and `leafnodes` have their tables beside their checks.
  */
 import { goDurationText } from '../../base/time/go-duration.ts';
 import type { EncryptionOptions } from '../../raft/index.ts';
 import type { LeafNodeOptions } from './leafnodes.ts';
+import type { MqttOptions } from './mqtt.ts';
 import type { SecurityOptions } from './options.ts';
 import {
   DEFAULT_HOST,
+  domain,
   duration,
   flag,
   integer,
@@ -181,6 +183,7 @@ export interface ServerOptions extends ValuesOf<typeof SERVER>, LimitOptions {
   readonly jetStream: JetStreamOptions | undefined;
   readonly cluster: ClusterOptions | undefined;
   readonly webSocket: WebSocketOptions | undefined;
+  readonly mqtt: MqttOptions | undefined;
   readonly leafNodes: LeafNodeOptions | undefined;
   readonly security: SecurityOptions;
   readonly log: LogOptions;
@@ -284,16 +287,6 @@ function lameDuckDuration(reading: Reading): number | undefined {
 function limit(reading: Reading): number | undefined {
   const value = integer({ min: -1 })(reading);
   return value === -1 ? 0 : value;
-}
-
-function domain(reading: Reading): string | undefined {
-  const value = text(reading);
-  if (value === undefined || /^[^.*>\s]+$/.test(value)) return value;
-  reading.problems.error(
-    reading.position,
-    `${reading.name}: invalid domain name "${value}", it may not hold ". * >" or blanks`,
-  );
-  return undefined;
 }
 
 function syncInterval(reading: Reading): 'always' | number | undefined {

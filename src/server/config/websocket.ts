@@ -1,8 +1,9 @@
 /** Owns reading the `websocket` block and its defaults, and checking it against the rest of the configuration. */
-import { GLOBAL_ACCOUNT, type SecurityOptions } from './options.ts';
+import type { SecurityOptions } from './options.ts';
+import { type OwnLoginDraft, ownLoginRows, ownSecurity, type ServerLogin } from './own-login.ts';
 import type { Position, Problems } from './problems.ts';
 import { duration, flag, port, text, textMap, texts, timeout, DEFAULT_HOST } from './readers.ts';
-import { nested, section, set, listen, within } from './section.ts';
+import { section, set, listen, within } from './section.ts';
 import { option, optional, rowsOf, valuesOf, type DraftOf, type ValuesOf } from './table.ts';
 import { tls } from './tls.ts';
 
@@ -11,13 +12,6 @@ const RESERVED_HEADER =
   /^(host|connection|upgrade|content-length|transfer-encoding|nats-no-masking|sec-websocket-.*)$/i;
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 const HEADER_VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
-
-interface Login {
-  user?: string;
-  password?: string;
-  token?: string;
-  timeoutMs?: number;
-}
 
 const WEBSOCKET = {
   host: option('host net', text, DEFAULT_HOST),
@@ -56,38 +50,19 @@ export interface WebSocketOptions extends ValuesOf<typeof WEBSOCKET> {
   readonly loginTimeoutMs: number | undefined;
 }
 
-export interface WebSocketDraft extends DraftOf<typeof WEBSOCKET> {
+export interface WebSocketDraft extends DraftOf<typeof WEBSOCKET>, OwnLoginDraft {
   readonly cookies: DraftOf<typeof COOKIES>;
-  readonly login: Login;
   noTls?: boolean;
-  noAuthUser?: string;
   position?: Position;
 }
-
-const authorization = section<Login>([
-  ['user username', set('user', text)],
-  ['pass password', set('password', text)],
-  ['token', set('token', text)],
-  ['timeout', set('timeoutMs', timeout)],
-]);
 
 export const webSocket = section<WebSocketDraft>([
   ...rowsOf(WEBSOCKET),
   ...rowsOf(COOKIES).map(([names, handler]) => [names, within<WebSocketDraft, 'cookies'>('cookies', handler)] as const),
   ['listen', listen],
   ['no_tls', set('noTls', flag)],
-  ['no_auth_user', set('noAuthUser', text)],
-  ['authorization authentication', nested(authorization, (draft: WebSocketDraft) => draft.login)],
+  ...ownLoginRows,
 ]);
-
-/**
- * How clients log in to the server in general. `singleUser`: true if the configuration has only one user name and
- * password.
- */
-interface ServerLogin {
-  readonly security: SecurityOptions;
-  readonly singleUser: boolean;
-}
 
 /**
  * Returns undefined if no WebSocket listener is configured. Adds errors to `problems`; the result is only valid if
@@ -128,38 +103,4 @@ export function assembleWebSocket(
 
 function isOrigin(written: string): boolean {
   return /^[a-z][a-z0-9+.-]*:\/\/[^/?#@]+$/i.test(written) && URL.canParse(written);
-}
-
-/**
- * The logins for WebSocket clients. If the block contains credentials, they replace the server's token or single user.
- * Undefined if it contains none.
- */
-function ownSecurity(
-  { login, noAuthUser }: WebSocketDraft,
-  { security, singleUser }: ServerLogin,
-  fail: (message: string) => void,
-): SecurityOptions | undefined {
-  const { user, password = '', token, timeoutMs = security.timeoutMs } = login;
-  if (user === undefined && password !== '') fail('authorization: a password needs a user');
-  if (user !== undefined && token !== undefined) fail('authorization: there is either a user or a token');
-  if (user === undefined && token === undefined && noAuthUser === undefined) return undefined;
-  const known = security.accounts.flatMap(({ users }) => users.map((each) => each.user));
-  if (noAuthUser !== undefined && !known.includes(noAuthUser)) {
-    fail(`no_auth_user: "${noAuthUser}" is not one of the users in authorization or accounts`);
-  }
-  if (user === undefined && token === undefined) {
-    return { ...security, timeoutMs, anonymous: { kind: 'user', user: noAuthUser! } };
-  }
-  if (!singleUser && known.length > 0) {
-    fail('authorization: users are configured for the whole server, they log in here as well');
-  }
-  const users = user === undefined ? [] : [{ user, password }];
-  return {
-    ...security,
-    accounts: security.accounts.map((each) => (each.name === GLOBAL_ACCOUNT ? { ...each, users } : each)),
-    operator: undefined,
-    token,
-    timeoutMs,
-    anonymous: { kind: 'nobody' },
-  };
 }

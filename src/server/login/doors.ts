@@ -8,11 +8,12 @@ import { KnownLogins } from './known-logins.ts';
 import { type DoorTerms, loginRules } from './rules.ts';
 import { admitUnderOperator } from './signed-users.ts';
 
-type LoginOptions = Pick<ServerOptions, 'security' | 'tls' | 'webSocket' | 'leafNodes'>;
+type LoginOptions = Pick<ServerOptions, 'security' | 'tls' | 'webSocket' | 'mqtt' | 'leafNodes'>;
 
 const DOORS = {
   client: ({ security }) => ({ security }),
   websocket: ({ security, webSocket }) => ({ security: webSocket?.security ?? security }),
+  mqtt: ({ security, mqtt }) => ({ security: mqtt?.security ?? security }),
   leafnode: leafTerms,
   // As in the reference server, `no_auth_user` of the WebSocket listener counts for servers, but not its user or token.
   leafnodeOverWebSocket: (options) => {
@@ -97,8 +98,8 @@ export class Doors {
   }
 
   #warnOfUsersWithoutProof(): void {
-    const { tls, webSocket, leafNodes } = this.#options;
-    if ([tls, webSocket?.tls, leafNodes?.listener?.tls].some((each) => each?.mapUsers === true)) return;
+    const { tls, webSocket, mqtt, leafNodes } = this.#options;
+    if ([tls, webSocket?.tls, mqtt?.tls, leafNodes?.listener?.tls].some((each) => each?.mapUsers === true)) return;
     const securities = Object.values(DOORS).map((termsOf) => termsOf(this.#options).security);
     const defaults = securities.map(({ anonymous }) => (anonymous.kind === 'user' ? anonymous.user : undefined));
     const users = [...new Set(securities)]

@@ -8,6 +8,9 @@ import type { AccountClaims } from '../claims/index.ts';
 import type { AuthenticationAttempt } from '../client/rights/connection-auth.ts';
 import type { OperatorOptions } from '../config/index.ts';
 
+/** Three parts in base64url, of which the first is a JSON object. */
+const JWT = /^eyJ[\w-]*\.[\w-]*\.[\w-]*$/;
+
 export interface Proofs extends Pick<AuthenticationAttempt, 'host' | 'connectionType' | 'certificate'> {
   /** The user that the client says it is, by name and by public key. Empty: it did not say. */
   readonly claimedName: string;
@@ -62,7 +65,8 @@ export type CalloutAnswer =
 /** Verifies the signatures in an attempt. */
 export function proofsOf(attempt: AuthenticationAttempt, operator: OperatorOptions | undefined): Proofs {
   const { host, connectionType, certificate, nonce } = attempt;
-  const { user, pass, authToken, nkey, sig, jwt } = attempt.options.credentials;
+  const { user, pass, authToken, nkey, sig } = attempt.options.credentials;
+  const jwt = jwtOf(attempt);
   const holds = (key: string): boolean => {
     const signature = decodeSignature(sig);
     return nonce !== undefined && signature !== undefined && isSignedBy({ kind: 'user', text: key }, nonce, signature);
@@ -86,4 +90,9 @@ export function proofsOf(attempt: AuthenticationAttempt, operator: OperatorOptio
     accounts: new Map(),
     answer: undefined,
   };
+}
+
+/** MQTT has no field for a JWT, so a device sends it as its password. Other passwords are left to `default_sentinel`. */
+function jwtOf({ mqttClient, options: { credentials } }: AuthenticationAttempt): string {
+  return mqttClient !== undefined && JWT.test(credentials.pass) ? credentials.pass : credentials.jwt;
 }

@@ -1,12 +1,14 @@
 /** Owns the facts about a client connection that monitoring shows. */
 import type { SignedUser } from '../../base/signed-user.ts';
-import type { ConnectionReport } from '../client/connection-report.ts';
+import type { ClientType, ConnectionReport } from '../client/connection-report.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
 
 export interface ConnectionFacts {
   readonly cid: number;
-  readonly type: 'nats' | 'websocket';
+  readonly type: ClientType;
+  /** The client id of an MQTT client. */
+  readonly mqttClient?: string | undefined;
   readonly ip: string;
   readonly port: number;
   readonly startUs: number;
@@ -71,6 +73,7 @@ export function connectionFacts(
   return {
     cid: report.connectionId,
     type: report.clientType,
+    mqttClient: report.mqttClient,
     ip: report.ip,
     port: report.port,
     startUs: report.startUs,

@@ -36,7 +36,7 @@ type ClientFacts = Pick<
   ConnectionReport,
   'connectionId' | 'ip' | 'startUs' | 'stopUs' | 'roundTripMs' | 'name' | 'lang' | 'version' | 'account' | 'user'
 > &
-  Partial<Pick<ConnectionReport, 'clientType' | 'signed'>>;
+  Partial<Pick<ConnectionReport, 'clientType' | 'mqttClient' | 'signed'>>;
 
 export class SystemEvents implements ConnectionWatcher, LinkWatcher {
   readonly #options: SystemEventsOptions;
@@ -97,14 +97,14 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
   /** Tells the account of an auth callout service that a client was refused, and why. */
   calloutRefused({ account, attempt, user, reason }: CalloutRefusal): void {
     const { frontEnd, runtime } = this.#options;
-    const { options, host: ip, connectionId = 0, connectionType } = attempt;
+    const { options, host: ip, connectionId = 0, connectionType, mqttClient } = attempt;
     const { name, lang, version } = options;
     const stopUs = runtime.wallUs();
     const { startUs = stopUs, roundTripMs, clientType } = frontEnd.connection(connectionId)?.report() ?? {};
     const facts = { connectionId, ip, startUs, stopUs, roundTripMs, name, lang, version, account, user };
     const client = connectionType.startsWith('LEAFNODE')
       ? this.#client(facts, 'Leafnode')
-      : this.#client({ ...facts, clientType: clientType ?? 'nats' });
+      : this.#client({ ...facts, clientType: clientType ?? 'nats', mqttClient });
     const members = { client, sent: NO_TRAFFIC, received: NO_TRAFFIC, reason };
     this.#publishIfHeard('$SYS.ACCOUNT.CLIENT.AUTH.ERR', () => this.#event('client_disconnect', members), account);
   }
@@ -194,6 +194,7 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
       name_tag: accountTitle(this.#options.sources, report.account || GLOBAL_ACCOUNT),
       kind,
       client_type: report.clientType,
+      client_id: report.mqttClient || undefined,
     };
   }
 

@@ -6,6 +6,7 @@
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
+import { ClientConnection } from '../client/connection.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import {
   BadParameter,
@@ -113,7 +114,7 @@ export class SystemServices {
     });
     this.#answer(`${own}.LDM`, (body) => {
       const connection = this.#options.frontEnd.connection(connectionId(body));
-      connection?.sendInfo({ lameDuck: true });
+      if (connection instanceof ClientConnection) connection.sendInfo({ lameDuck: true });
       return connection === undefined ? this.#failed(500, 'no such client id') : this.#enveloped();
     });
   }

@@ -69,6 +69,8 @@ export interface AuthenticationAttempt {
   readonly host: string;
   readonly connectionId?: number;
   readonly connectionType: ConnectionType;
+  /** The client id of an MQTT client. Undefined: the client speaks another protocol. */
+  readonly mqttClient?: string;
   /** The client's certificate, if that decides which user the client is. Undefined: CONNECT decides. */
   readonly certificate?: ClientCertificate | 'missing' | undefined;
   /** Undefined: the connection is not encrypted. */

@@ -14,6 +14,8 @@ const VERSION = '13';
 /** Paths for protocols other than the client protocol. */
 const OTHER_PROTOCOLS = /\/(leafnode|mqtt)$/;
 const LEAF_PATH = /\/leafnode$/;
+const MQTT_PATH = /\/mqtt$/;
+const MQTT_SUBPROTOCOL = 'mqtt';
 const DEFAULT_PORTS: Readonly<Record<string, string>> = { 'http:': '80', 'https:': '443' };
 /**
  * Parameters that a client may add to its offer of compression. The client chooses its own window size; the server's is
@@ -27,6 +29,7 @@ export interface HandshakeRequest {
   readonly headers: IncomingHttpHeaders;
   /** Whether other servers may connect as leaf nodes. */
   readonly takesLeafs?: boolean;
+  readonly takesMqtt?: boolean;
 }
 
 export type HandshakeAnswer =
@@ -42,13 +45,14 @@ export type HandshakeAnswer =
 
 /** Decides about the request. `scheme` is the listener's: `https` with TLS. */
 export function answerHandshake(
-  { method, path, headers, takesLeafs = false }: HandshakeRequest,
+  { method, path, headers, takesLeafs = false, takesMqtt = false }: HandshakeRequest,
   options: WebSocketOptions,
   scheme: 'http' | 'https',
 ): HandshakeAnswer {
   if (method !== 'GET') return { kind: 'refused', status: 405, reason: 'request method must be GET' };
   const isLeaf = takesLeafs && isLeafPath(path);
-  if (!isLeaf && OTHER_PROTOCOLS.test(withoutQuery(path))) {
+  const isMqtt = takesMqtt && isMqttPath(path);
+  if (!isLeaf && !isMqtt && OTHER_PROTOCOLS.test(withoutQuery(path))) {
     return { kind: 'refused', status: 404, reason: `nothing is served at ${path}` };
   }
   const key = headers['sec-websocket-key'] ?? '';
@@ -84,6 +88,10 @@ export function answerHandshake(
       ...(compression
         ? ['Sec-WebSocket-Extensions: permessage-deflate; server_no_context_takeover; client_no_context_takeover']
         : []),
+      // A client must give up if the answer names a subprotocol that it has not offered.
+      ...(isMqtt && hasToken(headers['sec-websocket-protocol'], MQTT_SUBPROTOCOL)
+        ? [`Sec-WebSocket-Protocol: ${MQTT_SUBPROTOCOL}`]
+        : []),
       ...(unmasked ? ['Nats-No-Masking: true'] : []),
       ...Object.entries(options.headers).map(([name, value]) => `${name}: ${value}`),
     ],
@@ -93,6 +101,11 @@ export function answerHandshake(
 /** Whether other servers use this path to connect as leaf nodes. */
 export function isLeafPath(path: string): boolean {
   return LEAF_PATH.test(withoutQuery(path));
+}
+
+/** Whether MQTT clients use this path. */
+export function isMqttPath(path: string): boolean {
+  return MQTT_PATH.test(withoutQuery(path));
 }
 
 function withoutQuery(path: string): string {

@@ -3,7 +3,8 @@ import type { Logger } from '../../../base/logger.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { ServerOptions, WebSocketOptions } from '../../config/index.ts';
 import type { TlsHandshakes } from '../../tls/index.ts';
-import type { FrontEnd } from '../front-end.ts';
+import type { Client } from '../client.ts';
+import type { AcceptConnection, FrontEnd } from '../front-end.ts';
 import type { Authenticator } from '../rights/connection-auth.ts';
 import type { ServerInfo } from '../../../protocol/index.ts';
 import { type AdmitLeaf, WebSocketListener } from './websocket-listener.ts';
@@ -27,8 +28,10 @@ export async function listenForWebSockets(parts: {
   readonly serverInfo: (port: number) => ServerInfo;
   /** Undefined: no server may connect to this one as a leaf node. */
   readonly admitLeaf: () => AdmitLeaf | undefined;
+  /** Undefined: no MQTT client may connect. */
+  readonly acceptMqtt?: () => AcceptConnection<Client> | undefined;
 }): Promise<WebSocketListener> {
-  const { options, frontEnd, runtime, logger, admitLeaf, authenticator } = parts;
+  const { options, frontEnd, runtime, logger, admitLeaf, acceptMqtt = () => undefined, authenticator } = parts;
   const { loginTimeoutMs, pingIntervalMs } = options;
   const accept = frontEnd.addEntrance({
     connectionType: 'WEBSOCKET',
@@ -40,7 +43,16 @@ export async function listenForWebSockets(parts: {
     },
   });
   const maxPayload = (): number => parts.serverOptions().maxPayloadBytes;
-  const listener = new WebSocketListener({ options, tls: parts.tls, runtime, logger, maxPayload, accept, admitLeaf });
+  const listener = new WebSocketListener({
+    options,
+    tls: parts.tls,
+    runtime,
+    logger,
+    maxPayload,
+    accept,
+    admitLeaf,
+    acceptMqtt,
+  });
   await listener.listen();
   const scheme = options.tls === undefined ? 'ws' : 'wss';
   logger.info({}, `Listening for websocket clients on ${scheme}://${options.host}:${listener.port}`);

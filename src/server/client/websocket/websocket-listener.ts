@@ -12,9 +12,10 @@ import type { WebSocketOptions } from '../../config/index.ts';
 import { printable } from '../../logging/printable.ts';
 import { connectionSecurity, type TlsHandshakes } from '../../tls/index.ts';
 import { ClientListener } from '../client-listener.ts';
+import type { Client } from '../client.ts';
 import type { ConnectionOrigin } from '../connection.ts';
 import type { AcceptConnection } from '../front-end.ts';
-import { answerHandshake, isLeafPath, type HandshakeAnswer } from './handshake.ts';
+import { answerHandshake, isLeafPath, isMqttPath, type HandshakeAnswer } from './handshake.ts';
 import { WebSocketStream } from './websocket-stream.ts';
 
 /** Limit for the request line and headers, including cookies with JWTs. */
@@ -40,6 +41,8 @@ interface WebSocketListenerOptions {
   readonly accept: AcceptConnection;
   /** Returns undefined if leaf servers may not connect. */
   readonly admitLeaf: () => AdmitLeaf | undefined;
+  /** Returns undefined if MQTT clients may not connect. */
+  readonly acceptMqtt?: () => AcceptConnection<Client> | undefined;
 }
 
 /** A connection whose handshake has not finished. */
@@ -141,6 +144,11 @@ export class WebSocketListener {
       link = admitLeaf(stream, origin);
       return;
     }
+    const acceptMqtt = isMqttPath(request.url ?? '') ? this.#parts.acceptMqtt?.() : undefined;
+    if (acceptMqtt !== undefined) {
+      stream.user = acceptMqtt(stream, { ...origin, forwardedFor: forwardedFor(request) }, hasRoom);
+      return;
+    }
     const facts = { credentials: answer.credentials, forwardedFor: forwardedFor(request) };
     stream.user = this.#parts.accept(stream, { ...origin, ...facts }, hasRoom);
   }
@@ -148,7 +156,13 @@ export class WebSocketListener {
   #answer(request: IncomingMessage): HandshakeAnswer {
     const { method = '', url = '', headers } = request;
     const answer = answerHandshake(
-      { method, path: url, headers, takesLeafs: this.#parts.admitLeaf() !== undefined },
+      {
+        method,
+        path: url,
+        headers,
+        takesLeafs: this.#parts.admitLeaf() !== undefined,
+        takesMqtt: this.#parts.acceptMqtt?.() !== undefined,
+      },
       this.#parts.options,
       this.#tls === undefined ? 'http' : 'https',
     );

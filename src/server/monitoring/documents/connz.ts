@@ -80,7 +80,7 @@ function select(sources: MonitoringSources, query: Query, cid: number): readonly
         (cid === 0 || connection.cid === cid) &&
         (user === '' || connection.user === user) &&
         (account === '' || connection.account === account) &&
-        mqttClient === '',
+        (mqttClient === '' || connection.mqttClient === mqttClient),
     )
     .sort(order);
 }
@@ -147,6 +147,7 @@ function describe(
     ...unlessEmpty('version', connection.version),
     ...securityFields(connection.security),
     ...subscriptionFields(connection, options.subs),
+    ...unlessEmpty('mqtt_client', connection.mqttClient),
     ...(options.auth ? authFields(connection, options.auth(connection.account)) : {}),
   };
 }

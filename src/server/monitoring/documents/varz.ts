@@ -53,7 +53,7 @@ export function varz(sources: MonitoringSources, cpu: CpuMeter, requestCounts: R
     cluster: clusterFields(options, listeners),
     gateway: {},
     leaf: leafFields(options, listeners),
-    mqtt: {},
+    mqtt: mqttFields(options, listeners),
     websocket: webSocketFields(options, listeners),
     jetstream: jetStreamFields(sources, options),
     ...unlessEmpty('tls_required', options.tls !== undefined && !options.allowNonTls),
@@ -136,6 +136,24 @@ function webSocketFields({ webSocket }: ServerOptions, listeners: Listeners) {
     ...unlessEmpty('same_origin', webSocket.sameOrigin),
     ...unlessEmpty('allowed_origins', webSocket.allowedOrigins),
     ...unlessEmpty('compression', webSocket.compression),
+  };
+}
+
+function mqttFields({ mqtt }: ServerOptions, listeners: Listeners) {
+  if (mqtt === undefined) return {};
+  const { tls } = mqtt;
+  return {
+    host: mqtt.host,
+    port: listeners.port('mqtt') ?? mqtt.port,
+    ...unlessEmpty('no_auth_user', noAuthUser(mqtt.security)),
+    ...unlessEmpty('auth_timeout', (mqtt.loginTimeoutMs ?? 0) / 1000),
+    ...unlessEmpty('tls_map', tls?.mapUsers),
+    ...unlessEmpty('tls_timeout', (tls?.timeoutMs ?? 0) / 1000),
+    ...unlessEmpty('tls_pinned_certs', tls?.pinnedKeys),
+    ...unlessEmpty('js_domain', mqtt.jsDomain),
+    ack_wait: Math.round(mqtt.ackWaitMs * 1e6),
+    max_ack_pending: mqtt.maxAckPending,
+    ...unlessEmpty('tls_cert_not_after', tls && notAfter(tls)),
   };
 }
 
