@@ -86,7 +86,9 @@ function readSources(): readonly OptionTable[] {
       return (/^'([^']+)'/.exec(row)?.[1]!.split(' ') ?? []).map((name) => `${kind}${name}`);
     }),
     ...[...source.matchAll(/rowsOf\(([^)]+)\)/g)].flatMap((call) => call[1]!.match(/[A-Z_]+/g)!.flatMap(namesInTable)),
-    ...(source.includes('...operatorRows') ? namesIn(/operatorRows.* = \[([^]*?)\n\];/.exec(all)![1]!) : []),
+    ...[...source.matchAll(/\.\.\.(\w+Rows)\b/g)].flatMap(([, rows]) =>
+      namesIn(new RegExp(`const ${rows!}.* = \\[([^]*?)\n\\];`).exec(all)![1]!),
+    ),
   ];
   return files.flatMap(({ file, text }) =>
     [...text.matchAll(/= section(?:<.*?>)?\((.*\);\n|[^]*?\n\s*\]\);)/g)].map((match) => ({
