@@ -1,5 +1,5 @@
 /** Owns what the front end needs of a client's connection, whichever protocol that speaks. */
-import type { CloseReason } from '../protocol/index.ts';
+import type { CloseReason } from '../../protocol/index.ts';
 import type { ConnectionReport, SubscriptionReport, TrafficCounters } from './connection-report.ts';
 import type { RightsHolder } from './rights/rights-holder.ts';
 

@@ -1,6 +1,6 @@
 /** Owns turning the CONNECT of an MQTT client into an attempt to log in. */
 import type { ConnectionType } from '../../config/index.ts';
-import { DEFAULT_OPTIONS } from '../../protocol/index.ts';
+import { DEFAULT_OPTIONS } from '../../../protocol/index.ts';
 import type { ConnectionOrigin } from '../connection.ts';
 import { type AuthenticationAttempt, mappedCertificate } from '../rights/connection-auth.ts';
 
