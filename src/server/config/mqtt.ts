@@ -14,10 +14,17 @@ const MAX_ACK_PENDING = 1024;
 /** A session has this many packet ids. */
 const PACKET_IDS = 65_535;
 const MAX_REPLICAS = 5;
+const DAY_MS = 24 * 3600 * 1000;
+/** CONNECT has two bytes for the seconds. */
+const MAX_KEEP_ALIVE_MS = 65_535_000;
 
 const time = duration({ seconds: 'allowed' });
+const age = duration({ seconds: 'allowed', max: Number.MAX_SAFE_INTEGER });
+const count = integer({ min: -1 });
+const LIMIT = { settle: orInfinity, show: (value: number) => (value === Infinity ? 0 : value) };
+const TIME_LIMIT = { settle: orInfinity, show: (value: number) => goDurationText(value === Infinity ? 0 : value) };
 
-/** As in the reference server, 0 stands for the default. A reload logs the options in this order. */
+/** In the options of the reference server, 0 stands for the default. A reload logs the options in this order. */
 export const MQTT = {
   host: option('host net', text, DEFAULT_HOST),
   /** -1: any free port. */
@@ -44,12 +51,25 @@ export const MQTT = {
   streamReplicas: optional('stream_replicas', integer({ min: -1, max: MAX_REPLICAS }), { settle: ifPositive }),
   consumerMemoryStorage: option('consumer_memory_storage', flag, false),
   /** Undefined: never. */
-  consumerInactiveThresholdMs: optional('consumer_inactive_threshold consumer_auto_cleanup', time, {
+  consumerInactiveThresholdMs: optional('consumer_inactive_threshold consumer_auto_cleanup', age, {
     settle: ifPositive,
     show: (value) => goDurationText(value ?? 0),
   }),
   rejectQos2Publish: option('reject_qos2_publish', flag, false),
   downgradeQos2Subscribe: option('downgrade_qos2_subscribe', flag, false),
+
+  // The reference server has none of these limits. 0 means no limit, and becomes Infinity.
+
+  /** Most messages that wait for an absent session or a shared subscription. The oldest are dropped. */
+  maxQueuedMessages: option('max_queued_messages', count, 100_000, LIMIT),
+  /** Longest time that a message waits for a session. */
+  maxMessageAgeMs: option('max_message_age', age, 7 * DAY_MS, TIME_LIMIT),
+  /** Longest time that a session outlives its connection. */
+  maxSessionExpiryMs: option('max_session_expiry', age, 30 * DAY_MS, TIME_LIMIT),
+  /** For each account. */
+  maxRetainedMessages: option('max_retained_messages', count, 1_000_000, LIMIT),
+  /** Longest keep-alive for clients of version 5. Version 3.1.1 can't tell a client. */
+  maxKeepAliveMs: option('max_keep_alive', duration({ seconds: 'allowed', max: MAX_KEEP_ALIVE_MS }), 0, TIME_LIMIT),
 };
 
 /** The listener for MQTT clients, and the terms of their sessions. */
@@ -108,4 +128,8 @@ function domainOrNone(reading: Reading): string | undefined {
 
 function ifPositive(given: number | undefined): number | undefined {
   return given !== undefined && given > 0 ? given : undefined;
+}
+
+function orInfinity(given: number): number {
+  return given > 0 ? given : Infinity;
 }
