@@ -38,7 +38,6 @@ export function isLiteralSubject(subject: string): boolean {
 /** True if some literal subject matches both. */
 export function subjectsCollide(a: string, b: string): boolean {
   if (a === b) return true;
-  // A new consumer is compared with thousands of others, so the tokens are read in place.
   let atA = 0;
   let atB = 0;
   while (atA <= a.length && atB <= b.length) {

@@ -8,15 +8,12 @@ import {
   CONSUMER_NOT_FOUND,
   invalidReset,
   MAX_CONSUMERS_REACHED,
-  WORKQUEUE_FILTER_NOT_UNIQUE,
-  WORKQUEUE_UNFILTERED_NOT_UNIQUE,
   type ApiError,
 } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { byteString, fromByteString } from '../base/byte-string.ts';
 import { invariant } from '../base/errors.ts';
 import type { LastingPages } from '../raft/index.ts';
-import { subjectsCollide } from '../base/subjects.ts';
 import {
   LEVEL_3,
   SeqList,
@@ -46,8 +43,14 @@ import type { ReplicatedClock } from './state/replicated-clock.ts';
 import { ReplicatedConsumer } from './state/replicated-state.ts';
 import { RunningDigest } from './state/running-digest.ts';
 import { NO_LIST, startPosition, type StartPosition } from './delivery/start-position.ts';
-import type { ConsumerConfig, ConsumerResult } from './types.ts';
-import { allowedReplicas, checkConsumerUpdate, consumerConfigsEqual, withPause } from './config/index.ts';
+import type { ConsumerConfig, ConsumerResult, OtherConsumers } from './types.ts';
+import {
+  allowedReplicas,
+  checkConsumerUpdate,
+  consumerConfigsEqual,
+  overlapRefusal,
+  withPause,
+} from './config/index.ts';
 
 /** Effect of an operation on a consumer. `restarted`: its state was replaced by one with another start position. */
 export interface RegistryChange {
@@ -138,6 +141,15 @@ export class ConsumerRegistry {
     return this.#members.values();
   }
 
+  othersThan(name: string): OtherConsumers {
+    const isCounted = this.#members.get(name)?.replicated.config.sourcing === false;
+    const isRival = ({ replicated }: Member): boolean => replicated.name !== name && !replicated.config.sourcing;
+    return {
+      count: this.#members.size - this.#sourcing - (isCounted ? 1 : 0),
+      overlap: (filters) => this.index.someOverlapping(filters, isRival),
+    };
+  }
+
   /** Checks every message for consumers that need it, after retention changed to `interest`. */
   sweepAll(): void {
     this.#sweep.extend(0);
@@ -218,16 +230,7 @@ export class ConsumerRegistry {
   /** Each message of a work queue goes to exactly one consumer, so filters must not overlap. */
   #workQueueConflict(config: ConsumerConfig): ApiError | undefined {
     if (this.#host.config.retention !== 'workqueue' || config.sourcing) return undefined;
-    const filters = config.filterSubjects;
-    for (const { replicated } of this.#members.values()) {
-      if (replicated.name === config.name || replicated.config.sourcing) continue;
-      if (filters.length === 0) return WORKQUEUE_UNFILTERED_NOT_UNIQUE;
-      const others = replicated.config.filterSubjects;
-      if (others.length === 0 || filters.some((one) => others.some((other) => subjectsCollide(one, other)))) {
-        return WORKQUEUE_FILTER_NOT_UNIQUE;
-      }
-    }
-    return undefined;
+    return overlapRefusal(config, this.othersThan(config.name));
   }
 
   #addNew(config: ConsumerConfig, timestampUs: TimestampUs, sentTimes: readonly string[] = []): RegistryChange {

@@ -41,6 +41,7 @@ import type {
   ConsumerSet,
   ConsumerWork,
   DeadLetterPort,
+  OtherConsumers,
   Outlet,
 } from './types.ts';
 
@@ -227,12 +228,8 @@ class StreamConsumers implements ConsumerSet {
     return this.#term?.find(name)?.inspect(limit);
   }
 
-  othersThan(name: string): ConsumerConfig[] {
-    const configs: ConsumerConfig[] = [];
-    for (const { replicated } of this.#registry.members()) {
-      if (replicated.name !== name) configs.push(replicated.config);
-    }
-    return configs;
+  othersThan(name: string): OtherConsumers {
+    return this.#registry.othersThan(name);
   }
 
   names(): readonly string[] {

@@ -64,6 +64,25 @@ export class FilterIndex<T> {
     return answer;
   }
 
+  /** True if `test` is true for a value with a filter that matches some subject which `filter` matches as well. */
+  someColliding(filter: string, test: (value: T) => boolean): boolean {
+    const tokens = byteString(filter).split('.');
+    const open: [Node<T>, number][] = [[this.#root, 0]];
+    for (let next = open.pop(); next !== undefined; next = open.pop()) {
+      const [node, depth] = next;
+      // Below a `>`, its token stays the current one.
+      const token = tokens[depth] ?? (tokens.at(-1) === '>' ? '>' : undefined);
+      if (depth >= tokens.length) for (const value of node.exact) if (test(value)) return true;
+      if (token === undefined) continue;
+      for (const value of node.rest) if (test(value)) return true;
+      const isWildcard = token === '*' || token === '>';
+      for (const child of isWildcard ? node.children.values() : [node.children.get(token), node.children.get('*')]) {
+        if (child !== undefined) open.push([child, depth + 1]);
+      }
+    }
+    return false;
+  }
+
   #answerOf({ key, sets }: Found<T>): readonly T[] {
     let answer = this.#answers.get(key);
     if (answer !== undefined) return answer;

@@ -51,6 +51,12 @@ export class MemberIndex {
     return this.hasFilters && this.filteredFor(buffer, start, end).some(test);
   }
 
+  /** True if `test` is true for a consumer that gets a subject which one of `filters` matches. No filters: any subject. */
+  someOverlapping(filters: readonly string[], test: (member: Member) => boolean): boolean {
+    for (const member of filters.length === 0 ? this.#all : this.#unfiltered) if (test(member)) return true;
+    return filters.some((filter) => this.#filtered.someColliding(filter, test));
+  }
+
   add(member: Member): void {
     this.#all.add(member);
     if (member.filter === undefined) this.#unfiltered.add(member);

@@ -278,6 +278,13 @@ export type ConsumerResult<T> =
  */
 export type ConsumerWork = 'deliveries' | 'removals' | 'progress';
 
+/** The consumers of a stream, except one that is being checked and those of mirrors and sources. */
+export interface OtherConsumers {
+  readonly count: number;
+  /** True if one of them gets a subject that one of `filters` matches. No filters: any subject. */
+  overlap(filters: readonly string[]): boolean;
+}
+
 /** All consumers of one stream on this node. Calls that change something need the stream's leader. */
 export interface ConsumerSet extends ConsumerMachine {
   /**
@@ -321,8 +328,7 @@ export interface ConsumerSet extends ConsumerMachine {
   /** Records the message ids of jobs that a redrive is about to store. Needs apply level 5. @throws {UnavailableError} */
   announceRedrive(ids: readonly string[]): Promise<void>;
   redriveState(id: string): RedriveState | undefined;
-  /** Configurations of all consumers except `name` and direct ones. */
-  othersThan(name: string): ConsumerConfig[];
+  othersThan(name: string): OtherConsumers;
   /** Names of all consumers except direct ones, sorted bytewise. */
   names(): readonly string[];
 

@@ -8,7 +8,7 @@ import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.t
 import { FilterIndex } from '../../src/consumer/filter-index.ts';
 import { parseDurationNs } from '../../src/base/time/go-duration.ts';
 import { ProgressLog, replaySteps } from '../../src/consumer/state/progress-log.ts';
-import { SubjectMatcher } from '../../src/base/subjects.ts';
+import { SubjectMatcher, subjectsCollide } from '../../src/base/subjects.ts';
 
 const seq = fc.oneof(fc.nat(), fc.nat({ max: 999_999_999_999_999 }));
 
@@ -224,6 +224,23 @@ test('the filter index finds exactly the entries whose filter matches a subject'
         assert.deepEqual([...index.match(subject, 0, subject.length)].sort(), expected);
       },
     ),
+  );
+});
+
+test('the filter index finds exactly the entries whose filter collides with another one', () => {
+  const filter = fc
+    .tuple(fc.array(fc.constantFrom('a', 'é', '*'), { maxLength: 3 }), fc.constantFrom('a', 'b', '*', '>'))
+    .map(([tokens, last]) => [...tokens, last].join('.'));
+  fc.assert(
+    fc.property(fc.array(filter, { maxLength: 8 }), filter, (filters, asked) => {
+      const index = new FilterIndex<number>();
+      for (const [at, one] of filters.entries()) index.add(one, at);
+      assert.deepEqual(
+        filters.map((_, at) => index.someColliding(asked, (value) => value === at)),
+        filters.map((one) => subjectsCollide(one, asked)),
+      );
+    }),
+    { numRuns: 500 },
   );
 });
 

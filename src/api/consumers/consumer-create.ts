@@ -232,7 +232,7 @@ export function surroundingsOf(
   const hasOwnLimit = stream.config.maxConsumers > 0 || (account?.maxConsumers ?? 0) > 0;
   return {
     stream: stream.config,
-    others: () => consumers.othersThan(name),
+    others: consumers.othersThan(name),
     existing,
     clustered: backend.clustered,
     serverMaxAckPending: backend.serverLimits.maxAckPending,

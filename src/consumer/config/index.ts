@@ -4,5 +4,5 @@ export { allowedReplicas, consumerReplicas, normaliseConsumerConfig, withPause }
 export { ackWaitMs } from './attempt-rules.ts';
 export { jobSettingsOf, withJobSettings } from './job-settings.ts';
 export { isPriorityGroup } from './priority-checks.ts';
-export { checkSharing, isSourcing } from './sharing-checks.ts';
+export { checkSharing, isSourcing, overlapRefusal } from './sharing-checks.ts';
 export { checkConsumerUpdate, consumerConfigsEqual } from './update-rules.ts';

@@ -3,7 +3,7 @@
  * against.
  */
 import type { StreamConfig } from '../../stream/index.ts';
-import type { ConsumerConfig } from '../types.ts';
+import type { ConsumerConfig, OtherConsumers } from '../types.ts';
 
 /**
  * Configuration as the client asked for it, in this server's units. A member that the client left out has its zero
@@ -19,8 +19,7 @@ export interface ConsumerConfigRequest extends Omit<ConsumerConfig, 'singleFilte
  */
 export interface ConsumerContext {
   readonly stream: StreamConfig;
-  /** The stream's other consumers. A function, because there may be thousands and few checks need them. */
-  readonly others: () => readonly ConsumerConfig[];
+  readonly others: OtherConsumers;
   /** The consumer's current configuration; undefined for a new consumer. */
   readonly existing: ConsumerConfig | undefined;
   readonly clustered: boolean;

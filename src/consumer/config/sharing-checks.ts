@@ -12,8 +12,7 @@ import {
 } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
 import { MAX_NAME_BYTES } from '../../base/asset.ts';
-import { subjectsCollide } from '../../base/subjects.ts';
-import type { ConsumerConfig } from '../types.ts';
+import type { ConsumerConfig, OtherConsumers } from '../types.ts';
 import type { ConsumerContext } from './request.ts';
 
 /**
@@ -49,16 +48,13 @@ function checkWorkqueue(config: ConsumerConfig, { stream, others }: ConsumerCont
   if (stream.retention !== 'workqueue' || isSourcing(config)) return undefined;
   if (config.ackPolicy !== 'explicit' && config.ackPolicy !== 'flow_control') return WORKQUEUE_REQUIRES_EXPLICIT_ACK;
   if (config.deliverPolicy !== 'all') return WORKQUEUE_MUST_DELIVER_ALL;
-  const rivals = others().filter((other) => !isSourcing(other));
-  if (rivals.length === 0) return undefined;
-  const filters = config.filterSubjects;
-  if (filters.length === 0) return WORKQUEUE_UNFILTERED_NOT_UNIQUE;
-  const collides = rivals.some(
-    ({ filterSubjects }) =>
-      filterSubjects.length === 0 ||
-      filterSubjects.some((theirs) => filters.some((ours) => subjectsCollide(ours, theirs))),
-  );
-  return collides ? WORKQUEUE_FILTER_NOT_UNIQUE : undefined;
+  return overlapRefusal(config, others);
+}
+
+/** Returns the error for a consumer of a work queue whose messages another consumer would get as well. */
+export function overlapRefusal({ filterSubjects }: ConsumerConfig, others: OtherConsumers): ApiError | undefined {
+  if (!others.overlap(filterSubjects)) return undefined;
+  return filterSubjects.length === 0 ? WORKQUEUE_UNFILTERED_NOT_UNIQUE : WORKQUEUE_FILTER_NOT_UNIQUE;
 }
 
 function checkRoom(
@@ -67,7 +63,5 @@ function checkRoom(
 ): ApiError | undefined {
   if (existing !== undefined || isSourcing(config)) return undefined;
   const limits = [stream.maxConsumers, accountMaxConsumers].filter((limit) => limit > 0);
-  if (limits.length === 0) return undefined;
-  const counted = others().filter((other) => !isSourcing(other)).length;
-  return limits.some((limit) => counted >= limit) ? MAX_CONSUMERS_REACHED : undefined;
+  return limits.some((limit) => others.count >= limit) ? MAX_CONSUMERS_REACHED : undefined;
 }
