@@ -9,7 +9,7 @@ import { sizeYoungGenerationByLoad } from './young-generation.ts';
 
 export async function run(command: ServerCommand & { readonly kind: 'run' }): Promise<void> {
   const { options, program, warnings } = command;
-  const log = createLogger(options.log);
+  const log = createLogger(options.log, program);
   exitOnUncaught(log.logger);
   sizeYoungGenerationByLoad(new SystemRuntime());
   for (const warning of warnings) log.logger.warn({}, warning);

@@ -147,14 +147,14 @@ test('an unknown word on the command line fails', () => {
   });
 });
 
-test('unsupported flags are refused, together with the problems in the file', () => {
+test('invalid flags are refused, together with the problems in the file', () => {
   withFile('foo: 1', (path) => {
-    const result = exitOf('--syslog', '--remote_syslog', 'udp://h:1', '-c', path);
+    const result = exitOf('--remote_syslog', 'h:1', '-c', path);
     assert.equal(result.code, 1);
     assert.equal(
       result.stderr,
-      'nats-server: flag -syslog is not supported by this version\n' +
-        `flag -remote_syslog is not supported by this version\n${path}:1:1: unknown field "foo"\n`,
+      'nats-server: remote_syslog: "h:1" is not an address such as udp://host:514, tcp://host:514 or unix:///path\n' +
+        `${path}:1:1: unknown field "foo"\n`,
     );
   });
 });

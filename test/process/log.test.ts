@@ -8,6 +8,8 @@ import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const OPTIONS: LogOptions = {
   file: undefined,
+  remoteSyslog: undefined,
+  syslog: false,
   sizeLimitBytes: 0,
   maxFiles: 0,
   time: true,

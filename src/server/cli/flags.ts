@@ -4,6 +4,7 @@
  * ends the flags.
  */
 import {
+  syslogAddressProblem,
   emptyOverrides,
   parseAddress,
   invalidRoute,
@@ -50,12 +51,10 @@ const on = (apply: (target: Target, value: boolean) => void): Flag => ({ kind: '
 const text = (apply: (target: Target, value: string) => void): Flag => ({ kind: 'text', apply });
 const integer = (apply: (target: Target, value: number) => void): Flag => ({ kind: 'integer', apply });
 
-/** A flag that is not supported, and is refused because ignoring it would be unsafe. */
-function refused(name: string, kind: 'boolean' | 'text' | 'integer'): Flag {
-  const apply = (target: Target, value: unknown): void => {
-    if (value !== false) target.problems.push(`flag -${name} is not supported by this version`);
-  };
-  return { kind, apply };
+function remoteSyslog(target: Target, value: string): void {
+  const problem = syslogAddressProblem(value);
+  if (problem === undefined) target.overrides.log.remoteSyslog = value;
+  else target.problems.push(problem);
 }
 
 const ignored = (kind: 'text' | 'integer'): Flag => ({ kind, apply: () => undefined });
@@ -95,8 +94,8 @@ const ROWS: readonly (readonly [names: string, flag: Flag])[] = [
     'DVV',
     on((target, value) => Object.assign(target.overrides.log, { debug: value, trace: value, traceVerbose: value })),
   ],
-  ['s syslog', refused('syslog', 'boolean')],
-  ['r remote_syslog', refused('remote_syslog', 'text')],
+  ['s syslog', on((target, value) => (target.overrides.log.syslog = value))],
+  ['r remote_syslog', text(remoteSyslog)],
   ['max_traced_msg_len', integer((target, value) => (target.overrides.log.maxTracedBytes = value))],
   ['profile', ignored('integer')],
 

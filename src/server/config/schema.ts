@@ -173,5 +173,4 @@ export const topLevel = section<OptionsDraft>([
   ],
   ['gateway', unlessFalse(nested(gateway, (draft, position) => Object.assign(draft.gateway, { position })))],
   ['mappings maps', within('security', set('mappings', mappings))],
-  ['syslog remote_syslog', unsupported()],
 ]);

@@ -25,6 +25,7 @@ import {
 } from './readers.ts';
 import { readMap, section, set, unsupported, type Draft } from './section.ts';
 import { option, optional, type ValuesOf } from './table.ts';
+import { syslogAddress } from './syslog-address.ts';
 import type { TlsOptions } from './tls-options.ts';
 import { describeTls, tls } from './tls.ts';
 import { kindName } from './values.ts';
@@ -112,8 +113,10 @@ export const LOG = {
   traceHeaders: option('trace_headers', onlyOn, false),
   /** How many bytes of each message are logged. 0: all. */
   maxTracedBytes: option('max_traced_msg_len', integer({ min: Number.MIN_SAFE_INTEGER }), 0, { settle: atLeastZero }),
-  /** Undefined: the log goes to stderr. */
+  /** The log goes to the first of the next three that is set, or else to stderr. */
   file: optional('log_file logfile', text, { settle: unlessEmpty }),
+  remoteSyslog: optional('remote_syslog', syslogAddress, { settle: unlessEmpty }),
+  syslog: option('syslog', flag, false),
   time: option('logtime', flag, true),
   timeUtc: option('logtime_utc', flag, false),
 };

@@ -3,32 +3,31 @@
  */
 import { closeSync, fstatSync, openSync, readdirSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { formatLine, type LineFormat, type LogRecord } from './log-line.ts';
 
 export interface LogSink {
-  /** Synchronous, so that lines logged just before a crash are not lost. */
-  write(line: string): void;
+  /** Doesn't wait for a later turn, so that lines logged just before a crash are not lost. */
+  write(record: LogRecord, format: LineFormat): void;
   /** Returns true if there was a file to reopen. */
   reopen(): boolean;
   close(): void;
-  /** True if lines may contain colours. */
-  readonly colored: boolean;
 }
+
+const ignore = (): void => undefined;
 
 export function stderrSink(): LogSink {
   // The reader of stderr may have ended. The server continues without it.
-  process.stderr.on('error', () => undefined);
+  process.stderr.off('error', ignore).on('error', ignore);
   return {
-    write: (line) => {
-      process.stderr.write(line);
+    write: (record, format) => {
+      process.stderr.write(formatLine(record, format, { colored: process.stderr.isTTY }));
     },
     reopen: () => false,
-    close: () => undefined,
-    colored: process.stderr.isTTY,
+    close: ignore,
   };
 }
 
 export class LogFile implements LogSink {
-  readonly colored = false;
   readonly #path: string;
   readonly #sizeLimitBytes: number;
   readonly #maxFiles: number;
@@ -44,7 +43,8 @@ export class LogFile implements LogSink {
     this.#sizeBytes = fstatSync(this.#descriptor).size;
   }
 
-  write(line: string): void {
+  write(record: LogRecord, format: LineFormat): void {
+    const line = formatLine(record, format);
     try {
       this.#sizeBytes += writeSync(this.#descriptor, line);
       if (this.#sizeLimitBytes > 0 && this.#sizeBytes > this.#sizeLimitBytes) this.#setAside();

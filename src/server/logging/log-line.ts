@@ -9,10 +9,12 @@ export interface LineFormat {
   readonly pid: number;
   readonly time: boolean;
   readonly timeUtc: boolean;
-  readonly colored: boolean;
 }
 
-type LevelName = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal';
+/** Pino's output, parsed. */
+export type LogRecord = Readonly<Record<string, unknown>>;
+
+export type LevelName = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal';
 
 const LABELS: Readonly<Record<LevelName, string>> = {
   trace: 'TRC',
@@ -26,16 +28,24 @@ const LABELS: Readonly<Record<LevelName, string>> = {
 /** ANSI colour codes by level. */
 const COLORS: Readonly<Record<LevelName, number>> = { trace: 33, debug: 36, info: 32, warn: 33, error: 31, fatal: 31 };
 
-/** `record`: pino's output, parsed. Fields follow the event in the order in which they were given. */
-export function formatLine(record: Readonly<Record<string, unknown>>, format: LineFormat): string {
-  const level = record[LEVEL_KEY] as LevelName;
-  const label = format.colored ? `\u001b[${COLORS[level]}m${LABELS[level]}\u001b[0m` : LABELS[level];
+export function levelOf(record: LogRecord): LevelName {
+  return record[LEVEL_KEY] as LevelName;
+}
+
+export function formatLine(record: LogRecord, format: LineFormat, { colored = false } = {}): string {
+  const level = levelOf(record);
+  const label = colored ? `\u001b[${COLORS[level]}m${LABELS[level]}\u001b[0m` : LABELS[level];
   const time = format.time ? ` ${formatTime(record[TIME_KEY] as number, format.timeUtc)}` : '';
-  let line = `[${format.pid}]${time} [${label}] ${record[EVENT_KEY] as string}`;
+  return `[${format.pid}]${time} [${label}] ${formatText(record)}\n`;
+}
+
+/** Returns the event, followed by its fields in the order in which they were given. */
+export function formatText(record: LogRecord): string {
+  let text = record[EVENT_KEY] as string;
   for (const [key, value] of Object.entries(record)) {
-    if (key !== LEVEL_KEY && key !== TIME_KEY && key !== EVENT_KEY) line += ` ${key}=${formatValue(value)}`;
+    if (key !== LEVEL_KEY && key !== TIME_KEY && key !== EVENT_KEY) text += ` ${key}=${formatValue(value)}`;
   }
-  return `${line}\n`;
+  return text;
 }
 
 /** Quotes values where necessary, so that no value can break the line. */

@@ -3,9 +3,10 @@ import { pino, type Logger as PinoLogger } from 'pino';
 import { errorWithClass } from '../../base/error-text.ts';
 import type { Logger } from '../../base/logger.ts';
 import { systemTimeUs } from '../../base/runtime.ts';
-import type { LogOptions } from '../config/index.ts';
+import { type LogOptions, parseSyslogAddress } from '../config/index.ts';
 import { LogFile, stderrSink, type LogSink } from './log-file.ts';
-import { EVENT_KEY, formatLine, LEVEL_KEY, TIME_KEY, type LineFormat } from './log-line.ts';
+import { EVENT_KEY, LEVEL_KEY, TIME_KEY, type LineFormat } from './log-line.ts';
+import { localSyslog, remoteSyslog } from './syslog.ts';
 
 type Fields = Record<string, unknown>;
 
@@ -29,12 +30,13 @@ export interface ServerLog {
   close(): void;
 }
 
-export function createLogger(options: LogOptions): ServerLog {
-  let sink = openSink(options);
-  let file = options.file;
-  let format = lineFormat(options, sink);
+/** `program`: the server's name in the lines for syslog. */
+export function createLogger(options: LogOptions, program = 'millrace'): ServerLog {
+  let sink = openSink(options, program);
+  let destination = destinationOf(options);
+  let format = lineFormat(options);
   const write = (json: string): void => {
-    sink.write(formatLine(JSON.parse(json) as Fields, format));
+    sink.write(JSON.parse(json) as Fields, format);
   };
   const root = createPino(options, write);
   const wanted = { debug: options.debug };
@@ -45,13 +47,13 @@ export function createLogger(options: LogOptions): ServerLog {
       reopen(sink, logger);
     },
     configure: (changed) => {
-      if (changed.file !== file) {
-        const opened = openSink(changed);
+      if (destinationOf(changed) !== destination) {
+        const opened = openSink(changed, program);
         sink.close();
         sink = opened;
-        file = changed.file;
+        destination = destinationOf(changed);
       }
-      format = lineFormat(changed, sink);
+      format = lineFormat(changed);
       root.level = levelOf(changed);
       wanted.debug = changed.debug;
     },
@@ -70,12 +72,19 @@ function reopen(sink: LogSink, logger: ServerLogger): void {
   }
 }
 
-function openSink(options: LogOptions): LogSink {
-  return options.file === undefined ? stderrSink() : new LogFile(options.file, options);
+function openSink(options: LogOptions, program: string): LogSink {
+  if (options.file !== undefined) return new LogFile(options.file, options);
+  if (options.remoteSyslog !== undefined) return remoteSyslog(parseSyslogAddress(options.remoteSyslog)!, program);
+  return options.syslog ? localSyslog(program) : stderrSink();
 }
 
-function lineFormat(options: LogOptions, sink: LogSink): LineFormat {
-  return { pid: process.pid, time: options.time, timeUtc: options.timeUtc, colored: sink.colored };
+/** Equal for options that lead to the same sink. */
+function destinationOf({ file, remoteSyslog: address, syslog }: LogOptions): string | boolean {
+  return file ?? address ?? syslog;
+}
+
+function lineFormat(options: LogOptions): LineFormat {
+  return { pid: process.pid, time: options.time, timeUtc: options.timeUtc };
 }
 
 function levelOf(options: LogOptions): 'trace' | 'debug' | 'info' {
