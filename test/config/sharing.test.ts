@@ -67,7 +67,17 @@ test('errors about exports have the texts of the reference server', () => {
       '{ service: "a.*", account_token_position: 1 }',
       '2:19: Error adding service export "a.*": sublist: invalid subject',
     ],
-    ['{ service: a, latency: l }', '2:33: "accounts.A.exports.latency" is not supported by this version'],
+    ['{ stream: a, latency: l }', '2:19: Detected latency directive on non-service'],
+    ['{ service: a, latency: { sampling: 5 } }', '2:33: Latency subject required, but missing'],
+    ['{ service: a, latency: { sampling: 0, subject: l } }', '2:44: bad sampling percentage, should be 1-100'],
+    [
+      '{ service: a, latency: a }',
+      '2:19: Error adding service latency sampling for "a" on subject "a": invalid publish subject',
+    ],
+    [
+      '{ service: a, latency: l, response: stream }',
+      '2:19: Error adding service latency sampling for "a" on subject "l": bad service response type',
+    ],
     ['{ stream: a, allow_trace: true }', '2:19: Detected allow_trace directive on non-service'],
   ] as const) {
     assert.deepEqual(problemsOf(accounts(exported, '')), [problem], exported);

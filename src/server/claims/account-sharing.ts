@@ -140,7 +140,14 @@ function exportDraft(exported: JsonObject): Omit<ExportDraft, 'position'> {
     ...(thresholdMs > 0 && { responseMs: thresholdMs }),
     accountTokenPosition: numberIn(exported, 'account_token_position'),
     ...(kindOf(exported) === 'service' && { allowTrace: flagIn(exported, 'allow_trace') }),
+    ...latencyOf(objectIn(exported, 'service_latency')),
   };
+}
+
+function latencyOf(latency: JsonObject): Pick<ExportDraft, 'latency'> {
+  const subject = textIn(latency, 'results');
+  // Claims say "headers" with that word, or with 0.
+  return subject === '' ? {} : { latency: { subject, sampling: numberIn(latency, 'sampling') || 'headers' } };
 }
 
 function importDraft(imported: JsonObject): Omit<ImportDraft, 'position'> {

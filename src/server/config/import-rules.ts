@@ -8,6 +8,7 @@ import { type PlacedImport, withoutCycles } from './import-cycles.ts';
 import { Offers } from './offers.ts';
 import type { ExportOptions, ImportOptions } from './options.ts';
 import type { Problems } from './problems.ts';
+import { latencyProblem } from './service-latency.ts';
 import type { ExportDraft, ImportDraft, SharedKind } from './sharing.ts';
 
 /** How long a service may take for its next answer. */
@@ -29,10 +30,10 @@ export interface Sharing {
 export function assembleSharing(accounts: readonly SharingDraft[], problems: Problems): Sharing {
   const names = new Set(accounts.map(({ name }) => name));
   const exports = new Map(
-    accounts.map(({ name, exports: drafts }) => [
-      name,
-      drafts.flatMap((draft) => assembleExport(draft, names, problems) ?? []),
-    ]),
+    accounts.map(({ name, exports: drafts }) => {
+      const services = drafts.flatMap(({ kind, subject }) => (kind === 'service' ? (subject ?? []) : []));
+      return [name, drafts.flatMap((draft) => assembleExport(draft, { names, services }, problems) ?? [])];
+    }),
   );
   const offers = new Map([...exports].map(([name, offered]) => [name, new Offers(offered)]));
   const placed = accounts.flatMap(({ name, imports }) =>
@@ -54,7 +55,12 @@ function byImporter(placed: readonly PlacedImport[]): ReadonlyMap<string, readon
   return imports;
 }
 
-function assembleExport(draft: ExportDraft, names: ReadonlySet<string>, problems: Problems): ExportOptions | undefined {
+/** `names`: of all accounts. `services`: the subjects of those that the same account exports. */
+function assembleExport(
+  draft: ExportDraft,
+  { names, services }: { readonly names: ReadonlySet<string>; readonly services: readonly string[] },
+  problems: Problems,
+): ExportOptions | undefined {
   const { kind, subject, accounts = [], accountTokenPosition = 0, position } = draft;
   // An export without a subject exports nothing, as in the reference server.
   if (kind === undefined || subject === undefined) return undefined;
@@ -67,8 +73,21 @@ function assembleExport(draft: ExportDraft, names: ReadonlySet<string>, problems
   }
   const { responseType: type = 'singleton', responseMs: timeoutMs = DEFAULT_RESPONSE_MS } = draft;
   const allowed = accounts.length === 0 ? undefined : accounts;
-  const common = { kind, subject, accounts: allowed, response: { type, timeoutMs }, accountTokenPosition };
-  return draft.allowTrace === true ? { ...common, allowTrace: true } : common;
+  const common = {
+    kind,
+    subject,
+    accounts: allowed,
+    response: { type, timeoutMs },
+    accountTokenPosition,
+    ...(draft.allowTrace === true && { allowTrace: true }),
+  };
+  const { latency } = draft;
+  if (latency === undefined || kind === 'stream') return common;
+  const problem = latencyProblem(latency, common.response, services);
+  if (problem === undefined) return { ...common, latency };
+  const what = `Error adding service latency sampling for "${subject}" on subject "${latency.subject}"`;
+  problems.error(position, `${what}: ${problem}`);
+  return common;
 }
 
 function assembleImport(
@@ -124,7 +143,8 @@ function assembleImport(
     ...(allowTrace === true && { allowTrace }),
   };
   if (kind === 'stream') return { kind, ...common };
-  return { kind, ...common, share: draft.share ?? false, response: found.response };
+  const { response, latency } = found;
+  return { kind, ...common, share: draft.share ?? false, response, ...(latency && { latency }) };
 }
 
 function localSubject({ kind, prefix, to }: ImportDraft, subject: string): string {

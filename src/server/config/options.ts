@@ -150,6 +150,15 @@ export interface ExportOptions {
   readonly accountTokenPosition: number;
   /** Whether traces show the importing account who receives its requests. */
   readonly allowTrace?: boolean;
+  readonly latency?: ServiceLatency;
+}
+
+/** Which requests to a service are measured. */
+export interface ServiceLatency {
+  /** Subject of the results, in the exporting account. */
+  readonly subject: string;
+  /** A percentage. `headers`: only requests that a tracing system has chosen. */
+  readonly sampling: number | 'headers';
 }
 
 /** How many answers a service sends, and the time limit for each. */
@@ -178,6 +187,7 @@ export type ImportOptions = {
       /** Whether the service is told who sends a request. */
       readonly share: boolean;
       readonly response: ServiceResponse;
+      readonly latency?: ServiceLatency;
     }
 );
 

@@ -1,9 +1,11 @@
 /**
  * Owns reading the `exports` and `imports` of accounts as they are written. import-rules.ts checks whether they match.
  */
+import type { ServiceLatency } from './options.ts';
 import type { Position } from './problems.ts';
 import { duration, flag, integer, text, texts, type Reader, type Reading } from './readers.ts';
-import { readSection, section, set, unsupported, type OptionHandler, type Section } from './section.ts';
+import { readSection, section, set, type OptionHandler, type Section } from './section.ts';
+import { serviceLatency } from './service-latency.ts';
 import { kindName } from './values.ts';
 
 /** How many answers a service gives to a request. */
@@ -19,6 +21,7 @@ export interface ExportDraft {
   responseMs?: number;
   /** Position, from 1, of the subject's token that must be the name of the importing account. */
   accountTokenPosition?: number;
+  latency?: ServiceLatency;
   allowTrace?: boolean;
   position: Position;
 }
@@ -74,7 +77,7 @@ const exportSection = section<ExportDraft>([
   ['threshold response_threshold response_max_time response_time', set('responseMs', duration({ min: 1 }))],
   ['account_token_position', set('accountTokenPosition', integer({ min: 0 }))],
   ['allow_trace', set('allowTrace', flag)],
-  ['latency', unsupported()],
+  ['latency', set('latency', serviceLatency)],
 ]);
 
 /** Reads `{ account, subject }` of an import. */
@@ -115,6 +118,9 @@ export function readExports(into: ExportDraft[], reading: Reading): void {
     const answers = each.responseType !== undefined || each.responseMs !== undefined;
     if (answers && each.kind === 'stream') {
       reading.problems.error(each.position, 'Detected response directive on non-service');
+    }
+    if (each.latency !== undefined && each.kind === 'stream') {
+      reading.problems.error(each.position, 'Detected latency directive on non-service');
     }
     if (each.allowTrace !== undefined && each.kind === 'stream') {
       reading.problems.error(each.position, 'Detected allow_trace directive on non-service');

@@ -12,6 +12,7 @@ export type OriginName =
   | 'request'
   | 'requestFromHub'
   | 'answer'
+  | 'responderNote'
   | 'lateReply'
   | 'node'
   | 'nodeWhileStopping'
@@ -49,6 +50,8 @@ export const ORIGINS: Readonly<Record<OriginName, Origin>> = {
   request:           { mapped: 'request',        handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
   requestFromHub:    { mapped: 'requestFromHub', handlers: true,  importers: false, nodes: 'yes',   hubs: false, groups: 'all' },
   answer:            { mapped: 'never',          handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
+  // What a node knows about an answer whose latency another node measures.
+  responderNote:     { mapped: 'never',          handlers: false, importers: false, nodes: 'yes',   hubs: false, groups: 'named' },
   // An answer that a stopping node publishes again, after its client has reconnected to another node.
   lateReply:         { mapped: 'never',          handlers: false, importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
   node:              { mapped: 'never',          handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named', passesOn: true },

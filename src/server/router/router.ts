@@ -92,6 +92,7 @@ export class SubjectRouter implements Router {
     this.#serviceImports = new ServiceImports({
       runtime: options.runtime,
       path: this.path,
+      router: this,
       nextInternalId: () => --this.#lastInternalId,
       names: options.names ?? (() => NO_NAMES),
     });
@@ -370,12 +371,14 @@ export class SubjectRouter implements Router {
     const { statistics } = peer;
     const source = new Source(this.#lateReplies ? 'nodeWhileStopping' : 'node', this.account(frames.account));
     source.choice = frames;
+    const responders = this.#serviceImports.respondersIn(source.account);
     const message = this.#takeMessage();
     while (frames.next(message)) {
       statistics.inMessages++;
       statistics.inBytes += message.bodyBytes;
       if (!passesWatcher(this.#inboxWatcher, frames.account, message, node)) continue;
       source.spokeCluster = frames.spokeCluster;
+      responders?.arrived(message);
       if (frames.traced || frames.onlyTraces) this.traced.arrived(node, source, message, frames.onlyTraces);
       else if (frames.wantsReceipt)
         this.#deliverWithReceipt(source, source.match(this.path.map(source, message, false)), message);

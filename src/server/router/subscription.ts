@@ -21,6 +21,8 @@ export const RECEIVERS = {
   stream:        { place: 'handlers', imports: true },
   service:       { place: 'handlers', imports: false },
   serviceImport: { place: 'handlers', imports: false },
+  // Observes the answers to requests whose latency is measured.
+  responders:    { place: 'handlers', imports: false },
   // Receives nothing. It makes linked servers send the messages that a subject mapping applies to.
   mapping:       { place: 'handlers', imports: false },
   // Other nodes have the same imports, and announce their interest in the exporting account themselves.
@@ -53,7 +55,7 @@ export interface Subscriber {
 
 /** A receiver that exists on every node, and gets a message on the node where it enters the cluster. */
 export interface Handler {
-  readonly kind: 'stream' | 'service' | 'serviceImport' | 'mapping';
+  readonly kind: 'stream' | 'service' | 'serviceImport' | 'responders' | 'mapping';
   readonly pendingBytes: number;
   /** Returns false if there is no responder after all. It may publish. `via`: the import that led to this handler. */
   take(message: Message, from: Sender, via: StreamImport | undefined): boolean;

@@ -19,11 +19,12 @@ function mappingJson({ source, destinations }: SubjectMappingOptions): readonly 
   return [source, destinations.map(({ subject, percent, cluster }) => ({ subject, weight: percent, cluster }))];
 }
 
-function exportJson({ kind, subject, accounts, response, accountTokenPosition }: ExportOptions): object {
+function exportJson({ kind, subject, accounts, response, accountTokenPosition, latency }: ExportOptions): object {
   return {
     subject,
     type: kind,
     ...(kind === 'service' && { response_type: RESPONSE_TYPES[response.type] }),
+    service_latency: latencyJson(latency),
     ...unlessEmpty('account_token_position', accountTokenPosition),
     ...unlessEmpty('approved_accounts', accounts),
   };
@@ -41,7 +42,12 @@ function importJson(imported: ImportOptions): object {
     invalid: false,
     share: imported.kind === 'service' && imported.share,
     tracking: false,
+    latency: latencyJson(imported.kind === 'service' ? imported.latency : undefined),
   };
+}
+
+function latencyJson(latency: ExportOptions['latency']): object | undefined {
+  return latency && { sampling: latency.sampling, results: latency.subject };
 }
 
 function claimsJson(jwt: string, nowUs: number): object {

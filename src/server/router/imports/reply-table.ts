@@ -4,11 +4,14 @@
  */
 import { fastBatchPlace } from '../../../base/fast-batch-place.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
+import type { Measurement, RequestFailure } from './latency-meter.ts';
 
 /** Each needs about a hundred bytes. */
 const MAX_OPEN_REPLIES = 100_000;
 /** Prefix of all temporary reply subjects. Clients may not use such a subject as their own reply. */
 export const REPLY_PREFIX = '_R_.';
+/** Ending of the temporary subject of a request whose latency is measured. */
+export const MEASURED_SUFFIX = '.T';
 const TOKEN_LENGTH = 8;
 const ALPHABET = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 /** Shortest time between two removals of expired replies, so that each handles many. */
@@ -31,6 +34,7 @@ export interface OpenReply {
   readonly reply: Buffer;
   /** The subject of the request; empty if this reply belongs to an answer. */
   readonly subject: Buffer;
+  readonly measurement: Measurement | undefined;
   deadlineMs: number;
 }
 
@@ -54,22 +58,28 @@ export class ReplyTable {
   }
 
   /** Copies both buffers. */
-  open(reply: Buffer, subject: Buffer): OpenReply {
-    if (this.#open.size >= MAX_OPEN_REPLIES) this.#open.delete(this.#oldest()!.token);
+  open(reply: Buffer, subject: Buffer, measurement?: Measurement): OpenReply {
+    if (this.#open.size >= MAX_OPEN_REPLIES) this.fail(this.#oldest()!, 'timedOut');
     // A stream reads a message's place in its batch from the reply subject, and may answer the message several times.
     const place = fastBatchPlace(reply);
-    let token = this.#random() + place;
-    while (this.#open.has(token)) token = this.#random() + place;
+    const measured = place === '' ? measurement : undefined;
+    const ending = measured === undefined ? place : MEASURED_SUFFIX;
+    let token = this.#random() + ending;
+    while (this.#open.has(token)) token = this.#random() + ending;
     const copied = Buffer.concat([reply, subject]);
     const opened: OpenReply = {
       token,
       isSingle: this.rule.type === 'singleton' && place === '',
       reply: copied.subarray(0, reply.length),
       subject: copied.subarray(reply.length),
+      measurement: measured,
       deadlineMs: this.#runtime.monotonicMs() + this.rule.timeoutMs,
     };
     this.#open.set(token, opened);
     this.#awaitDeadline();
+    measured?.watchRequestor(opened.reply, () => {
+      this.fail(opened, 'requestorGone');
+    });
     return opened;
   }
 
@@ -90,7 +100,15 @@ export class ReplyTable {
     if (this.#open.size === 0) this.#cancelTimer();
   }
 
+  /** Closes a reply that gets no answer, unless it is closed already. */
+  fail(opened: OpenReply, failure: RequestFailure): void {
+    if (!this.#open.has(opened.token)) return;
+    this.close(opened);
+    opened.measurement?.failed(failure);
+  }
+
   closeAll(): void {
+    for (const { measurement } of this.#open.values()) measurement?.cancel();
     this.#open.clear();
     this.#cancelTimer();
   }
@@ -103,7 +121,7 @@ export class ReplyTable {
   /** Closes the temporary subject of a request that has no responder after all. Undefined: it was closed already. */
   takeBack(subject: string): OpenReply | undefined {
     const opened = this.find(subject.slice(this.prefix.length));
-    if (opened !== undefined) this.close(opened);
+    if (opened !== undefined) this.fail(opened, 'noResponders');
     return opened;
   }
 
@@ -127,7 +145,7 @@ export class ReplyTable {
     let swept = 0;
     for (const opened of this.#open.values()) {
       if (opened.deadlineMs > nowMs || ++swept > MAX_SWEPT) return;
-      this.#open.delete(opened.token);
+      this.fail(opened, 'timedOut');
     }
   }
 

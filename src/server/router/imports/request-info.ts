@@ -1,6 +1,7 @@
 /** Owns what a service learns about a client from another account: its publisher, and the header `Nats-Request-Info`. */
 import { withOnlyHeader, withoutHeaders } from '../../../base/headers/header-block.ts';
 import type { HeaderCursor } from '../../../base/headers/header-cursor.ts';
+import type { JsonObject } from '../../../base/json-fields.ts';
 import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import { signedUserJson } from '../../../base/signed-user.ts';
 import type { Publisher } from '../types.ts';
@@ -58,7 +59,7 @@ export class ImportedPublisher implements Publisher {
 
 /** Returns the headers with the real information about `publisher`, in place of any that the client itself sent. */
 export function withRequestInfo(headers: Buffer, publisher: Publisher, share: ServerNames | undefined): Buffer {
-  return withOnlyHeader(headers, REQUEST_INFO, JSON.stringify(infoOf(publisher, share)));
+  return withOnlyHeader(headers, REQUEST_INFO, JSON.stringify(requestorInfo(publisher, share)));
 }
 
 /** Returns the header block without any such header, or the same buffer if it contains none. */
@@ -70,7 +71,13 @@ function isRequestInfo(header: HeaderCursor): boolean {
   return header.isNamed(REQUEST_INFO);
 }
 
-function infoOf(publisher: Publisher, share: ServerNames | undefined): object {
+/** Describes the sender of an answer to its own account. Undefined: the server itself, or another node. */
+export function responderInfo(publisher: Publisher | undefined, names: ServerNames): JsonObject | undefined {
+  return publisher && requestorInfo(publisher, publisher instanceof ImportedPublisher ? undefined : names);
+}
+
+/** `share` undefined: the client's account keeps the details to itself. */
+export function requestorInfo(publisher: Publisher, share: ServerNames | undefined): JsonObject {
   let client = publisher;
   let service: string | undefined;
   // The request may have passed several accounts: the info names the client's account and the one before the service.

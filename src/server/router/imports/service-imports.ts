@@ -17,9 +17,11 @@ import { ORIGINS } from '../origins.ts';
 import { Source } from '../source.ts';
 import type { Handler, Sender, Subscriber, Subscription } from '../subscription.ts';
 import { untraced } from '../trace/message-trace.ts';
-import type { Publisher } from '../types.ts';
-import { type OpenReply, REPLY_PREFIX, ReplyTable, type ResponseRule } from './reply-table.ts';
-import { ImportedPublisher, type ServerNames, withRequestInfo } from './request-info.ts';
+import type { Publisher, Router } from '../types.ts';
+import { LatencyMeter, type LatencyTerms, type Measurement } from './latency-meter.ts';
+import { NOTE_QUEUE, NOTE_SUFFIX, readNote, RemoteResponders } from './remote-responders.ts';
+import { MEASURED_SUFFIX, type OpenReply, REPLY_PREFIX, ReplyTable, type ResponseRule } from './reply-table.ts';
+import { ImportedPublisher, responderInfo, type ServerNames, withRequestInfo } from './request-info.ts';
 import { type ImportedSubject, transformsOf } from './stream-imports.ts';
 
 /** Acks keep their subject, because it names a consumer of the exporting account. */
@@ -29,6 +31,7 @@ export interface ServiceTerms {
   /** Whether the service learns more about the client than its account. */
   readonly share: boolean;
   readonly response: ResponseRule;
+  readonly latency?: LatencyTerms;
 }
 
 /** Requests go from `importer` to `exporter`. */
@@ -40,6 +43,7 @@ interface Accounts {
 interface Dependencies {
   readonly runtime: Runtime;
   readonly path: MessagePath;
+  readonly router: Pick<Router, 'publish' | 'openRoute'>;
   readonly nextInternalId: () => number;
   readonly names: () => ServerNames;
   /** This node's ways back, by the prefix of their temporary reply subjects. */
@@ -48,6 +52,8 @@ interface Dependencies {
 
 export class ServiceImports {
   readonly #dependencies: Dependencies;
+  /** Of the accounts that export a service whose latency is measured. */
+  readonly #responders = new Map<AccountSubjects, RemoteResponders>();
 
   constructor(options: Omit<Dependencies, 'waysBack'>) {
     this.#dependencies = { ...options, waysBack: new Map() };
@@ -58,9 +64,32 @@ export class ServiceImports {
     const wayBack = new WayBack(accounts, terms.response, this.#dependencies);
     const service = new ServiceImport(wayBack, terms, this.#dependencies);
     const remove = accounts.importer.add(service, { subject: byteString(terms.local) });
+    const endNotes = terms.latency && this.#exchangeNotes(wayBack);
     return () => {
       remove();
       wayBack.close();
+      endNotes?.();
+    };
+  }
+
+  /** Undefined: no request to a service of the account is measured. */
+  respondersIn(account: AccountSubjects): RemoteResponders | undefined {
+    return this.#responders.get(account);
+  }
+
+  /** Sends and receives notes about responders, until the returned function is called. */
+  #exchangeNotes(wayBack: WayBack): () => void {
+    const { exporter } = wayBack.accounts;
+    const responders = this.#responders.get(exporter) ?? new RemoteResponders(exporter, this.#dependencies);
+    this.#responders.set(exporter, responders);
+    responders.imports++;
+    const subject = `${wayBack.replies.prefix}*${MEASURED_SUFFIX}${NOTE_SUFFIX}`;
+    const unsubscribe = exporter.add(wayBack, { subject, queue: NOTE_QUEUE });
+    return () => {
+      unsubscribe();
+      if (--responders.imports > 0) return;
+      responders.close();
+      this.#responders.delete(exporter);
     };
   }
 
@@ -90,6 +119,7 @@ class ServiceImport implements Handler {
   readonly #terms: ImportedSubject & ServiceTerms;
   readonly #dependencies: Dependencies;
   readonly #toRemote: SubjectTransform | undefined;
+  readonly #meter: LatencyMeter | undefined;
   /** One source per client, because a client must be paused and resumed as a whole. */
   readonly #sources = new WeakMap<Publisher, Source>();
   /** Imports form no cycle, but together with subject mappings they can lead a request back here. */
@@ -100,6 +130,10 @@ class ServiceImport implements Handler {
     this.#terms = terms;
     this.#dependencies = dependencies;
     this.#toRemote = transformsOf(terms).toRemote;
+    const { importer, exporter } = wayBack.accounts;
+    this.#meter =
+      terms.latency &&
+      new LatencyMeter({ ...dependencies, importer: importer.name, exporter: exporter.name, terms: terms.latency });
   }
 
   take(message: Message, from: Sender): boolean {
@@ -120,17 +154,21 @@ class ServiceImport implements Handler {
     if (trace?.only === true && !allowTrace) return true;
     const { buffer, headersStart, payloadStart, payloadEnd } = message;
     const given = trace !== undefined && !allowTrace ? untraced(message) : buffer.subarray(headersStart, payloadStart);
-    const headers = withRequestInfo(given, client, share ? names() : undefined);
+    const shared = share ? names() : undefined;
+    const headers = withRequestInfo(given, client, shared);
     const body = Buffer.concat([headers, buffer.subarray(payloadStart, payloadEnd)]);
     request.setBody(body, 0, headers.length, body.length);
-    const opened = this.#wayBack.open(request, local);
+    const measurement = trace?.only === true ? undefined : this.#meter?.begin(message, client, shared);
+    const opened = this.#wayBack.open(request, local, measurement);
     source.origin = from.origin.hubs ? ORIGINS.request : ORIGINS.requestFromHub;
     source.trace = allowTrace ? trace : undefined;
     this.#isBusy = true;
     const taken = path.publish(source, request);
-    this.#isBusy = false;
     source.trace = undefined;
-    if (!taken && opened !== undefined) this.#wayBack.replies.close(opened);
+    // The subject of the results may lead back here as well.
+    if (!taken && opened !== undefined) this.#wayBack.replies.fail(opened, 'noResponders');
+    if (message.replyEnd === message.replyStart) measurement?.failed('noReplySubject');
+    this.#isBusy = false;
     return taken;
   }
 
@@ -174,20 +212,22 @@ class WayBack implements Subscriber {
   }
 
   /** Replaces the reply subject of a request to `subject` by a temporary one. Undefined: it needs none. */
-  open(request: Message, subject: Buffer): OpenReply | undefined {
+  open(request: Message, subject: Buffer, measurement?: Measurement): OpenReply | undefined {
     const reply = request.replyBuffer.subarray(request.replyStart, request.replyEnd);
     if (reply.length === 0 || reply.subarray(0, ACK_PREFIX.length).equals(ACK_PREFIX)) return undefined;
-    const opened = this.replies.open(reply, subject);
+    const opened = this.replies.open(reply, subject, measurement);
     const temporary = Buffer.from(this.replies.prefix + opened.token, 'latin1');
     request.setReply(temporary, 0, temporary.length);
     return opened;
   }
 
-  deliver(_subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean {
+  deliver({ queue }: Subscription, message: Message, publisher: Publisher | undefined): boolean {
     const { replies } = this;
     const { importer, exporter } = this.accounts;
     const { addressBuffer, addressStart, addressEnd } = message;
-    const opened = replies.find(addressBuffer.toString('latin1', addressStart + replies.prefix.length, addressEnd));
+    const token = addressBuffer.toString('latin1', addressStart + replies.prefix.length, addressEnd);
+    if (queue === NOTE_QUEUE) return this.#takeNote(token.slice(0, -NOTE_SUFFIX.length), message);
+    const opened = replies.find(token);
     if (opened === undefined) return false;
     const isLast = opened.isSingle || message.bodyBytes === 0;
     // Closed before the answer is published, because its receiver may answer immediately.
@@ -209,7 +249,17 @@ class WayBack implements Subscriber {
     const taken = this.#dependencies.path.deliver(source, match, answer);
     this.#last = taken ? match : undefined;
     if (!taken && !isLast) replies.close(opened);
+    const { measurement } = opened;
+    measurement?.answered(
+      measurement.remoteResponder ?? { info: responderInfo(publisher, this.#dependencies.names()), heldMs: undefined },
+    );
     return taken;
+  }
+
+  #takeNote(token: string, note: Message): boolean {
+    const measurement = this.replies.find(token)?.measurement;
+    if (measurement !== undefined) measurement.remoteResponder ??= readNote(note);
+    return true;
   }
 
   close(): void {
