@@ -97,6 +97,8 @@ test('every flag of a JetStream cluster node is supported', () => {
   assert.deepEqual([options.pidFile, options.portsFileDir, options.clientAdvertise], ['/p', '/d', 'b:2']);
   assert.deepEqual(options.log, {
     file: '/l',
+    remoteSyslog: undefined,
+    syslog: false,
     sizeLimitBytes: 9,
     maxFiles: 0,
     time: false,

@@ -15,7 +15,7 @@ import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const TAG = `millrace[${process.pid}]`;
-const HAS_LOGGER = spawnSync('logger', ['--version']).stdout?.includes('util-linux');
+const HAS_LOGGER = String(spawnSync('logger', ['--version']).stdout).includes('util-linux');
 
 function logTo(t: TestContext, address: string): ServerLog {
   const log = createLogger(load(`remote_syslog: "${address}", debug: true`).options.log);

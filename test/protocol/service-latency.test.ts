@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import { type AccountImport, type Subscriber, Source, SubjectRouter, TurnEnd } from '../../src/server/router/index.ts';
-import { Message } from '../../src/server/protocol/index.ts';
+import { Message } from '../../src/protocol/index.ts';
 import type { Publisher } from '../../src/server/router/types.ts';
 import { load } from '../config/fixture.ts';
 import { ABSENT, assertContains } from '../conformance/scenario.ts';
@@ -81,9 +81,11 @@ function start(latency = 'results', share = false) {
   const removals = routers.map((router) => router.addImport('B', imported));
   const reader = new Client(routers[0]!, 'A', 'results');
   const settle = (): void => {
-    for (turnEnd.flush(); inFlight.length > 0; turnEnd.flush()) {
+    turnEnd.flush();
+    while (inFlight.length > 0) {
       runtime.advance(HOP_MS);
       inFlight.shift()!();
+      turnEnd.flush();
     }
   };
   const results = (): unknown[] => {

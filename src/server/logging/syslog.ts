@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { existsSync } from 'node:fs';
-import { connect, isIPv6, type Socket } from 'node:net';
+import { connect, isIPv6, Socket } from 'node:net';
 import { hostname } from 'node:os';
 import type { SyslogAddress } from '../config/index.ts';
 import { type LogSink, stderrSink } from './log-file.ts';
@@ -203,9 +203,9 @@ function loggerChannel(flags: readonly string[], events: ChannelEvents): Channel
   child.once('exit', () => {
     events.failed('logger has ended');
   });
-  // The end of the process reports the failure.
-  child.stdin.on('error', () => undefined);
-  return channelOf((child.stdin as Socket).unref());
+  // A process that is out of file descriptors gets no pipe. The events above report that, and every failure of the pipe.
+  const pipe = child.stdin instanceof Socket ? child.stdin : new Socket();
+  return channelOf(pipe.on('error', () => undefined).unref());
 }
 
 function channelOf(socket: Socket): Channel {

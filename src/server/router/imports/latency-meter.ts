@@ -3,12 +3,11 @@
  * in the exporting account. remote-responders.ts adds what only the responder's node knows.
  */
 import { byteString } from '../../../base/byte-string.ts';
-import type { TimestampUs } from '../../../base/brand.ts';
 import { type JsonObject, numberIn } from '../../../base/json-fields.ts';
 import { randomToken } from '../../../base/random-token.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
-import type { Message } from '../../protocol/index.ts';
+import type { Message } from '../../../protocol/index.ts';
 import type { Publisher, RouteHandle, Router } from '../types.ts';
 import { requestorInfo, type ServerNames } from './request-info.ts';
 import { type HeaderValues, samplingHeaders } from './sampling-headers.ts';
@@ -124,7 +123,7 @@ export class Measurement {
       timestamp: formatRfc3339(nowUs),
       requestor: this.#requestor,
       header: this.#headers,
-      start: formatRfc3339(startUs as TimestampUs),
+      start: formatRfc3339(startUs),
       ...outcome,
     };
     router.publish(exporter, { subject: byteString(terms.subject), payload: Buffer.from(JSON.stringify(result)) });

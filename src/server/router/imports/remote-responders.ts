@@ -5,7 +5,7 @@
  */
 import { isObject, parseObject } from '../../../base/json-fields.ts';
 import type { Runtime } from '../../../base/runtime.ts';
-import { Message } from '../../protocol/index.ts';
+import { Message } from '../../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import type { MessagePath } from '../message-path.ts';
 import { Source } from '../source.ts';

@@ -1,6 +1,6 @@
 /** Owns recognising requests that a tracing system (Jaeger, Zipkin, W3C Trace Context) has chosen as samples. */
 import { HeaderCursor } from '../../../base/headers/header-cursor.ts';
-import type { Message } from '../../protocol/index.ts';
+import type { Message } from '../../../protocol/index.ts';
 
 /** Values by header name, in the spelling `X-B3-Traceid`. */
 export type HeaderValues = Readonly<Record<string, readonly string[]>>;
