@@ -33,6 +33,8 @@ export interface ServerOptions {
   readonly jetstream?: string;
   /** More lines for the `cluster` block. */
   readonly cluster?: string;
+  /** Gives each node an MQTT listener, with these further lines in its block. */
+  readonly mqtt?: string;
   /** Resolves with the port through which the other nodes reach a node's cluster port. Default: that port itself. */
   readonly relay?: (node: string, clusterPort: number) => Promise<number>;
   /** More lines for the top level of the configuration. */
@@ -54,6 +56,7 @@ interface NodeOptions {
   readonly name: string;
   readonly port: number;
   readonly monitorPort: number;
+  readonly mqttPort?: number;
   readonly directory: string;
   readonly binary: string;
   readonly env: NodeJS.ProcessEnv;
@@ -64,6 +67,8 @@ export class ServerProcess {
   readonly name: string;
   readonly port: number;
   readonly monitorPort: number;
+  /** 0: the node has no such listener. */
+  readonly mqttPort: number;
   readonly directory: string;
   /** The executable for the next start. */
   binary: string;
@@ -78,6 +83,7 @@ export class ServerProcess {
     this.name = options.name;
     this.port = options.port;
     this.monitorPort = options.monitorPort;
+    this.mqttPort = options.mqttPort ?? 0;
     this.directory = options.directory;
     this.binary = options.binary;
     this.#env = options.env;
@@ -293,6 +299,7 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
       options.nodes === 1
         ? ''
         : `cluster { name: ${options.name ?? 'bench'}, listen: "127.0.0.1:${clusterPort}", ${advertise}routes: [${routes.map((r) => `"${r}"`).join(', ')}]\n${options.cluster ?? ''}\n}`;
+    const [mqttPort = 0] = await freePorts(options.mqtt === undefined ? 0 : 1);
     const hasJetStream = i < options.nodes - (options.withoutJetStream ?? 0);
     if (hasJetStream && !isOnDisk && binary === MILLRACE) await addSparseReserve(join(directory, name));
     const config = [
@@ -303,10 +310,11 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
         ? `jetstream { store_dir: "${join(options.storeRoot ?? directory, name)}"\n${options.jetstream ?? ''}\n}`
         : '',
       cluster,
+      mqttPort === 0 ? '' : `mqtt { listen: "127.0.0.1:${mqttPort}"\n${options.mqtt ?? ''}\n}`,
       options.config ?? '',
     ];
     await writeFile(join(directory, `${name}.conf`), config.join('\n'));
-    nodes.push({ name, port, monitorPort, directory, binary, env: options.env ?? {} });
+    nodes.push({ name, port, monitorPort, mqttPort, directory, binary, env: options.env ?? {} });
   }
   const isShared = options.oneProcess === true && nodes.length > 1 && binary === MILLRACE;
   const servers = isShared
