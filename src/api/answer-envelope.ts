@@ -7,8 +7,8 @@ import type { LongJson } from './long-json.ts';
 
 const TYPE_PREFIX = 'io.nats.jetstream.api.v1.';
 
-/** Wraps an answer. `failureMembers`: further members that an answer with an error must have. */
-export function envelope(responseType: string, answer: Answer, failureMembers?: object): ApiResponse {
+/** Wraps an answer. `failureFields`: further fields that an answer with an error must have. */
+export function envelope(responseType: string, answer: Answer, failureFields?: object): ApiResponse {
   if (answer.kind === 'raw') return answer.response;
   const { progress } = answer;
   switch (answer.kind) {
@@ -20,19 +20,19 @@ export function envelope(responseType: string, answer: Answer, failureMembers?: 
         progress,
       };
     case 'error':
-      return { kind: 'json', body: encodeError(responseType, answer.error, failureMembers), progress };
+      return { kind: 'json', body: encodeError(responseType, answer.error, failureFields), progress };
   }
 }
 
 export function encodeSuccess(responseType: string, body: object, long: readonly LongJson[] = []): Buffer {
   const text = jsonText({ type: TYPE_PREFIX + responseType, ...body });
   if (long.length === 0) return Buffer.from(text);
-  const parts = long.reduce<(string | Buffer)[]>((before, member) => member.putInto(before), [text]);
+  const parts = long.reduce<(string | Buffer)[]>((before, field) => field.putInto(before), [text]);
   return Buffer.concat(parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part)));
 }
 
-export function encodeError(responseType: string, error: ApiError, failureMembers?: object): Buffer {
+export function encodeError(responseType: string, error: ApiError, failureFields?: object): Buffer {
   const { code, errCode, description } = error;
   const json = { code, err_code: errCode, description };
-  return Buffer.from(JSON.stringify({ type: TYPE_PREFIX + responseType, error: json, ...failureMembers }));
+  return Buffer.from(JSON.stringify({ type: TYPE_PREFIX + responseType, error: json, ...failureFields }));
 }

@@ -14,8 +14,8 @@ const MAY_BE_LARGE = /[0-9]{19}/;
 export function jsonText(value: object): string {
   const text = JSON.stringify(value);
   if (!MAY_BE_LARGE.test(text)) return text;
-  const marked = JSON.stringify(value, (_key, member: unknown) => {
-    return typeof member === 'number' && Math.abs(member) >= INT64_END ? MARK + largeNumber(member) : member;
+  const marked = JSON.stringify(value, (_key, field: unknown) => {
+    return typeof field === 'number' && Math.abs(field) >= INT64_END ? MARK + largeNumber(field) : field;
   });
   return marked.replace(MARKED, '$1');
 }

@@ -1,6 +1,6 @@
 /**
- * Owns members of an answer that are too long to be built as objects and converted in one piece. Their text is written in
- * slices, and put into the answer in place of a short marker.
+ * Owns fields of an answer that are too long to be built as objects and converted in one piece. Their text is written
+ * in slices, and put into the answer in place of a short marker.
  */
 import type { Sliced } from '../base/slices.ts';
 
@@ -12,7 +12,7 @@ export class LongJson {
   readonly #name: string;
   readonly #pieces: readonly Buffer[];
 
-  /** `name`: differs from those of the answer's other long members. */
+  /** `name`: differs from those of the answer's other long fields. */
   constructor(name: string, pieces: readonly Buffer[]) {
     this.#name = name;
     this.#pieces = pieces;

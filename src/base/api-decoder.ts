@@ -1,7 +1,7 @@
 /**
- * Owns the decoding of request bodies. A schema names the members and their types. A body that does not match is
+ * Owns the decoding of request bodies. A schema names the fields and their types. A body that does not match is
  * refused with the same text as in the reference server. Names match without regard to case, the last of several equal
- * ones counts, `null` leaves a member unset, and the first error in the text is reported.
+ * ones counts, `null` leaves a field unset, and the first error in the text is reported.
  */
 import { parseGoTime } from './time/go-time.ts';
 import { parseJson } from './json.ts';
@@ -29,7 +29,7 @@ export interface Shape<T> {
 }
 
 export type Fields = Readonly<Record<string, Shape<unknown>>>;
-/** The result for a schema. Every member may be unset. */
+/** The result for a schema. Every field may be unset. */
 export type Decoded<F extends Fields> = {
   readonly [K in keyof F]?: (F[K] extends Shape<infer T> ? T : never) | undefined;
 };
@@ -37,7 +37,7 @@ export type Decoded<F extends Fields> = {
 /** The current position in the body, and the first error found. */
 export class DecodeContext {
   readonly rootType: string;
-  /** Whether unknown members are errors. */
+  /** Whether unknown fields are errors. */
   readonly strict: boolean;
   readonly path: (string | number)[] = [];
   error: string | undefined;
@@ -73,7 +73,7 @@ export function decodeRequest<F extends Fields>(
 ): DecodeResult<Decoded<F>> {
   if (body.length > MAX_REQUEST_BYTES) return { ok: false, error: 'request too large' };
   const json = body.toString('utf8');
-  // An empty body sets no members. The checks of the call then say which ones are missing.
+  // An empty body sets no fields. The checks of the call then say which ones are missing.
   if (/^\s*$/.test(json)) return { ok: true, value: {} };
   const parsed = parseJson(json);
   if (!parsed.ok) return parsed;
@@ -84,7 +84,7 @@ export function decodeRequest<F extends Fields>(
 }
 
 export function struct<F extends Fields>(typeName: string, fields: F): Shape<Decoded<F>> {
-  // A map, so that no name of a member can match an inherited property.
+  // A map, so that no name of a field can match an inherited property.
   const byName = new Map(Object.entries(fields).map(([name, shape]) => [name.toLowerCase(), { name, shape }]));
   return {
     typeName: `server.${typeName}`,
@@ -92,14 +92,14 @@ export function struct<F extends Fields>(typeName: string, fields: F): Shape<Dec
       if (value.kind === 'null') return undefined;
       if (value.kind !== 'object') return context.mismatch(value, this.typeName);
       const decoded: Record<string, unknown> = {};
-      for (const [name, member] of value.members) {
+      for (const [name, sent] of value.fields) {
         const field = byName.get(name.toLowerCase());
         if (field === undefined) {
           if (context.strict) context.fail(`json: unknown field ${JSON.stringify(name)}`);
           continue;
         }
         context.path.push(field.name);
-        const result = field.shape.decode(member, context);
+        const result = field.shape.decode(sent, context);
         context.path.pop();
         if (result !== undefined && result !== null) decoded[field.name] = result;
       }
@@ -194,7 +194,7 @@ export const sentTime: Shape<SentTime> = {
   },
 };
 
-/** A member that has one of a few strings. `null` is not allowed. `refusal` makes the error text from the raw value. */
+/** A field that has one of a few strings. `null` is not allowed. `refusal` makes the error text from the raw value. */
 export function choice<T extends string>(
   values: Readonly<Record<string, T>>,
   refusal: (raw: string) => string = (raw) => `can not unmarshal ${JSON.stringify(raw)}`,
@@ -234,7 +234,7 @@ export function strings(values: readonly (string | undefined)[] | undefined): st
   return (values ?? []).map((value) => value ?? '');
 }
 
-/** An object with members of any name. */
+/** An object with fields of any name. */
 export function mapOf<T>(shape: Shape<T>): Shape<ReadonlyMap<string, T>> {
   return {
     typeName: `map[string]${shape.typeName}`,
@@ -242,9 +242,9 @@ export function mapOf<T>(shape: Shape<T>): Shape<ReadonlyMap<string, T>> {
       if (value.kind === 'null') return undefined;
       if (value.kind !== 'object') return context.mismatch(value, this.typeName);
       const decoded = new Map<string, T>();
-      for (const [name, member] of value.members) {
+      for (const [name, sent] of value.fields) {
         context.path.push(name);
-        const result = shape.decode(member, context);
+        const result = shape.decode(sent, context);
         context.path.pop();
         if (result !== undefined && result !== null) decoded.set(name, result);
       }
@@ -260,9 +260,9 @@ export const textMap: Shape<Readonly<Record<string, string>>> = {
     if (value.kind === 'null') return undefined;
     if (value.kind !== 'object') return context.mismatch(value, this.typeName);
     const decoded = Object.create(null) as Record<string, string>;
-    for (const [name, member] of value.members) {
+    for (const [name, sent] of value.fields) {
       context.path.push(name);
-      decoded[name] = text.decode(member, context) ?? '';
+      decoded[name] = text.decode(sent, context) ?? '';
       context.path.pop();
     }
     return decoded;

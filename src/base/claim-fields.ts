@@ -11,7 +11,7 @@ import { isObject, type JsonObject } from './json-fields.ts';
 
 type Plain = 'text' | 'number' | 'flag' | 'texts' | 'textOrTexts' | 'any';
 export type Fields = Readonly<Record<string, Field>>;
-/** `each`: an object with names of the issuer's choice, whose members all have this shape. */
+/** `each`: an object with names of the issuer's choice, whose fields all have this shape. */
 export type Shape = Plain | { readonly fields: Fields } | { readonly list: Shape } | { readonly each: Shape };
 export type Field =
   | { readonly verdict: 'enforced' | 'informs'; readonly shape: Shape }
@@ -44,7 +44,7 @@ const STORAGE_LIMITS: Fields = {
   max_bytes_required: FLAG,
 };
 
-/** What a user's own claims say about its rights, or else the scope of the key that signed it. */
+/** The rights of a user, as its own claims give them, or else the scope of the key that signed them. */
 export const USER_TERMS: Fields = {
   ...PERMISSIONS,
   ...CONNECTION_LIMITS,
@@ -94,7 +94,7 @@ export const SCOPE: Fields = {
   template: enforced({ fields: USER_TERMS }),
 };
 
-/** The members of `nats`, by the kind of claims. nats-jwt.ts checks the members beside it. */
+/** The fields of `nats`, by the kind of claims. nats-jwt.ts checks the fields beside it. */
 export const CLAIM_FIELDS = {
   operator: {
     ...COMMON,
@@ -157,7 +157,7 @@ function shapeProblem(value: unknown, shape: Shape, path: string): string | unde
   if ('list' in shape ? !Array.isArray(value) : !isObject(value)) return wrong;
   const inner = 'list' in shape ? shape.list : shape.each;
   return Object.values(value as object)
-    .map((member) => (member === null ? undefined : shapeProblem(member, inner, path)))
+    .map((item) => (item === null ? undefined : shapeProblem(item, inner, path)))
     .find((problem) => problem !== undefined);
 }
 

@@ -1,6 +1,6 @@
 /**
  * Owns the parsing of JSON from clients. `JSON.parse` is not sufficient: numbers must keep all digits (sequences are
- * uint64), `__proto__` must be an ordinary member, and errors must have the reference server's text, including the
+ * uint64), `__proto__` must be an ordinary field, and errors must have the reference server's text, including the
  * offset.
  */
 
@@ -10,10 +10,10 @@ export type JsonValue =
   | { readonly kind: 'number'; readonly text: string }
   | { readonly kind: 'string'; readonly value: string; readonly raw: string }
   | { readonly kind: 'array'; readonly items: readonly JsonValue[]; readonly raw: string }
-  | { readonly kind: 'object'; readonly members: readonly JsonMember[]; readonly raw: string };
+  | { readonly kind: 'object'; readonly fields: readonly JsonField[]; readonly raw: string };
 
-/** Members keep their order and may repeat. The last one with a name counts. */
-export type JsonMember = readonly [name: string, value: JsonValue];
+/** Fields keep their order and may repeat. The last one with a name counts. */
+export type JsonField = readonly [name: string, value: JsonValue];
 
 export type JsonResult =
   { readonly ok: true; readonly value: JsonValue } | { readonly ok: false; readonly error: string };
@@ -115,7 +115,7 @@ class JsonParser {
 
   #object(): JsonValue | null {
     const start = this.#at++;
-    const members: JsonMember[] = [];
+    const fields: JsonField[] = [];
     if (!this.#closes('}')) {
       for (;;) {
         this.#skipSpace();
@@ -127,13 +127,13 @@ class JsonParser {
         this.#at++;
         const value = this.#value();
         if (value === null) return null;
-        members.push([name.value, value]);
+        fields.push([name.value, value]);
         if (this.#closes('}')) break;
         if (this.#text[this.#at] !== ',') return this.#unexpected('after object key:value pair');
         this.#at++;
       }
     }
-    return { kind: 'object', members, raw: this.#text.slice(start, this.#at) };
+    return { kind: 'object', fields, raw: this.#text.slice(start, this.#at) };
   }
 
   #array(): JsonValue | null {

@@ -1,5 +1,5 @@
 /**
- * Owns the outer form of NATS JWTs: signed claims of an issuer about a subject. The member `nats` contains the claims
+ * Owns the outer form of NATS JWTs: signed claims of an issuer about a subject. The field `nats` contains the claims
  * themselves, in a different form for each kind.
  *
  * The official library supports this as well, but needs ten milliseconds to verify a signature; see nkey.ts.
@@ -56,11 +56,11 @@ export function decodeClaims(jwt: string): DecodedClaims {
   const { typ, alg } = parse(header) ?? {};
   if (typeof typ !== 'string' || typ.toUpperCase() !== 'JWT') return refused('not a JWT');
   if (!ALGORITHMS.includes(String(alg))) return refused('unexpected algorithm');
-  const members = parse(body);
-  if (members === undefined) return refused('the claims are not a JSON object');
-  const wrongTime = TIMES.find((name) => typeof (members[name] ?? 0) !== 'number');
+  const fields = parse(body);
+  if (fields === undefined) return refused('the claims are not a JSON object');
+  const wrongTime = TIMES.find((name) => typeof (fields[name] ?? 0) !== 'number');
   if (wrongTime !== undefined) return refused(`${wrongTime} has the wrong type`);
-  const claims = read(members, alg === OLD_ALGORITHM);
+  const claims = read(fields, alg === OLD_ALGORITHM);
   if (claims === undefined) return refused('claims of an unknown kind or version');
   const text = claims.version === 1 ? body : `${header}.${body}`;
   const signature = decodeSignature(signed);
@@ -91,16 +91,16 @@ function parse(chunk: string): JsonObject | undefined {
   return /^[\w-]+$/.test(chunk) ? parseObject(Buffer.from(chunk, 'base64url')) : undefined;
 }
 
-function read(members: Readonly<Record<string, unknown>>, hasOldAlgorithm: boolean): Claims | undefined {
-  const nats = (typeof members['nats'] === 'object' ? members['nats'] : undefined) ?? {};
+function read(fields: Readonly<Record<string, unknown>>, hasOldAlgorithm: boolean): Claims | undefined {
+  const nats = (typeof fields['nats'] === 'object' ? fields['nats'] : undefined) ?? {};
   const { type, version: written } = nats as Record<string, unknown>;
   // Generic claims, such as an order to delete accounts, need neither type nor version. The algorithm then tells.
-  const isUntyped = type === undefined && members['type'] === undefined;
+  const isUntyped = type === undefined && fields['type'] === undefined;
   const version = written ?? (isUntyped && !hasOldAlgorithm ? 2 : 1);
-  const kind = (version === 1 ? members['type'] : undefined) ?? type ?? 'generic';
+  const kind = (version === 1 ? fields['type'] : undefined) ?? type ?? 'generic';
   if (typeof kind !== 'string' || (version !== 1 && version !== 2)) return undefined;
-  const text = (name: string): string => (typeof members[name] === 'string' ? members[name] : '');
-  const time = (name: string): number => (typeof members[name] === 'number' ? members[name] : 0);
+  const text = (name: string): string => (typeof fields[name] === 'string' ? fields[name] : '');
+  const time = (name: string): number => (typeof fields[name] === 'number' ? fields[name] : 0);
   return {
     kind: Object.hasOwn(ISSUERS, kind) ? (kind as ClaimsKind) : 'generic',
     version,

@@ -1,4 +1,4 @@
-/** Owns what stands in documents and logs in the place of a secret, or of a user's data. */
+/** Owns the placeholder that documents and logs show instead of a secret, or of a user's data. */
 
 export const WITHHELD = '[REDACTED]';
 

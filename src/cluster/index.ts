@@ -27,7 +27,7 @@ export { fileState, volatileState, type DurableState } from './node-state.ts';
 export type { NodeLinks } from './transport/node-links.ts';
 export type { PeerOptions, PeerTlsOptions } from './options.ts';
 
-/** What a node of a cluster needs from the network. */
+/** The network services that a clustered node needs: links and name resolution. */
 export interface PeerNetwork {
   /** Creates the links. They start to listen when the cluster starts. */
   createLinks(options: LinkOptions): Promise<NodeLinks>;

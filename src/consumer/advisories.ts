@@ -69,17 +69,17 @@ export class ConsumerAdvisories {
         this.#publish('DELETED', 'consumer_action', consumer, { action: 'delete' });
         return;
       case 'paused': {
-        const members = { paused: advisory.paused, pause_until: formatRfc3339(advisory.untilUs ?? 0) };
-        this.#publish('PAUSE', 'consumer_pause', consumer, members);
+        const fields = { paused: advisory.paused, pause_until: formatRfc3339(advisory.untilUs ?? 0) };
+        this.#publish('PAUSE', 'consumer_pause', consumer, fields);
         return;
       }
       case 'naked':
-        this.#publish('MSG_NAKED', 'nak', consumer, attemptMembers(advisory.attempt));
+        this.#publish('MSG_NAKED', 'nak', consumer, attemptFields(advisory.attempt));
         return;
       case 'terminated': {
-        const members = attemptMembers(advisory.attempt);
+        const fields = attemptFields(advisory.attempt);
         const { reason } = advisory;
-        this.#publish('MSG_TERMINATED', 'terminated', consumer, reason === '' ? members : { ...members, reason });
+        this.#publish('MSG_TERMINATED', 'terminated', consumer, reason === '' ? fields : { ...fields, reason });
         return;
       }
       case 'pinned': {
@@ -135,38 +135,38 @@ export class ConsumerAdvisories {
     });
   }
 
-  #publishOwn(type: string, consumer: string, members: Record<string, unknown>): void {
+  #publishOwn(type: string, consumer: string, fields: Record<string, unknown>): void {
     const subject = `${PREFIX}.${type.toUpperCase()}.${this.#stream}.${consumer}`;
-    this.#send(subject, OWN_TYPE_PREFIX + type, { stream: this.#stream, consumer, ...members });
+    this.#send(subject, OWN_TYPE_PREFIX + type, { stream: this.#stream, consumer, ...fields });
   }
 
-  #publishGroup(subject: string, type: string, consumer: string, members: Record<string, unknown>): void {
-    this.#publish(subject, type, consumer, members, { account: this.#account });
+  #publishGroup(subject: string, type: string, consumer: string, fields: Record<string, unknown>): void {
+    this.#publish(subject, type, consumer, fields, { account: this.#account });
   }
 
   #publish(
     subject: string,
     type: string,
     consumer: string,
-    members: Record<string, unknown>,
+    fields: Record<string, unknown>,
     first: Record<string, unknown> = {},
   ): void {
-    const about = { ...first, stream: this.#stream, consumer, ...members };
+    const about = { ...first, stream: this.#stream, consumer, ...fields };
     this.#send(`${PREFIX}.${subject}.${this.#stream}.${consumer}`, TYPE_PREFIX + type, about);
   }
 
-  #send(subject: string, type: string, members: Record<string, unknown>): void {
+  #send(subject: string, type: string, fields: Record<string, unknown>): void {
     const body = {
       type,
       id: randomToken(this.#runtime, ID_LENGTH),
       timestamp: formatRfc3339(this.#runtime.wallUs()),
-      ...members,
+      ...fields,
       ...(this.#domain === undefined || this.#domain === '' ? {} : { domain: this.#domain }),
     };
     this.#outlet.publish(byteString(subject), Buffer.from(JSON.stringify(body)));
   }
 }
 
-function attemptMembers(attempt: AttemptFacts): Record<string, unknown> {
+function attemptFields(attempt: AttemptFacts): Record<string, unknown> {
   return { consumer_seq: attempt.consumerSeq, stream_seq: attempt.streamSeq, deliveries: attempt.deliveries };
 }

@@ -1,7 +1,7 @@
 /** Owns the answer to a consumer info request: the replicated state, and what only the leader can add. */
 import type { ConsumerSeq, Seq } from '../base/brand.ts';
 import { fromByteString } from '../base/byte-string.ts';
-import type { LanesSummary } from './order/key-lanes.ts';
+import type { KeyQueuesSummary } from './order/key-queues.ts';
 import type { ReplicatedConsumer } from './state/replicated-state.ts';
 import type { ConsumerInfo, JobSettings, JobsInfo } from './types.ts';
 
@@ -13,7 +13,7 @@ export interface LeaderFacts {
   readonly deliveredUs: ConsumerInfo['delivered']['lastActiveUs'];
   readonly ackedUs: ConsumerInfo['ackFloor']['lastActiveUs'];
   /** Undefined without order by key. */
-  readonly lanes: LanesSummary | undefined;
+  readonly keyQueues: KeyQueuesSummary | undefined;
   readonly timedOutInBuffer: number;
 }
 
@@ -23,7 +23,7 @@ const NO_LEADER: LeaderFacts = {
   priorityGroup: undefined,
   deliveredUs: undefined,
   ackedUs: undefined,
-  lanes: undefined,
+  keyQueues: undefined,
   timedOutInBuffer: 0,
 };
 
@@ -58,15 +58,15 @@ export function consumerInfo(state: ReplicatedConsumer, numAhead: number, facts 
 function jobsInfo(
   state: ReplicatedConsumer,
   { order }: JobSettings,
-  { lanes, timedOutInBuffer }: LeaderFacts,
+  { keyQueues, timedOutInBuffer }: LeaderFacts,
 ): JobsInfo {
-  const fullest = lanes?.fullest;
-  const numPassedOver = state.numDeferred - (lanes?.free ?? 0);
+  const fullest = keyQueues?.fullest;
+  const numPassedOver = state.numDeferred - (keyQueues?.free ?? 0);
   return {
     numDead: state.numDead,
     numDelayed: state.jobs?.delayed.size ?? 0,
     numPassedOver,
-    numBlockedKeys: lanes?.blocked ?? 0,
+    numBlockedKeys: keyQueues?.blocked ?? 0,
     fullestKey: fullest && { key: fromByteString(fullest.key), count: fullest.count },
     windowFull: order !== undefined && numPassedOver >= order.window,
     numTimedOutInBuffer: timedOutInBuffer,

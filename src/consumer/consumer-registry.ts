@@ -13,14 +13,14 @@ import {
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { byteString, fromByteString } from '../base/byte-string.ts';
 import { invariant } from '../base/errors.ts';
-import type { LastingPages } from '../raft/index.ts';
+import type { PersistentPages } from '../raft/index.ts';
 import {
-  LEVEL_3,
-  SeqList,
-  subjectFilter,
   type ApplyContext,
   type ConsumerHost,
+  LEVEL_OF,
+  SeqList,
   type StreamConfig,
+  subjectFilter,
 } from '../stream/index.ts';
 import { stepsOf, type Replica } from './state/apply-steps.ts';
 import { takeUpState } from './state/archived-state.ts';
@@ -28,7 +28,7 @@ import { CheckpointPages, parsePageKey } from './state/checkpoint-pages.ts';
 import { ByteReader } from './state/compact-bytes.ts';
 import { LIST_PAGE_SEQS, decodeConsumer, decodeList } from './state/consumer-page.ts';
 import { decodeGlobals, encodeGlobals } from './state/globals-page.ts';
-import { LastingConsumers } from './state/lasting-consumers.ts';
+import { PersistentConsumers } from './state/persistent-consumers.ts';
 import { InterestSweep } from './interest-sweep.ts';
 import { MemberIndex, type Member } from './member.ts';
 import {
@@ -82,7 +82,7 @@ export class ConsumerRegistry {
   readonly #tracking = new Set<Member>();
   /** Undefined after a consumer was added or deleted. */
   #sortedNames: readonly string[] | undefined;
-  readonly #lasting: LastingConsumers;
+  readonly #persistent: PersistentConsumers;
   /**
    * Number of consumers that mirrors and sources created. They hold messages of a work queue besides the consumer that
    * works on them.
@@ -95,7 +95,7 @@ export class ConsumerRegistry {
     this.#clock = clock;
     this.#sweep = new InterestSweep(host, { tracking: this.#tracking, index: this.index });
     this.#pages = new CheckpointPages(() => this.#encodeGlobals());
-    this.#lasting = new LastingConsumers(host);
+    this.#persistent = new PersistentConsumers(host);
     const release = (seq: number): void => {
       this.#release(seq);
     };
@@ -250,7 +250,7 @@ export class ConsumerRegistry {
     const member: Member = { replicated, filter: subjectFilter(replicated.config.filterSubjects) };
     this.#register(member);
     this.#pages.created(replicated);
-    this.#lasting.changed(replicated);
+    this.#persistent.changed(replicated);
     this.#digest.mix(replicated.id);
     return { kind: 'added', member };
   }
@@ -265,7 +265,7 @@ export class ConsumerRegistry {
     replicated.config = config;
     member.filter = subjectFilter(config.filterSubjects);
     this.index.add(member);
-    this.#lasting.changed(replicated);
+    this.#persistent.changed(replicated);
     this.#digest.mix(replicated.id);
     this.#releaseAfter(replicated);
     return { kind: 'configured', member };
@@ -323,8 +323,8 @@ export class ConsumerRegistry {
     this.#byId.set(after.id, member);
     this.#pages.deleted(before);
     this.#pages.created(after);
-    this.#lasting.deleted(before);
-    this.#lasting.changed(after);
+    this.#persistent.deleted(before);
+    this.#persistent.changed(after);
     member.replicated = after;
     this.#digest.mix(after.id);
     this.#digest.mix(seq);
@@ -365,10 +365,10 @@ export class ConsumerRegistry {
     this.#sortedNames = undefined;
     this.#byId.delete(member.replicated.id);
     this.#pages.deleted(member.replicated);
-    this.#lasting.deleted(member.replicated);
+    this.#persistent.deleted(member.replicated);
     this.#digest.mix(member.replicated.id);
     this.#releaseAfter(member.replicated);
-    if (level >= LEVEL_3) this.#releaseBeforeStart(member.replicated);
+    if (level >= LEVEL_OF.releaseBeforeStart) this.#releaseBeforeStart(member.replicated);
     return done(undefined, { kind: 'deleted', member });
   }
 
@@ -484,7 +484,7 @@ export class ConsumerRegistry {
       if (!replicated.tracksBelow(seq) && (!purge || replicated.floorStreamSeq >= seq - 1)) continue;
       this.#pages.willChange(replicated);
       replicated.removeBelow(seq);
-      if (purge) replicated.passOver(seq);
+      if (purge) replicated.skipTo(seq);
       this.#digest.mix(seq);
     }
   }
@@ -500,8 +500,8 @@ export class ConsumerRegistry {
 
   // ---- checkpoints ---------------------------------------------------------------------------------------------
 
-  takeLastingPages(isDue: boolean): LastingPages | undefined {
-    return this.#lasting.take({ isDue, lastId: this.#lastId, members: () => this.#byId.values() });
+  takePersistentPages(isDue: boolean): PersistentPages | undefined {
+    return this.#persistent.take({ isDue, lastId: this.#lastId, members: () => this.#byId.values() });
   }
 
   /** Replaces the state by that in `pages`. No pages: the state before the first log entry. */
@@ -513,7 +513,7 @@ export class ConsumerRegistry {
     this.#sourcing = 0;
     this.#byId.clear();
     this.#pages.restored();
-    this.#lasting.replaced();
+    this.#persistent.replaced();
     this.#lastId = 0;
     this.#digest.value = 0;
     this.#sweep.next = 0;

@@ -7,15 +7,8 @@ import type { Seq, TimestampUs } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type { GroupStatus, LastingPages, PageSink } from '../raft/index.ts';
-import {
-  LEVEL_3,
-  LEVEL_5,
-  subjectFilter,
-  type ApplyContext,
-  type ConsumerHost,
-  type StreamConfig,
-} from '../stream/index.ts';
+import type { GroupStatus, PersistentPages, PageSink } from '../raft/index.ts';
+import { type ApplyContext, type ConsumerHost, LEVEL_OF, type StreamConfig, subjectFilter } from '../stream/index.ts';
 import { parseAckTokens, type AckTokens } from './acks/ack-subject.ts';
 import { flowControlAck } from './acks/flow-control-ack.ts';
 import { replySubjects } from './acks/reply-subjects.ts';
@@ -134,9 +127,9 @@ class StreamConsumers implements ConsumerSet {
       this.#propose({ op: 'create', config, action, sentTimes, rewindTo });
     const keepsFilter = existing?.filterSubjects.join(' ') === config.filterSubjects.join(' ');
     const term = existing === undefined || keepsFilter ? undefined : this.#term;
-    const result = (await (term?.passedOver.atRest(config, change) ?? change())) as ConsumerResult<string>;
+    const result = (await (term?.skippedMessages.atRest(config, change) ?? change())) as ConsumerResult<string>;
     if (!result.ok) return result;
-    await this.#term?.passedOver.deliverSkipped(name);
+    await this.#term?.skippedMessages.deliverSkipped(name);
     await this.#term?.find(name)?.prepared;
     const info = this.info(name);
     return info === undefined ? { ok: false, error: CONSUMER_NOT_FOUND } : { ok: true, value: info };
@@ -175,7 +168,7 @@ class StreamConsumers implements ConsumerSet {
 
   async restoreArchived(consumer: ArchivedConsumer): Promise<ConsumerResult<string>> {
     const present = withoutMissing(consumer, (seq) => this.#host.isLive(seq as Seq));
-    const operation = restoreOperation(present, this.#now(), this.#host.rulesAreKnown(LEVEL_5));
+    const operation = restoreOperation(present, this.#now(), this.#host.rulesAreKnown(LEVEL_OF.jobSteps));
     return (await this.#propose(operation)) as ConsumerResult<string>;
   }
 
@@ -404,7 +397,8 @@ class StreamConsumers implements ConsumerSet {
   }
 
   configChanged(config: StreamConfig, level: number): void {
-    if (level >= LEVEL_3) for (const change of this.#registry.fitReplicas(config)) this.#term?.follow(change, false);
+    if (level >= LEVEL_OF.consumerReplicasFollow)
+      for (const change of this.#registry.fitReplicas(config)) this.#term?.follow(change, false);
     // With `limits` retention, messages that no consumer needs were never checked for removal.
     if (config.retention === 'interest') this.#registry.sweepAll();
     this.#term?.continueSweep();
@@ -440,8 +434,8 @@ class StreamConsumers implements ConsumerSet {
     this.#registry.pages.end(durable);
   }
 
-  takeLastingPages(isDue: boolean): LastingPages | undefined {
-    return this.#registry.takeLastingPages(isDue);
+  takePersistentPages(isDue: boolean): PersistentPages | undefined {
+    return this.#registry.takePersistentPages(isDue);
   }
 
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void {

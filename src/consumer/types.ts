@@ -1,13 +1,13 @@
 /** Owns the types that a consumer shares with its users: configuration, state, and the outlet for its messages. */
 import type { ConsumerSeq, Seq, TimestampUs } from '../base/brand.ts';
 import type { ApiError } from '../base/api-errors.ts';
-import type { CONSUMER_MEMBERS } from '../base/config/consumer-members.ts';
-import type { ConfigOf } from '../base/config/member.ts';
+import type { CONSUMER_FIELDS } from '../base/config/consumer-fields.ts';
+import type { ConfigOf } from '../base/config/field.ts';
 import type { StoredMessage, ConsumerMachine } from '../stream/index.ts';
 import type { RedriveState } from './state/redrive-record.ts';
 
 /** A consumer's configuration with defaults filled in. A duration of 0 means off. */
-export interface ConsumerConfig extends Omit<ConfigOf<typeof CONSUMER_MEMBERS>, 'filterSubject'> {
+export interface ConsumerConfig extends Omit<ConfigOf<typeof CONSUMER_FIELDS>, 'filterSubject'> {
   /** True if the server chose the name. It is then not shown as part of the configuration. */
   readonly generatedName?: boolean | undefined;
   /** True if the client used `filter_subject`, so that answers use it as well. */
@@ -243,7 +243,9 @@ export interface ArchivedConsumerState {
 }
 
 export interface ArchivedJobs {
-  /** Highest stream sequence that was delivered. `deliveredStreamSeq` also covers deferred messages, and may be rewound. */
+  /**
+   * Highest stream sequence that was delivered. `deliveredStreamSeq` also covers deferred messages, and may be rewound.
+   */
   readonly highestDelivered: number;
   /** Messages that wait for their key, ascending. */
   readonly deferred: readonly number[];
@@ -273,8 +275,8 @@ export type ConsumerResult<T> =
   { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: ApiError };
 
 /**
- * Results of pull requests and acks that come later than their arrival. `deliveries`: consumers have sent what they can.
- * `removals`: retention has removed the messages that are done. `progress`: both, and all progress is recorded.
+ * Results of pull requests and acks that come later than their arrival. `deliveries`: consumers have sent what they
+ * can. `removals`: retention has removed the messages that are done. `progress`: both, and all progress is recorded.
  */
 export type ConsumerWork = 'deliveries' | 'removals' | 'progress';
 
@@ -325,7 +327,9 @@ export interface ConsumerSet extends ConsumerMachine {
   archived(name: string): ArchivedConsumer | undefined;
   /** Creates a consumer that continues from an archived one. @throws {UnavailableError} */
   restoreArchived(consumer: ArchivedConsumer): Promise<ConsumerResult<string>>;
-  /** Records the message ids of jobs that a redrive is about to store. Needs apply level 5. @throws {UnavailableError} */
+  /**
+   * Records the message ids of jobs that a redrive is about to store. Needs apply level 5. @throws {UnavailableError}
+   */
   announceRedrive(ids: readonly string[]): Promise<void>;
   redriveState(id: string): RedriveState | undefined;
   othersThan(name: string): OtherConsumers;
@@ -348,8 +352,8 @@ export interface ConsumerSet extends ConsumerMachine {
    */
   pull(name: string, request: { readonly reply: string; readonly headers: Buffer; readonly body: Buffer }): boolean;
   /**
-   * Ends the consumer's pull requests with this reply subject without a status, because they are sent again. `received`:
-   * the last message that has reached their client, if any.
+   * Ends the consumer's pull requests with this reply subject without a status, because they are sent again.
+   * `received`: the last message that has reached their client, if any.
    */
   withdrawPulls(name: string, reply: string, received: ReceivedPosition | undefined): void;
   /**

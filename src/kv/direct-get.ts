@@ -26,7 +26,7 @@ const RESPONSES_AT_ONCE = 4;
 /** Messages read before other work gets its turn. */
 const MESSAGES_PER_TURN = 1024;
 
-/** A request as the client sent it. Missing members are 0, empty or undefined. */
+/** A request as the client sent it. Missing fields are 0, empty or undefined. */
 export interface DirectGetRequest extends MessageSelector {
   readonly batch: number;
   readonly maxBytes: number;

@@ -6,7 +6,7 @@ import { emptyStoredMessage, requestedFilter, type StoredMessage, type StreamRea
 const MAX_ATTEMPTS = 8;
 const NO_SEQ = 0 as Seq;
 
-/** Describes the wanted message. Members that are 0, empty or undefined are ignored. */
+/** Describes the wanted message. Fields that are 0, empty or undefined are ignored. */
 export interface MessageSelector {
   readonly seq: number;
   readonly lastBySubject: string;

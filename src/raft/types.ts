@@ -8,7 +8,7 @@ import type {
   Entry,
   FormerFormat,
   GroupId,
-  LastingPages,
+  PersistentPages,
   LogIndex,
   OtherHolders,
   PageReader,
@@ -25,7 +25,7 @@ export {
   type EntryKind,
   type FormerFormat,
   type GroupId,
-  type LastingPages,
+  type PersistentPages,
   type LogIndex,
   META_GROUP,
   type PageReader,
@@ -166,7 +166,7 @@ export interface StateMachine {
    * undefined if there are none. From these pages, `restore` creates the state in which the group starts again: the
    * same on every replica that had them after the same entry. Without this method, the group starts again with nothing.
    */
-  takeLastingPages?(): LastingPages | undefined;
+  takePersistentPages?(): PersistentPages | undefined;
 
   /** The group leaves this node, or the node stops: cancel timers, and answer nothing more. */
   close(): void;
@@ -215,7 +215,9 @@ export interface GroupHandle {
   readRecord(index: LogIndex): Promise<Buffer>;
   /** Like `readRecord`, but only from memory. */
   cachedRecord(index: LogIndex): Buffer | undefined;
-  /** Like `cachedRecord`, for the body alone. An entry in a pack is not copied. Returns false if it is not in memory. */
+  /**
+   * Like `cachedRecord`, for the body alone. An entry in a pack is not copied. Returns false if it is not in memory.
+   */
   findCachedBody(index: LogIndex, into: BodySpan): boolean;
   /** The pack with the entry, if there is one: reading any of its records brings the others into memory. */
   packOf(index: LogIndex): PackSpan | undefined;
@@ -229,8 +231,8 @@ export interface GroupHandle {
    * For memory groups: true if this replica, or the whole group, started again after all members had lost their memory.
    */
   readonly startedAfterMemoryLoss: boolean;
-  /** Resolves when the lasting pages of everything applied so far are on this node's disk. */
-  lastingWritten(): Promise<void>;
+  /** Resolves when the persistent pages of everything applied so far are on this node's disk. */
+  persistentWritten(): Promise<void>;
 
   /**
    * Transfers leadership to `to`, or to the voter with the longest log. Resolves with false if no other node became

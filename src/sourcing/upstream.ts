@@ -36,9 +36,9 @@ import type { OriginKind, Taker } from './origin.ts';
 import type { UpstreamDelivery, DeliveryReceiver, ReceiverWatch, UpstreamPort } from './types.ts';
 
 /** Heartbeats arrive every second. After this much silence the consumer, or the request for it, counts as lost. */
-const PATIENCE_MS = 10_000;
-/** On a slow link one large message may take longer, so the patience doubles with each attempt that brings nothing. */
-const MAX_PATIENCE_MS = 80_000;
+const TIMEOUT_MS = 10_000;
+/** On a slow link one large message may take longer, so the timeout doubles with each attempt that brings nothing. */
+const MAX_TIMEOUT_MS = 80_000;
 /** A session with this much silence has missed heartbeats. */
 const SUSPECT_MS = 2_500;
 const UNAVAILABLE = 503;
@@ -91,7 +91,7 @@ export class Upstream implements DeliveryReceiver {
   readonly #reply = new AckReply();
   readonly #held = new EarlyDeliveries();
   readonly #stall = new FlowStall();
-  #patienceMs = PATIENCE_MS;
+  #maxWaitMs = TIMEOUT_MS;
   /** Receivers of the last request to an external origin. Undefined: the origin is not external. */
   #way: ReceiverWatch | undefined;
   #state: 'stopped' | 'waiting' | 'asking' | 'running' = 'stopped';
@@ -188,7 +188,7 @@ export class Upstream implements DeliveryReceiver {
     const unsubscribe = port.subscribe(deliverSubject, this);
     const request = this.#request(deliverSubject, sink.start(this.#isOtherStream));
     if (source.external !== undefined) this.#watchWay(request.subject);
-    const cancel = port.request({ ...request, timeoutMs: this.#patienceMs }, (answer) => {
+    const cancel = port.request({ ...request, timeoutMs: this.#maxWaitMs }, (answer) => {
       this.#answered(answer && readAnswer(answer));
     });
     this.#endSubscription = () => {
@@ -206,7 +206,7 @@ export class Upstream implements DeliveryReceiver {
         this.#report(noWay);
         if (this.isRunning) this.#lost('the way to upstream is gone');
       } else if (!this.isRunning || runtime.monotonicMs() - this.#quietSinceMs >= SUSPECT_MS) {
-        this.#patienceMs = PATIENCE_MS;
+        this.#maxWaitMs = TIMEOUT_MS;
         this.#attempts.retrySoon();
       }
     });
@@ -223,7 +223,7 @@ export class Upstream implements DeliveryReceiver {
   #timedOut(reason: string): void {
     if (this.#way?.taken === true) {
       this.#report(reason);
-      this.#patienceMs = Math.min(2 * this.#patienceMs, MAX_PATIENCE_MS);
+      this.#maxWaitMs = Math.min(2 * this.#maxWaitMs, MAX_TIMEOUT_MS);
     }
     this.#lost(reason);
   }
@@ -367,7 +367,7 @@ export class Upstream implements DeliveryReceiver {
       return;
     }
     const stalled = headerValue(headers, 'Nats-Consumer-Stalled', 'latin1');
-    this.#patienceMs = PATIENCE_MS;
+    this.#maxWaitMs = TIMEOUT_MS;
     if (!this.#stall.isStalled(stalled, this.#options.runtime.monotonicMs())) this.error = undefined;
     else if (this.error === undefined) this.#reportStall();
     if (stalled !== undefined) this.#answerFlowControl(stalled);
@@ -397,13 +397,13 @@ export class Upstream implements DeliveryReceiver {
 
   #watchSilence(): void {
     const { runtime } = this.#options;
-    const leftMs = this.#quietSinceMs + this.#patienceMs - runtime.monotonicMs();
+    const leftMs = this.#quietSinceMs + this.#maxWaitMs - runtime.monotonicMs();
     if (leftMs <= 0) {
       if (this.#deliverySeq === 0) this.#timedOut('nothing comes from the origin');
       else this.#lost('nothing comes from upstream any more');
       return;
     }
-    this.#silence = runtime.after(Math.min(leftMs, PATIENCE_MS), () => {
+    this.#silence = runtime.after(Math.min(leftMs, TIMEOUT_MS), () => {
       this.#watchSilence();
     });
   }

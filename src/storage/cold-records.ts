@@ -6,7 +6,7 @@
 import { openRecord, RECORD_HEADER_BYTES } from './format/record.ts';
 import type { Entry, GroupId, LogIndex } from './format/entry.ts';
 import type { IndexRanges } from './index-ranges.ts';
-import { glanceAt, type DiskBatch, type KeyValueDisk } from './key-value-disk.ts';
+import { listRange, type DiskBatch, type KeyValueDisk } from './key-value-disk.ts';
 import { entryKey, entryRange, indexOfEntryKey, type Pack } from './keys.ts';
 import type { PackCache } from './packs/pack-cache.ts';
 import { PackStore, type NewPack } from './packs/pack-store.ts';
@@ -93,7 +93,7 @@ export class ColdRecords {
   /** Lists some of the cells that overlap from..through. Await `listable` first. */
   async list(from: number, through: number): Promise<Listing> {
     const loose: Loose[] = [];
-    const found = await glanceAt(this.#disk, entryRange(this.#group, from, through), LOOSE_PER_LISTING);
+    const found = await listRange(this.#disk, entryRange(this.#group, from, through), LOOSE_PER_LISTING);
     for (const [key, value] of found) {
       const index = indexOfEntryKey(key);
       if (index === undefined) continue;

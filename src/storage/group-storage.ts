@@ -12,9 +12,9 @@ import { ColdRecords, type Replacement } from './cold-records.ts';
 import { INITIAL_HARD_STATE, putHardState } from './hard-state.ts';
 import { IndexRanges } from './index-ranges.ts';
 import { entriesFrom, entryKey, erasedKey, groupInfoKey, indexOfEntryKey, installKey } from './keys.ts';
-import { glanceAt, type DiskBatch, type KeyRange, type KeyValueDisk, type PutFacts } from './key-value-disk.ts';
+import { listRange, type DiskBatch, type KeyRange, type KeyValueDisk, type PutFacts } from './key-value-disk.ts';
 import { MemoryDisk } from './memory/memory-disk.ts';
-import { LastingStore, type LastingPoint } from './lasting-store.ts';
+import { PersistentStore, type PersistentPoint } from './persistent-store.ts';
 import type { NodeStorage } from './node-storage.ts';
 import type { CachedGroup, RecordCache } from './memory/record-cache.ts';
 import type { RecordMemory } from './memory/record-memory.ts';
@@ -48,7 +48,7 @@ export class GroupStorage {
   readonly checkpoints: CheckpointStore;
   readonly cold: ColdRecords;
   /** Pages of a memory group that survive the loss of all memory. */
-  readonly lasting: LastingStore;
+  readonly persistent: PersistentStore;
   readonly node: NodeStorage;
   readonly #shared: RecordMemory;
   /** Only for a file group. */
@@ -74,7 +74,7 @@ export class GroupStorage {
     this.#data = this.#memory ?? node.disk;
     this.checkpoints = new CheckpointStore(group, this.#data);
     this.cold = new ColdRecords(group, this.#data, shared.packs);
-    this.lasting = new LastingStore(group, node.disk);
+    this.persistent = new PersistentStore(group, node.disk);
   }
 
   /** Where to write changes of entries and pages: the node's batch, or directly to memory. */
@@ -83,14 +83,14 @@ export class GroupStorage {
   }
 
   /**
-   * Turns the lasting pages into the checkpoint with which a memory group starts again. Returns the position after
-   * which its log continues; undefined if there are no lasting pages.
+   * Turns the persistent pages into the checkpoint with which a memory group starts again. Returns the position after
+   * which its log continues; undefined if there are no persistent pages.
    */
-  async beginFromLasting(membership: Membership): Promise<LastingPoint | undefined> {
-    const { lasting, checkpoints } = this;
-    const { point } = lasting;
+  async beginFromPersistent(membership: Membership): Promise<PersistentPoint | undefined> {
+    const { persistent, checkpoints } = this;
+    const { point } = persistent;
     if (this.#memory === undefined || point.index === 0) return undefined;
-    const pages = await lasting.read();
+    const pages = await persistent.read();
     checkpoints.begin(true);
     checkpoints.writeInto(this.#memory);
     for (const [page, value] of pages) checkpoints.put(page, value);
@@ -167,7 +167,7 @@ export class GroupStorage {
   /** See `ColdRecords.replace`. */
   replace(batch: DiskBatch, replacement: Replacement): () => void {
     const replaced = this.cold.replace(this.dataBatch(batch), replacement);
-    this.#shared.arena.tidy(SLABS_PER_REPLACEMENT);
+    this.#shared.arena.compact(SLABS_PER_REPLACEMENT);
     return replaced;
   }
 
@@ -255,7 +255,7 @@ export class GroupStorage {
 
   /** The first `limit` keys of the group's entries, packs and pages in `range`. */
   async someKeys(range: KeyRange, limit: number): Promise<Buffer[]> {
-    return (await glanceAt(this.#data, range, limit)).map(([key]) => key);
+    return (await listRange(this.#data, range, limit)).map(([key]) => key);
   }
 
   /** Resolves when neither the cache nor any file has a record of these entries that was replaced or deleted. */
@@ -309,7 +309,7 @@ export class GroupStorage {
     return { index: stored.index, entries: IndexRanges.from(stored.entries as [number, number][]) };
   }
 
-  /** Deletes all entries and checkpoints of a memory group. Its lasting pages stay. */
+  /** Deletes all entries and checkpoints of a memory group. Its persistent pages stay. */
   clearMemory(): void {
     this.#memory?.clear();
     this.staged = undefined;

@@ -11,7 +11,7 @@ export { INITIAL_HARD_STATE } from './hard-state.ts';
 export { IndexRanges } from './index-ranges.ts';
 export type { DiskBatch, KeyRange, KeyValueDisk } from './key-value-disk.ts';
 export { packsRange } from './keys.ts';
-export { isLater, type LastingPoint } from './lasting-store.ts';
+export { isLater, type PersistentPoint } from './persistent-store.ts';
 export { MemoryArena } from './memory/memory-arena.ts';
 export { RecordMemory } from './memory/record-memory.ts';
 export { NodeStorage } from './node-storage.ts';

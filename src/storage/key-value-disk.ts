@@ -16,7 +16,9 @@ export interface PutFacts {
 /** Collects changes, which become visible with `KeyValueDisk.write`. Keys and values are not copied. */
 export interface DiskBatch {
   put(key: Buffer, value: Buffer, facts?: PutFacts): void;
-  /** `smallBytes`: the size of the key's value, if `glance` gives that value itself. The disk then need not look at it. */
+  /**
+   * `smallBytes`: the size of the key's value, if `list` gives that value itself. The disk then need not look at it.
+   */
   delete(key: Buffer, smallBytes?: number): void;
 }
 
@@ -27,7 +29,7 @@ export interface KeyRange {
   readonly to: Buffer;
 }
 
-export type Glance = (readonly [key: Buffer, valueOrSize: Buffer | number])[];
+export type RangeListing = (readonly [key: Buffer, valueOrSize: Buffer | number])[];
 
 export interface DiskUsage {
   readonly fileBytes: number;
@@ -49,15 +51,15 @@ export interface KeyValueDisk {
   /** Only the keys, which is much faster if values are large. */
   keys(range: KeyRange): AsyncIterable<Buffer>;
   /**
-   * The first `limit` of `entries`, but cheaper: it gives only the size of a large value, and may lack the changes since
-   * the last `whenIndexed`. Use it through `glanceAt`.
+   * The first `limit` of `entries`, but cheaper: it gives only the size of a large value, and may lack the changes
+   * since the last `whenIndexed`. Use it through `listRange`.
    */
-  glance?(range: KeyRange, limit: number): Promise<Glance>;
-  /** Resolves when `glance` has everything that was written before this call. It doesn't hurry the disk. */
+  list?(range: KeyRange, limit: number): Promise<RangeListing>;
+  /** Resolves when `list` has everything that was written before this call. It doesn't hurry the disk. */
   whenIndexed?(): Promise<void>;
   /**
-   * Resolves when no file has a value of these entries that was replaced or deleted before this call. Missing if the disk
-   * keeps no such values.
+   * Resolves when no file has a value of these entries that was replaced or deleted before this call. Missing if the
+   * disk keeps no such values.
    */
   scrub?(group: GroupId, entries: IndexRanges): Promise<void>;
   usage?(): DiskUsage;
@@ -70,8 +72,8 @@ export interface KeyValueDisk {
   close(): Promise<void>;
 }
 
-export async function glanceAt(disk: KeyValueDisk, range: KeyRange, limit: number): Promise<Glance> {
-  return disk.glance?.(range, limit) ?? firstEntries(disk, range, limit);
+export async function listRange(disk: KeyValueDisk, range: KeyRange, limit: number): Promise<RangeListing> {
+  return disk.list?.(range, limit) ?? firstEntries(disk, range, limit);
 }
 
 export async function firstEntries(

@@ -13,8 +13,8 @@
  *     01 <u32 group> 04                   a snapshot is being received
  *     01 <u32 group> 05 <u64 index>       an entry's record, as it is
  *     01 <u32 group> 06 <page> <u64 ver>  a checkpoint page; `page` is escaped and ended by 00 01
- *     01 <u32 group> 07                   memory groups: the position of the log that their lasting pages belong to
- *     01 <u32 group> 08 <page>            a lasting page
+ *     01 <u32 group> 07                   memory groups: the position of the log that their persistent pages belong to
+ *     01 <u32 group> 08 <page>            a persistent page
  *     01 <u32 group> 09 <u64 first> <u64 last> <u32 bytes> <u8 compressed>    a pack of records
  *     01 <u32 group> 0a                   the entry up to which erasures are finished on this node
  */
@@ -39,8 +39,8 @@ const ROOT = 3;
 const INSTALL = 4;
 const ENTRY = 5;
 const PAGE = 6;
-const LASTING_POINT = 7;
-const LASTING_PAGE = 8;
+const PERSISTENT_POINT = 7;
+const PERSISTENT_PAGE = 8;
 const PACK = 9;
 const ERASED = 10;
 
@@ -120,7 +120,7 @@ export const hardStateKey = (group: GroupId): Buffer => groupKey(group, HARD_STA
 export const rootKey = (group: GroupId): Buffer => groupKey(group, ROOT);
 export const installKey = (group: GroupId): Buffer => groupKey(group, INSTALL);
 export const erasedKey = (group: GroupId): Buffer => groupKey(group, ERASED);
-export const lastingPointKey = (group: GroupId): Buffer => groupKey(group, LASTING_POINT);
+export const persistentPointKey = (group: GroupId): Buffer => groupKey(group, PERSISTENT_POINT);
 
 export function groupOfKey(key: Buffer): GroupId {
   return key.readUInt32BE(1) as GroupId;
@@ -216,18 +216,18 @@ export function pageKey(group: GroupId, page: Buffer, version: number): Buffer {
   return key;
 }
 
-export function lastingPageKey(group: GroupId, page: Buffer): Buffer {
-  const key = groupKey(group, LASTING_PAGE, page.length);
+export function persistentPageKey(group: GroupId, page: Buffer): Buffer {
+  const key = groupKey(group, PERSISTENT_PAGE, page.length);
   page.copy(key, GROUP_PREFIX_BYTES);
   return key;
 }
 
-export function pageOfLastingKey(key: Buffer): Buffer {
+export function pageOfPersistentKey(key: Buffer): Buffer {
   return key.subarray(GROUP_PREFIX_BYTES);
 }
 
-export function lastingPagesRange(group: GroupId): KeyRange {
-  return { from: groupKey(group, LASTING_PAGE), to: groupKey(group, LASTING_PAGE + 1) };
+export function persistentPagesRange(group: GroupId): KeyRange {
+  return { from: groupKey(group, PERSISTENT_PAGE), to: groupKey(group, PERSISTENT_PAGE + 1) };
 }
 
 export function pagesRange(group: GroupId): KeyRange {

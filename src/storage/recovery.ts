@@ -11,7 +11,7 @@ import type { LogIndex, Term } from './format/entry.ts';
 import type { GroupStorage } from './group-storage.ts';
 import { INITIAL_HARD_STATE, openHardState } from './hard-state.ts';
 import { hardStateKey } from './keys.ts';
-import { NO_POINT, type LastingPoint } from './lasting-store.ts';
+import { NO_POINT, type PersistentPoint } from './persistent-store.ts';
 
 export interface RecoveredGroup {
   readonly state: RecoveredState;
@@ -53,9 +53,9 @@ export async function recoverGroup(
   const first = info?.membership ?? options.bootstrap;
   const hasOthers = (options.others?.nodes.length ?? 0) > 0;
   if (storage.storage === 'memory') {
-    if (!(await storage.lasting.load())) options.logger.error({ group: storage.group }, 'group.lastingDamaged');
+    if (!(await storage.persistent.load())) options.logger.error({ group: storage.group }, 'group.lastingDamaged');
     // With other members, all of them must agree that none remembers more.
-    if (!hasOthers && isAlone(first)) await storage.beginFromLasting(first);
+    if (!hasOthers && isAlone(first)) await storage.beginFromPersistent(first);
   }
   const root = await storage.checkpoints.readRoot();
   if (typeof root !== 'object') await storage.checkpoints.skipLeftovers();
@@ -94,17 +94,17 @@ export async function recoverGroup(
 
 /**
  * The state with which a group starts again while its node runs. A file group keeps the valid part of its log. A memory
- * group has nothing, or only the lasting pages at `lasting`.
+ * group has nothing, or only the persistent pages at `persistent`.
  */
 export async function stateToStartOver(
   storage: GroupStorage,
   { membership, hardState }: { readonly membership: Membership; readonly hardState: HardState },
-  { lasting, logger }: { readonly lasting: LastingPoint | undefined; readonly logger: Logger },
+  { persistent, logger }: { readonly persistent: PersistentPoint | undefined; readonly logger: Logger },
 ): Promise<RecoveredState> {
   if (storage.storage === 'file') return (await recoverGroup(storage, { bootstrap: membership, logger }))!.state;
-  // The lasting pages may come from a member that has seen later terms.
-  const atLeast = atLeastTermOfLog(hardState, lasting?.term ?? hardState.term);
-  return { ...emptyState(membership, lasting), hardState: atLeast };
+  // The persistent pages may come from a member that has seen later terms.
+  const atLeast = atLeastTermOfLog(hardState, persistent?.term ?? hardState.term);
+  return { ...emptyState(membership, persistent), hardState: atLeast };
 }
 
 function isAlone({ voters, outgoing }: Membership): boolean {
@@ -146,7 +146,7 @@ async function followLog(storage: GroupStorage, snapshot: SnapshotPoint): Promis
   return { log, memberships, top, defect };
 }
 
-/** State of a group without stored data. A memory group may have lasting pages, after which its log continues. */
+/** State of a group without stored data. A memory group may have persistent pages, after which its log continues. */
 export function emptyState(membership: Membership, { index, term, checksum } = NO_POINT): RecoveredState {
   const snapshot: SnapshotPoint = { index, term, checksum, membership };
   return { hardState: INITIAL_HARD_STATE, snapshot, log: [], memberships: [], commitIndex: snapshot.index };

@@ -35,7 +35,7 @@ export class ConsumerPort extends StreamReads implements ConsumerHost {
   async proposeOperation(body: Buffer): Promise<unknown> {
     const result = await this.roles.requireLeader().proposer.execute(ENTRY_CONSUMER_OPERATION, body);
     // A consumer of a memory stream must exist again after a loss of all memory, so the client waits for the disk.
-    if (this.config.storage === 'memory') await this.group.lastingWritten();
+    if (this.config.storage === 'memory') await this.group.persistentWritten();
     return result;
   }
 

@@ -7,7 +7,7 @@ export * from './config/config.ts';
 export * from './messages/message-format.ts';
 export { encodeMessage } from './messages/message-headers.ts';
 export { lineageOfBackup, readLineage, type Lineage } from './lineage.ts';
-export { APPLY_LEVEL, LEVEL_3, LEVEL_4, LEVEL_5 } from './apply-level.ts';
+export { APPLY_LEVEL, LEVEL_OF } from './apply-level.ts';
 export type { AbandonReason } from './batches/atomic-intake.ts';
 export { BatchBudget, type BatchLimits } from './batches/batch-limits.ts';
 export { emptyStoredMessage } from './records/block-cursor.ts';

@@ -4,7 +4,7 @@
  */
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import type { LogIndex } from '../raft/index.ts';
-import { LEVEL_5 } from './apply-level.ts';
+import { LEVEL_OF } from './apply-level.ts';
 import type { Ancestor } from './lineage.ts';
 import { DedupeWindow } from './publish/dedupe-window.ts';
 import { ExpiryIndex, type AgeClock } from './expiry/expiry-index.ts';
@@ -72,7 +72,7 @@ export class ReplicatedState {
 
   /** Whether schedules stay although no consumer needs them. They are for the stream, which has yet to act on them. */
   get keepsSchedules(): boolean {
-    return this.entryLevel >= LEVEL_5 && this.#config.retention === 'interest';
+    return this.entryLevel >= LEVEL_OF.interestKeepsSchedules && this.#config.retention === 'interest';
   }
 
   get config(): StreamConfig {

@@ -2,7 +2,7 @@
 import type { NodeId, Seq } from '../base/brand.ts';
 import type { LogIndex } from '../raft/index.ts';
 import type { AppliedWaiters } from './applied-waiters.ts';
-import { LEVEL_2 } from './apply-level.ts';
+import { LEVEL_OF } from './apply-level.ts';
 import type { Lineage } from './lineage.ts';
 import type { StreamRoles } from './stream-roles.ts';
 import type { SourcePosition } from './source-positions.ts';
@@ -38,7 +38,7 @@ export class StreamAccess extends StreamReads implements StreamInstance {
   }
 
   get mayStartAgain(): boolean {
-    return this.#rulesAreKnown(LEVEL_2);
+    return this.#rulesAreKnown(LEVEL_OF.mirrorRestart);
   }
 
   sourcePosition(index: string): SourcePosition | undefined {

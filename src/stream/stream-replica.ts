@@ -23,7 +23,7 @@ import {
   entryPayload,
   entryTimestamp,
 } from './entries/entry-format.ts';
-import { LastingState } from './lasting-pages.ts';
+import { PersistentState } from './persistent-pages.ts';
 import { OperationApplier, type LoggedOperation } from './entries/operation-applier.ts';
 import type { AgeClock } from './expiry/expiry-index.ts';
 import type { BatchResult } from './publish/proposer.ts';
@@ -53,7 +53,7 @@ export interface StreamReplicaOptions {
 export class StreamReplica {
   readonly state: ReplicatedState;
   readonly pages: StreamPages;
-  readonly lasting: LastingState;
+  readonly persistent: PersistentState;
   readonly records: StreamRecords;
   readonly #runtime: Runtime;
   readonly #batches: BatchApplier;
@@ -86,7 +86,7 @@ export class StreamReplica {
       configChanged: options.configChanged,
     });
     this.pages = new StreamPages(this.state, consumerMachine);
-    this.lasting = new LastingState(this.state, consumerMachine);
+    this.persistent = new PersistentState(this.state, consumerMachine);
   }
 
   /**
@@ -147,7 +147,7 @@ export class StreamReplica {
   }): Promise<readonly (readonly [Buffer, Buffer])[]> {
     this.state.appliedIndex = checkpoint.appliedIndex;
     const consumerPages = await this.pages.restore(checkpoint.pages, () => yieldToEventLoop(this.#runtime));
-    this.lasting.replaced();
+    this.persistent.replaced();
     this.records.restored();
     return consumerPages;
   }
@@ -169,7 +169,7 @@ export class StreamReplica {
 
   #finish(): void {
     this.state.schedules.cancelBelow(this.state.store.firstSeq);
-    this.state.store.table.tidy();
+    this.state.store.table.compact();
     this.state.mixDigest();
   }
 }

@@ -10,7 +10,7 @@ import type {
   GroupHandle,
   GroupStatus,
   KeptRecords,
-  LastingPages,
+  PersistentPages,
   LogIndex,
   PageSink,
   StateMachine,
@@ -237,8 +237,8 @@ class Stream implements StateMachine {
     return this.#roles.replica.records;
   }
 
-  takeLastingPages(): LastingPages | undefined {
-    return this.#roles.replica.lasting.take();
+  takePersistentPages(): PersistentPages | undefined {
+    return this.#roles.replica.persistent.take();
   }
 
   async restore(checkpoint: Parameters<StateMachine['restore']>[0]): Promise<void> {

@@ -4,17 +4,17 @@
  */
 import type { NodeId, Seq, TimestampUs } from '../base/brand.ts';
 import type { ApiError } from '../base/api-errors.ts';
-import type { ConfigOf } from '../base/config/member.ts';
-import type { STREAM_MEMBERS } from '../base/config/stream-members.ts';
+import type { ConfigOf } from '../base/config/field.ts';
+import type { STREAM_FIELDS } from '../base/config/stream-fields.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type { GroupStatus, LastingPages, LogIndex, PageSink } from '../raft/index.ts';
+import type { GroupStatus, PersistentPages, LogIndex, PageSink } from '../raft/index.ts';
 import type { Lineage } from './lineage.ts';
 import type { MessageView } from './messages/message-format.ts';
 import type { SourcePosition } from './source-positions.ts';
 import type { SeqList } from './store/seq-list.ts';
 
 /** A stream's configuration with defaults filled in. -1 means unlimited; a duration of 0 means off. */
-export interface StreamConfig extends ConfigOf<typeof STREAM_MEMBERS> {
+export interface StreamConfig extends ConfigOf<typeof STREAM_FIELDS> {
   /** True if a direct get must see every write that was acknowledged before it began (`millrace.reads`). */
   readonly linearizableReads?: boolean;
   /** True if consumers of the account may store their dead letters here (`millrace.accept_dead_letters`). */
@@ -23,7 +23,7 @@ export interface StreamConfig extends ConfigOf<typeof STREAM_MEMBERS> {
   readonly restoring?: true;
 }
 
-export type { StreamSource, SubjectMapping } from '../base/config/stream-members.ts';
+export type { StreamSource, SubjectMapping } from '../base/config/stream-fields.ts';
 
 /** Numbers that clients see in `STREAM.INFO`. `bytes` is computed as in the reference server. */
 export interface StreamState {
@@ -43,7 +43,10 @@ export interface Submission {
   /** `count` messages in stored form (message-format.ts). Must not change before `settle` is called. */
   readonly messages: Buffer;
   readonly count: number;
-  /** True for messages from a source or a redrive. They already have their stored form, except for the values of counters. */
+  /**
+   * True for messages from a source or a redrive. They already have their stored form, except for the values of
+   * counters.
+   */
   readonly isSourced?: boolean;
   /** Reply subjects of messages in fast batches, in order of `ordinal`. Usually absent. */
   readonly batchReplies?: readonly BatchReply[] | undefined;
@@ -160,8 +163,8 @@ export interface StreamReader {
     page: { readonly offset: number; readonly limit: number },
   ): Promise<SubjectCounts>;
   /**
-   * Await this before queries with a new filter, which could otherwise hold the event loop while they compare millions of
-   * subjects. Undefined: there is nothing to wait for.
+   * Await this before queries with a new filter, which could otherwise hold the event loop while they compare millions
+   * of subjects. Undefined: there is nothing to wait for.
    */
   prepareFilter(filter: SubjectFilter | undefined): Promise<void> | undefined;
   /** Subject of the live message at `seq`, without reading the message; undefined if there is none. */
@@ -354,10 +357,10 @@ export interface ConsumerMachine {
   writePages(sink: PageSink, maxBytes: number): boolean;
   endCheckpoint(durable: boolean): void;
   /**
-   * See raft's `StateMachine`. `isDue`: the stream's own lasting pages have changed, so the consumer machine must
+   * See raft's `StateMachine`. `isDue`: the stream's own persistent pages have changed, so the consumer machine must
    * return its pages of the same state.
    */
-  takeLastingPages?(isDue: boolean): LastingPages | undefined;
+  takePersistentPages?(isDue: boolean): PersistentPages | undefined;
   /** Restores the state from the pages that this consumer machine wrote, without the stream's key prefix. */
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void;
   close(): void;

@@ -44,32 +44,32 @@ export async function writeConfigFile(path: string, config: object, { output }: 
   await output.say(`Wrote the configuration to ${path}.`);
 }
 
-/** Returns `members` without those that are undefined. */
-export function given<T extends object>(members: { readonly [K in keyof T]?: T[K] | undefined }): Partial<T> {
-  return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined)) as Partial<T>;
+/** Returns `fields` without those that are undefined. */
+export function given<T extends object>(fields: { readonly [K in keyof T]?: T[K] | undefined }): Partial<T> {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Partial<T>;
 }
 
 export interface Difference {
-  readonly member: string;
+  readonly field: string;
   readonly before: string;
   readonly after: string;
 }
 
-/** Returns the members whose values differ, sorted by name. */
+/** Returns the fields whose values differ, sorted by name. */
 export function differences(before: object, after: object): readonly Difference[] {
   const was = new Map<string, unknown>(Object.entries(before));
   const is = new Map<string, unknown>(Object.entries(after));
   return [...new Set([...was.keys(), ...is.keys()])]
     .sort()
-    .map((member) => ({ member, before: shown(member, was.get(member)), after: shown(member, is.get(member)) }))
+    .map((field) => ({ field, before: shown(field, was.get(field)), after: shown(field, is.get(field)) }))
     .filter((difference) => difference.before !== difference.after);
 }
 
 export function differencesText(changes: readonly Difference[]): string {
-  return changes.map(({ member, before, after }) => `${member}: ${before} -> ${after}\n`).join('');
+  return changes.map(({ field, before, after }) => `${field}: ${before} -> ${after}\n`).join('');
 }
 
-/** Members that the API gives in nanoseconds. */
+/** Fields that the API gives in nanoseconds. */
 const DURATIONS = new Set([
   'ack_wait',
   'duplicate_window',
@@ -81,8 +81,8 @@ const DURATIONS = new Set([
   'subject_delete_marker_ttl',
 ]);
 
-function shown(member: string, value: unknown): string {
+function shown(field: string, value: unknown): string {
   if (value === undefined) return 'not set';
-  if (DURATIONS.has(member) && typeof value === 'number') return formatDuration(fromNanos(value));
+  if (DURATIONS.has(field) && typeof value === 'number') return formatDuration(fromNanos(value));
   return JSON.stringify(value);
 }

@@ -73,25 +73,25 @@ export class Context {
   }
 
   /** Returns the command's connection, which the first call opens. @throws {ToolError} */
-  connect({ lasting }: { readonly lasting: boolean } = { lasting: false }): Promise<NatsConnection> {
-    this.#connection ??= this.openAnother(lasting);
+  connect({ reconnects }: { readonly reconnects: boolean } = { reconnects: false }): Promise<NatsConnection> {
+    this.#connection ??= this.openAnother(reconnects);
     return this.#connection;
   }
 
   /** Opens a further connection, which the caller closes. `servers` replaces the servers of the settings. */
-  openAnother(lasting: boolean, servers = this.settings.servers): Promise<NatsConnection> {
-    return this.openTo({ ...this.settings, servers }, lasting);
+  openAnother(reconnects: boolean, servers = this.settings.servers): Promise<NatsConnection> {
+    return this.openTo({ ...this.settings, servers }, reconnects);
   }
 
   /** Opens a connection with other settings, for another server. The caller closes it. */
-  async openTo(settings: ConnectionSettings, lasting: boolean): Promise<NatsConnection> {
+  async openTo(settings: ConnectionSettings, reconnects: boolean): Promise<NatsConnection> {
     const { openConnection } = await import('./connection/connect.ts');
     const complain = (problem: string): void => {
       if (this.#ignoresComplaints) return;
       this.complained ||= !problem.includes('connected');
       this.note(problem);
     };
-    return openConnection(settings, { lasting, complain });
+    return openConnection(settings, { reconnects, complain });
   }
 
   async api(): Promise<ApiClient> {
@@ -123,8 +123,8 @@ export class Context {
   }
 
   /**
-   * Ignores the server's errors from now on. Call it after the command's own work, before requests that the user did not
-   * ask for and may have no permission for.
+   * Ignores the server's errors from now on. Call it after the command's own work, before requests that the user did
+   * not ask for and may have no permission for.
    */
   ignoreComplaints(): void {
     this.#ignoresComplaints = true;

@@ -187,7 +187,7 @@ function plain(value: Parsed): unknown {
       return value.items.map(plain);
     case 'object': {
       const result = {};
-      for (const [name, member] of value.members) {
+      for (const [name, member] of value.fields) {
         // Defined like this, the member is an own property whatever its name, as with JSON.parse.
         Object.defineProperty(result, name, {
           value: plain(member),

@@ -261,7 +261,7 @@ class FakeHandle implements GroupHandle {
     assert.fail('the catalogue reads no pages');
   }
 
-  lastingWritten(): Promise<void> {
+  persistentWritten(): Promise<void> {
     return Promise.resolve();
   }
 

@@ -1,11 +1,11 @@
 /** Owns making consumer configurations for tests. */
-import { CONSUMER_MEMBERS } from '../../src/base/config/consumer-members.ts';
-import { readMembers } from '../../src/base/config/member.ts';
+import { CONSUMER_FIELDS } from '../../src/base/config/consumer-fields.ts';
+import { readFields } from '../../src/base/config/field.ts';
 import type { ConsumerConfig } from '../../src/consumer/index.ts';
 
 /** A durable pull consumer named C with explicit acks, and the server's default for every other field. */
 export function consumerConfig(changes: Partial<ConsumerConfig> = {}): ConsumerConfig {
-  const { filterSubject: _inRequestsOnly, ...zeros } = readMembers(CONSUMER_MEMBERS, {});
+  const { filterSubject: _inRequestsOnly, ...zeros } = readFields(CONSUMER_FIELDS, {});
   return {
     ...zeros,
     name: 'C',

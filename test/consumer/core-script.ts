@@ -44,7 +44,7 @@ import { RunningDigest } from '../../src/consumer/state/running-digest.ts';
 import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { replaySteps, type ProgressSteps } from '../../src/consumer/state/progress-log.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
-import { APPLY_LEVEL, LEVEL_5, type ConsumerMachine } from '../../src/stream/index.ts';
+import { APPLY_LEVEL, type ConsumerMachine, LEVEL_OF } from '../../src/stream/index.ts';
 import { parseCommand, type ScriptRun } from '../harness/golden-scripts.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
 import { consumerConfig } from './configs.ts';
@@ -131,7 +131,7 @@ export class ConsumerScript implements ScriptRun {
       congested: () => false,
       isShortOfMemory: () => false,
       watchWorker: (worker: string, onChange: () => void) => Object.assign(this.#target(worker), { onChange }),
-      knowsLevel5: () => this.#stream.rulesAreKnown(LEVEL_5),
+      knowsJobSteps: () => this.#stream.rulesAreKnown(LEVEL_OF.jobSteps),
       terminationsHeard: () => true,
     };
     const onReady = (): void => {

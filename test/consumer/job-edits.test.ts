@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConsumerConfig, DeadLetterBatch, DeadLetterResult, JobSettings } from '../../src/consumer/index.ts';
 import { withWorker } from '../../src/base/worker-header.ts';
-import { LEVEL_4 } from '../../src/stream/index.ts';
+import { LEVEL_OF } from '../../src/stream/index.ts';
 import { consumerConfig } from './configs.ts';
 import { FakeGroup } from './fake-group.ts';
 import { attempts, groupWith, MS_NS } from './scenario.ts';
@@ -54,7 +54,7 @@ for (const jobs of [JOBS, undefined]) {
 
 test('beside version 0.1, checkpoints keep their form, and naks still outlast a change of leader', async () => {
   const group = await groupWith({ maxDeliver: 5, jobs: { ...JOBS, nakDelaysMs: [] } }, 3, { replicas: 3 });
-  for (const { stream } of group.replicas) stream.knownLevel = LEVEL_4;
+  for (const { stream } of group.replicas) stream.knownLevel = LEVEL_OF.reservations;
   group.pull({ batch: 3 });
   const [plain, delayed, terminated] = await group.run(10);
   group.ack(plain!.reply, '-NAK');
@@ -116,7 +116,7 @@ test('a dead letter is retried in the next round, however many before it can nev
 
 test("a worker's limit outlasts a change of leader although the version of a replica that is down is unknown", async () => {
   const group = await groupWith({ jobs: { ...JOBS, maxPerWorker: 1 } }, 3, { replicas: 3 });
-  for (const { stream } of group.replicas) stream.knownLevel = LEVEL_4;
+  for (const { stream } of group.replicas) stream.knownLevel = LEVEL_OF.reservations;
   const pull = async (): Promise<string[]> => {
     group.failOver({ lose: false });
     group.pull({ batch: 3 }, 'inbox', 'C', withWorker('', 'w'));

@@ -1,11 +1,11 @@
 /** Owns minimal configurations of a stream and a source, for tests that do not depend on their settings. */
-import { readMembers } from '../../src/base/config/member.ts';
-import { STREAM_MEMBERS } from '../../src/base/config/stream-members.ts';
+import { readFields } from '../../src/base/config/field.ts';
+import { STREAM_FIELDS } from '../../src/base/config/stream-fields.ts';
 import type { StreamConfig, StreamSource } from '../../src/stream/index.ts';
 
 export function plainStreamConfig(changes: Partial<StreamConfig> = {}): StreamConfig {
   return {
-    ...readMembers(STREAM_MEMBERS, {}),
+    ...readFields(STREAM_FIELDS, {}),
     name: 'S',
     subjects: ['>'],
     maxConsumers: -1,

@@ -7,7 +7,7 @@ import type { GroupId } from '../../src/raft/index.ts';
 import {
   LeaderRoute,
   LeaderTask,
-  PATIENCE_MS,
+  LEADER_WAIT_MS,
   type Lane,
   type RoutedCluster,
   type TaskResult,
@@ -112,7 +112,7 @@ test('tasks go to a known leader at once, by a call on this node or in a frame t
 test('without a leader, tasks wait for the next one and keep their order', () => {
   const bench = new Bench();
   for (const name of ['a', 'b', 'c']) bench.send(name);
-  bench.runtime.advance(PATIENCE_MS - 100);
+  bench.runtime.advance(LEADER_WAIT_MS - 100);
   assert.deepEqual(bench.seen(), []);
   bench.leads(OTHER);
   assert.deepEqual(bench.seen(), ['a n2', 'b n2', 'c n2']);
@@ -134,7 +134,7 @@ test('tasks that wait too long are refused, one after the other', () => {
   bench.send('a');
   bench.runtime.advance(1_000);
   bench.send('b');
-  bench.runtime.advance(PATIENCE_MS - 500);
+  bench.runtime.advance(LEADER_WAIT_MS - 500);
   assert.deepEqual(bench.seen(), ['a refused']);
   bench.runtime.advance(1_000);
   assert.deepEqual(bench.seen(), ['b refused']);

@@ -7,7 +7,7 @@ import type { ReceivedPosition } from '../../src/consumer/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
 import { messagesOf } from '../../src/server/jetstream/consume/consumer-frames.ts';
 import { ConsumerGateway } from '../../src/server/jetstream/consume/consumer-gateway.ts';
-import { LeaderRoute, PATIENCE_MS } from '../../src/server/jetstream/leader-route.ts';
+import { LeaderRoute, LEADER_WAIT_MS } from '../../src/server/jetstream/leader-route.ts';
 import { Message } from '../../src/protocol/index.ts';
 import { SubjectRouter, TurnEnd } from '../../src/server/router/index.ts';
 import { FrameBuilder } from '../../src/server/router/nodes/routed-frame.ts';
@@ -17,7 +17,7 @@ const [SELF, OLD, NEW] = ['n1', 'n2', 'n3'] as [NodeId, NodeId, NodeId];
 const GROUP = 7 as GroupId;
 const SECOND = 1e9;
 const ACK = '$JS.ACK.S.C.1.1.1.0.0';
-/** What a job counts towards `max_bytes`. */
+/** Bytes that a job counts towards `max_bytes`. */
 const JOB_BYTES = 'job'.length + ACK.length + 'x'.length;
 
 function counts(messages: number, bytes = 0): string {
@@ -51,7 +51,7 @@ class Bench {
   readonly statuses: string[] = [];
   /** The ack subjects of the messages that it has received. */
   readonly acks: string[] = [];
-  /** What the last request has said about the client's last message. */
+  /** The client's last message, as the last request reported it. */
   received: ReceivedPosition | undefined;
   /** Each answers a question for the last messages of a former leader. */
   readonly echoes: (() => void)[] = [];
@@ -307,7 +307,7 @@ test('without a leader, requests end with their counts, so that client libraries
   await bench.elect(undefined);
   await bench.pass(1_200);
   await bench.pull({ batch: 7, expires: 30 * SECOND });
-  await bench.pass(PATIENCE_MS + 100);
+  await bench.pass(LEADER_WAIT_MS + 100);
   const subject = '\r\nNats-Subject: $JS.API.CONSUMER.MSG.NEXT.S.C';
   assert.deepEqual(bench.statuses, [`408 Request Timeout${counts(4)}`, `503${subject}${counts(7)}`]);
   assert.deepEqual(await bench.failOver(), []);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
-import { LeaderRoute, PATIENCE_MS } from '../../src/server/jetstream/leader-route.ts';
+import { LeaderRoute, LEADER_WAIT_MS } from '../../src/server/jetstream/leader-route.ts';
 import { MAX_WAITING_BYTES, ReadConfirmations } from '../../src/server/jetstream/requests/read-confirmations.ts';
 import { AppliedWaiters } from '../../src/stream/applied-waiters.ts';
 import type { StreamInstance } from '../../src/stream/index.ts';
@@ -67,7 +67,7 @@ test('waiting reads share one question, and reads that arrive after it share the
   assert.deepEqual(follower.outcomes, ['a confirmed', 'b confirmed']);
   await follower.answer(1, 5);
   assert.deepEqual(follower.outcomes.slice(2), ['c confirmed', 'd confirmed']);
-  await follower.time.run(2 * PATIENCE_MS);
+  await follower.time.run(2 * LEADER_WAIT_MS);
   assert.equal(follower.questions.length, 2);
 });
 
@@ -76,7 +76,7 @@ test('a question without an answer is repeated, and its late answer only serves 
   follower.read('early');
   await follower.time.run(1);
   follower.read('late');
-  await follower.time.runUntil(() => follower.questions.length === 2, PATIENCE_MS);
+  await follower.time.runUntil(() => follower.questions.length === 2, LEADER_WAIT_MS);
   await follower.answer(0, 0);
   assert.deepEqual(follower.outcomes, ['early confirmed']);
   await follower.answer(1, 0);
@@ -87,12 +87,12 @@ test('without a leader each read is refused after its own time, and a new leader
   const follower = new Follower();
   follower.leader = undefined;
   follower.read('old');
-  await follower.time.run(PATIENCE_MS / 2);
+  await follower.time.run(LEADER_WAIT_MS / 2);
   follower.read('young');
-  await follower.time.run(PATIENCE_MS / 2);
+  await follower.time.run(LEADER_WAIT_MS / 2);
   assert.deepEqual(follower.outcomes, ['old refused']);
   follower.leader = 'n3' as NodeId;
-  await follower.time.runUntil(() => follower.questions.length > 0, PATIENCE_MS);
+  await follower.time.runUntil(() => follower.questions.length > 0, LEADER_WAIT_MS);
   await follower.answer(0, 0);
   assert.deepEqual(follower.outcomes, ['old refused', 'young confirmed']);
 });

@@ -8,7 +8,7 @@ import type { NodeId, Seq } from '../../src/base/brand.ts';
 import type { ClusterNode } from '../../src/cluster/index.ts';
 import type { GroupId } from '../../src/raft/index.ts';
 import { RefusalCounts } from '../../src/server/client/refusal-counts.ts';
-import { LeaderRoute, PATIENCE_MS } from '../../src/server/jetstream/leader-route.ts';
+import { LeaderRoute, LEADER_WAIT_MS } from '../../src/server/jetstream/leader-route.ts';
 import { SubmissionPool } from '../../src/server/jetstream/publish/open-submission.ts';
 import { PublishAckWriter } from '../../src/server/jetstream/publish/publish-ack.ts';
 import { StreamIngest, type SubmissionPort } from '../../src/server/jetstream/publish/stream-ingest.ts';
@@ -200,13 +200,13 @@ test('messages of one turn share a submission as soon as several are in flight',
 test('publishers are told if there is no leader in time, and get no answer if the outcome is unknown', async () => {
   const bench = new Bench();
   await bench.publish('a');
-  bench.runtime.advance(PATIENCE_MS + 100);
+  bench.runtime.advance(LEADER_WAIT_MS + 100);
   assert.deepEqual(bench.answers, ['a: no responders for s']);
   assert.equal(bench.refusals.publishes.no_leader, 1);
   bench.leads();
   await bench.publish('b');
   bench.underWay.shift()!({ kind: 'unknown' });
-  bench.runtime.advance(PATIENCE_MS + 100);
+  bench.runtime.advance(LEADER_WAIT_MS + 100);
   assert.deepEqual([bench.answers.length, bench.underWay.length], [1, 0]);
 });
 

@@ -25,7 +25,7 @@ export interface User {
   readonly types: readonly string[] | undefined;
 }
 
-/** What stays the same while a server runs. */
+/** Settings that a running server never changes. */
 export interface Site {
   /** Listeners with `verify_and_map`. The others have no TLS. */
   readonly mapping: readonly Listener[];
@@ -36,7 +36,7 @@ export interface Site {
   readonly leafUsers: readonly User[] | undefined;
 }
 
-/** What a reload changes. */
+/** Settings that a reload changes. */
 export interface Logins {
   readonly users: readonly User[];
   readonly token: string | undefined;
@@ -67,7 +67,7 @@ export interface Jwt {
   readonly flaw: Flaw | 'revoked' | undefined;
 }
 
-/** What the callout service answers if it is asked. */
+/** The callout service's answer, if the server asks it. */
 export type Answer =
   | { readonly kind: 'error' | 'empty' }
   | {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { GroupId } from '../../src/raft/index.ts';
-import { ELECTION_PATIENCE_MS, StreamOutages } from '../../src/server/monitoring/stream-outages.ts';
+import { ELECTION_GRACE_MS, StreamOutages } from '../../src/server/monitoring/stream-outages.ts';
 
 const members = ['n1', 'n2', 'n3'] as NodeId[];
 
@@ -46,7 +46,7 @@ test('a node keeps waiting for a stream that works, or may work, without it', ()
     { up: ['n3'], upForOthers: ['n2'] },
   ]) {
     const isDown = seenFromN1();
-    assert.deepEqual([isDown(0, view), isDown(10 * ELECTION_PATIENCE_MS, view)], [false, false], JSON.stringify(view));
+    assert.deepEqual([isDown(0, view), isDown(10 * ELECTION_GRACE_MS, view)], [false, false], JSON.stringify(view));
   }
 });
 
@@ -54,8 +54,8 @@ test('a majority that is online gets time to elect a leader, and again after eac
   const isDown = seenFromN1();
   const electing = { up: ['n2', 'n3'] };
   assert.equal(isDown(0, electing), false);
-  assert.equal(isDown(ELECTION_PATIENCE_MS - 1, electing), false);
-  assert.equal(isDown(ELECTION_PATIENCE_MS, electing), true);
-  assert.equal(isDown(ELECTION_PATIENCE_MS + 1, { ...electing, leader: 'n2' }), false);
-  assert.equal(isDown(ELECTION_PATIENCE_MS + 2, electing), false);
+  assert.equal(isDown(ELECTION_GRACE_MS - 1, electing), false);
+  assert.equal(isDown(ELECTION_GRACE_MS, electing), true);
+  assert.equal(isDown(ELECTION_GRACE_MS + 1, { ...electing, leader: 'n2' }), false);
+  assert.equal(isDown(ELECTION_GRACE_MS + 2, electing), false);
 });

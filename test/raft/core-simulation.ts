@@ -63,7 +63,7 @@ interface Member {
   /** Until this time the process is paused: it receives nothing, writes nothing, and its timers do not fire. */
   stalledUntil: number;
   /** How long this member's host lets a leader be silent before an election, in milliseconds. */
-  patienceMs: number;
+  failureTimeoutMs: number;
 }
 
 export class CoreSimulation {
@@ -176,7 +176,7 @@ export class CoreSimulation {
       writeDoneAt: 0,
       restartAt: 0,
       stalledUntil: 0,
-      patienceMs: 0,
+      failureTimeoutMs: 0,
     };
     this.#members.set(id, member);
     node.step({ kind: 'wake' }, this.#clock(member));
@@ -252,7 +252,7 @@ export class CoreSimulation {
     const { node } = member;
     const now = this.#clock(member);
     if (node.takeElectionTimerRestart()) {
-      const silenceMs = Math.max(ELECTION_TIMEOUT_MIN_MS, member.patienceMs);
+      const silenceMs = Math.max(ELECTION_TIMEOUT_MIN_MS, member.failureTimeoutMs);
       member.electionAt = now + silenceMs * (1 + this.#random.next());
     }
     if (now >= member.electionAt) {
@@ -266,7 +266,7 @@ export class CoreSimulation {
     if (now >= member.heartbeatAt) {
       member.heartbeatAt = now + HEARTBEAT_MS;
       if (this.#idle && node.core.role === 'leader') this.#idleBeat(node, now);
-      else node.step({ kind: 'heartbeatTimeout', patienceMs: member.patienceMs }, now);
+      else node.step({ kind: 'heartbeatTimeout', failureTimeoutMs: member.failureTimeoutMs }, now);
     }
   }
 
@@ -449,7 +449,7 @@ export class CoreSimulation {
     for (const member of this.#members.values()) {
       if (!member.node.isUp) this.#restart(member);
       member.stalledUntil = 0;
-      member.patienceMs = 0;
+      member.failureTimeoutMs = 0;
       member.node.step({ kind: 'wake' }, this.#clock(member));
     }
     const leader = this.#settle();

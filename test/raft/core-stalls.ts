@@ -12,7 +12,7 @@ const PATIENCES_MS = [0, 0, 0, 300, 1000, 3000];
 
 export interface Stallable {
   stalledUntil: number;
-  patienceMs: number;
+  failureTimeoutMs: number;
 }
 
 export class CoreStalls {
@@ -31,7 +31,7 @@ export class CoreStalls {
   strike(time: number, members: readonly Stallable[], leader: Stallable | undefined): void {
     const random = this.#random;
     if (random.chance(STALL_CHANCE)) this.#plan(time, members, leader);
-    if (random.chance(PATIENCE_CHANCE)) random.pick(members).patienceMs = random.pick(PATIENCES_MS);
+    if (random.chance(PATIENCE_CHANCE)) random.pick(members).failureTimeoutMs = random.pick(PATIENCES_MS);
     const due = this.#planned.filter(({ at }) => at <= time);
     if (due.length === 0) return;
     this.#planned = this.#planned.filter(({ at }) => at > time);

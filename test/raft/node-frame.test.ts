@@ -10,9 +10,9 @@ const FRAMES: readonly NodeFrame[] = [
   { kind: 'beat', incarnation: 2 ** 52, receiverIncarnation: 0, receiverCounter: 9 },
   { kind: 'recordWanted', group, index },
   { kind: 'nothingLeft', group },
-  { kind: 'lasting', group, point: { index: 0 as LogIndex, term: 0 as Term, checksum: 0 }, pages: [] },
+  { kind: 'persistentPages', group, point: { index: 0 as LogIndex, term: 0 as Term, checksum: 0 }, pages: [] },
   {
-    kind: 'lasting',
+    kind: 'persistentPages',
     group,
     point: { index, term: 3 as Term, checksum: 0xffff_fffe },
     pages: [

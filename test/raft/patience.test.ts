@@ -1,12 +1,12 @@
 /** Tests how long a node waits for a silent node before it counts as failed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Patience } from '../../src/raft/host/patience.ts';
+import { FailureDetector } from '../../src/raft/host/failure-detector.ts';
 
 const SHORTEST_MS = 350;
 const BEAT_MS = 100;
 
-function after(gaps: readonly number[], patience = new Patience(SHORTEST_MS, BEAT_MS)): Patience {
+function after(gaps: readonly number[], patience = new FailureDetector(SHORTEST_MS, BEAT_MS)): FailureDetector {
   for (const gap of gaps) patience.beat(gap);
   return patience;
 }

@@ -4,11 +4,11 @@
  */
 import type { LogIndex } from '../../src/raft/index.ts';
 import type { Complain } from './checkers.ts';
-import type { LastingStream } from './reference-stream.ts';
+import type { PersistentStream } from './reference-stream.ts';
 
 interface Kept {
   readonly index: LogIndex;
-  readonly state: LastingStream;
+  readonly state: PersistentStream;
 }
 
 export class KeptStates {
@@ -18,13 +18,13 @@ export class KeptStates {
   /** Index of the oldest state to which the stream may return. */
   #confirmed = 0;
 
-  constructor(first: LastingStream, complain: Complain) {
+  constructor(first: PersistentStream, complain: Complain) {
     this.#states = [{ index: 0 as LogIndex, state: first }];
     this.#complain = complain;
   }
 
   /** Records the stream's state after entry `index`. */
-  applied(index: LogIndex, state: LastingStream): void {
+  applied(index: LogIndex, state: PersistentStream): void {
     this.#states.push({ index, state });
   }
 
@@ -41,7 +41,7 @@ export class KeptStates {
   }
 
   /** Returns the state after entry `index`, with which the stream continues after a loss of all memory. */
-  after(index: LogIndex): LastingStream {
+  after(index: LogIndex): PersistentStream {
     if (index < this.#confirmed) {
       this.#complain(`it begins again behind ${index}, and a consumer was confirmed at ${this.#confirmed}`);
     }

@@ -1,8 +1,10 @@
-/** Owns artificial bugs in order by key and in retries. They lie deep in a consumer's core, so each replaces a method. */
+/**
+ * Owns artificial bugs in order by key and in retries. They lie deep in a consumer's core, so each replaces a method.
+ */
 import { WorkerWatch } from '../../src/consumer/acks/worker-watch.ts';
 import { Dispatcher } from '../../src/consumer/core/dispatcher.ts';
 import type { JobSettings } from '../../src/consumer/index.ts';
-import { KeyLanes } from '../../src/consumer/order/key-lanes.ts';
+import { KeyQueues } from '../../src/consumer/order/key-queues.ts';
 import { JobState } from '../../src/consumer/state/job-state.ts';
 import { Ledger } from '../../src/consumer/state/ledger.ts';
 import { assertFound, faulty, withFaulty, type Faulty } from './bug-search.ts';
@@ -48,7 +50,7 @@ export const PLANTED_JOB_BUGS: readonly PlantedJobBug[] = [
     what: 'a second message of a key that is out',
     seed: 1,
     jobs: BY_SUBJECT,
-    faulty: faulty(KeyLanes, { isBusy: () => false }),
+    faulty: faulty(KeyQueues, { isBusy: () => false }),
   },
   {
     what: 'deferred messages that retention and removals overlook',

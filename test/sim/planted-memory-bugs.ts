@@ -5,8 +5,8 @@ import { altered, HastyDisk, type PlantedBug } from './planted-bugs.ts';
 /** Keeps the stream's configuration, but none of its consumers. */
 function lonelyStream(machine: StateMachine): StateMachine {
   return altered(machine, {
-    takeLastingPages: () => {
-      const changes = machine.takeLastingPages?.();
+    takePersistentPages: () => {
+      const changes = machine.takePersistentPages?.();
       return changes && { ...changes, pages: changes.pages.filter(([key]) => key.length === 1) };
     },
   });
@@ -15,7 +15,7 @@ function lonelyStream(machine: StateMachine): StateMachine {
 export const PLANTED_MEMORY_BUGS: readonly PlantedBug[] = [
   {
     what: 'a stream in memory that keeps nothing',
-    interference: () => ({ machine: (machine) => altered(machine, { takeLastingPages: () => undefined }) }),
+    interference: () => ({ machine: (machine) => altered(machine, { takePersistentPages: () => undefined }) }),
     change: (plan) => plan,
   },
   {

@@ -19,7 +19,7 @@ export interface ConsumerEvents {
   finished(name: string, seq: number, through: boolean): void;
 }
 
-export interface LastingConsumers {
+export interface PersistentConsumers {
   readonly lastId: number;
   readonly consumers: readonly { readonly id: number; readonly config: ConsumerConfig }[];
 }
@@ -46,12 +46,12 @@ export class ReferenceConsumers {
   }
 
   /** Durable consumers, which are kept after a loss of all memory. They then start at the first message. */
-  get lasting(): LastingConsumers {
+  get persistent(): PersistentConsumers {
     const durable = this.#all.filter(({ config }) => config.durableName !== '');
     return { lastId: this.#lastId, consumers: durable.map(({ id, config }) => ({ id, config })) };
   }
 
-  restore({ lastId, consumers }: LastingConsumers): void {
+  restore({ lastId, consumers }: PersistentConsumers): void {
     const surroundings = { stream: this.#stream, complain: this.#complain };
     this.#lastId = lastId;
     for (const { id, config } of consumers) {

@@ -27,7 +27,7 @@ import {
   type StreamConfig,
 } from '../../src/stream/index.ts';
 import type { Complain, PublishChecker, ShownMessage } from './checkers.ts';
-import { ReferenceConsumers, type LastingConsumers } from './reference-consumers.ts';
+import { ReferenceConsumers, type PersistentConsumers } from './reference-consumers.ts';
 import { StreamModel } from './stream-model.ts';
 import { TakenMessages, type Origin } from './taken-messages.ts';
 
@@ -41,7 +41,7 @@ export interface SentMessage {
 
 type Shown = Omit<ShownMessage, 'seq'>;
 
-export interface LastingStream extends LastingConsumers {
+export interface PersistentStream extends PersistentConsumers {
   readonly config: StreamConfig;
   readonly revision: number;
   readonly clockUs: number;
@@ -87,16 +87,16 @@ export class ReferenceStream implements Origin {
   }
 
   /** State that is kept after a loss of all memory. */
-  get lasting(): LastingStream {
-    return { config: this.config, revision: this.#revision, clockUs: this.#clockUs, ...this.consumers.lasting };
+  get persistent(): PersistentStream {
+    return { config: this.config, revision: this.#revision, clockUs: this.#clockUs, ...this.consumers.persistent };
   }
 
-  /** Continues with `lasting` after a loss of all memory. */
-  beginAgain(lasting: LastingStream): void {
-    const { config, revision, clockUs } = lasting;
+  /** Continues with `persistent` after a loss of all memory. */
+  beginAgain(persistent: PersistentStream): void {
+    const { config, revision, clockUs } = persistent;
     this.model = new StreamModel(config);
     this.consumers = new ReferenceConsumers(this.model, this.#complain);
-    this.consumers.restore(lasting);
+    this.consumers.restore(persistent);
     this.#revision = revision;
     this.#clockUs = clockUs;
     this.stored.clear();

@@ -1,5 +1,5 @@
 /** Owns observing a state machine: reports each applied entry, and the state after it. */
-import type { Entry, LogIndex, GroupStatus, LastingPages, PageSink, StateMachine } from '../../src/raft/index.ts';
+import type { Entry, LogIndex, GroupStatus, PersistentPages, PageSink, StateMachine } from '../../src/raft/index.ts';
 
 export interface MachineWatch {
   applying(entry: Entry): void;
@@ -78,8 +78,8 @@ export class WatchedMachine implements StateMachine {
     return this.#inner.formerFormat;
   }
 
-  takeLastingPages(): LastingPages | undefined {
-    return this.#inner.takeLastingPages?.();
+  takePersistentPages(): PersistentPages | undefined {
+    return this.#inner.takePersistentPages?.();
   }
 
   async restore(checkpoint: Parameters<StateMachine['restore']>[0]): Promise<void> {

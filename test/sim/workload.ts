@@ -117,7 +117,7 @@ export class Workload {
     const { origin } = surroundings;
     this.reference = new ReferenceStream(spec.config, { publishes: this.publishes, complain, origin });
     this.consumers = this.#makeConsumers();
-    this.#kept = new KeptStates(this.reference.lasting, complain);
+    this.#kept = new KeptStates(this.reference.persistent, complain);
     this.#watchConsumers();
   }
 
@@ -216,7 +216,7 @@ export class Workload {
           this.reference.apply(entry.body);
           const { nowMs } = this.#surroundings.time;
           for (let seq = lastSeq + 1; seq <= this.reference.model.lastSeq; seq++) this.#storedMs.set(seq, nowMs);
-          this.#kept.applied(entry.index, this.reference.lasting);
+          this.#kept.applied(entry.index, this.reference.persistent);
         }
       },
       applied: (index: LogIndex, digest: number) => {

@@ -33,7 +33,7 @@ class Aging extends Leader {
       this.group.run();
     }
     checkpoint(this.stream.machine, this.#pages);
-    this.group.tidy();
+    this.group.compact();
     this.outlet.take();
   }
 }

@@ -11,7 +11,7 @@ import {
   type GroupHandle,
   type GroupStatus,
   type KeptRecords,
-  type LastingPages,
+  type PersistentPages,
   type LogIndex,
   type PageSink,
   type StateMachine,
@@ -27,7 +27,7 @@ export function recordOf(text: string): Buffer {
 }
 
 /** In a memory group, bodies with this prefix survive the loss of all memory. */
-export const LASTING = 'lasting';
+export const PERSISTENT = 'persistentPages';
 
 export class CountingMachine implements StateMachine {
   readonly group: GroupHandle;
@@ -43,12 +43,12 @@ export class CountingMachine implements StateMachine {
   #restoring = false;
   /** Entries whose records are no longer needed. Tests add to it. */
   readonly dead = new Set<LogIndex>();
-  /** Index of each body's entry; 0 for a body from the lasting pages. */
+  /** Index of each body's entry; 0 for a body from the persistent pages. */
   #bodyIndexes: LogIndex[] = [];
   #digest = 0;
   #durablePages = 0;
-  /** The number of bodies in the lasting pages that were returned last. */
-  #lasting = 0;
+  /** The number of bodies in the persistent pages that were returned last. */
+  #persistent = 0;
   #frozen: { readonly pages: Map<number, string>; readonly digest: number; readonly indexes: string } | undefined;
 
   constructor(group: GroupHandle) {
@@ -124,10 +124,10 @@ export class CountingMachine implements StateMachine {
     }),
   };
 
-  takeLastingPages(): LastingPages | undefined {
-    const bodies = this.bodies.filter((body) => body.startsWith(LASTING));
-    if (bodies.length === this.#lasting) return undefined;
-    this.#lasting = bodies.length;
+  takePersistentPages(): PersistentPages | undefined {
+    const bodies = this.bodies.filter((body) => body.startsWith(PERSISTENT));
+    if (bodies.length === this.#persistent) return undefined;
+    this.#persistent = bodies.length;
     const digest = Buffer.from(String(bodies.length), 'utf8');
     return {
       isWhole: true,
@@ -157,7 +157,7 @@ export class CountingMachine implements StateMachine {
     this.indexes = [];
     this.#bodyIndexes = indexes ?? bodies.map(() => 0 as LogIndex);
     this.#durablePages = 0;
-    this.#lasting = 0;
+    this.#persistent = 0;
     this.restored++;
   }
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { entryKey, groupInfoKey } from '../../src/storage/keys.ts';
-import { LASTING, recordOf } from './counting-machine.ts';
+import { PERSISTENT, recordOf } from './counting-machine.ts';
 import { GROUP, HostCluster, type TestNode } from './host-cluster.ts';
 
 const EAGER = { afterEntries: 10, trailingEntries: 2 };
@@ -540,40 +540,40 @@ test('a memory group starts again empty if all its replicas have restarted', asy
 });
 
 for (const nodes of [1, 3]) {
-  test(`the lasting data of a memory group survives the loss of all memory, and its log continues (${nodes} nodes)`, async () => {
+  test(`the persistent pages of a memory group survive the loss of all memory, and its log continues (${nodes} nodes)`, async () => {
     const cluster = await HostCluster.started({ nodes, storage: 'memory', checkpoints: EAGER });
     for (const life of [1, 2, 3]) {
-      await cluster.publish(`${LASTING} ${life}`, 'gone');
+      await cluster.publish(`${PERSISTENT} ${life}`, 'gone');
       await cluster.untilEqual();
       const leader = cluster.leader()!;
-      await cluster.settle('it is on disk', leader.group!.lastingWritten());
+      await cluster.settle('it is on disk', leader.group!.persistentWritten());
       const { lastApplied } = leader.group!.status;
       for (const node of cluster.nodes) cluster.crash(node);
       await cluster.startAll();
       await cluster.publish(`new ${life}`);
       await cluster.untilEqual();
-      const kept = Array.from({ length: life }, (_, at) => `${LASTING} ${at + 1}`);
+      const kept = Array.from({ length: life }, (_, at) => `${PERSISTENT} ${at + 1}`);
       for (const { machine, id } of cluster.nodes) assert.deepEqual(machine!.bodies, [...kept, `new ${life}`], id);
       assert.ok(cluster.leader()!.group!.status.lastApplied >= lastApplied - 1);
     }
   });
 }
 
-test('after the loss of all memory, every member continues with the latest lasting data of any of them', async () => {
+test('after the loss of all memory, every member continues with the latest persistent pages of any of them', async () => {
   const cluster = await HostCluster.started({ nodes: 3, storage: 'memory' });
-  await cluster.publish(`${LASTING} old`);
+  await cluster.publish(`${PERSISTENT} old`);
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
   const away = cluster.nodes.find((node) => node !== leader)!;
   cluster.crash(away);
-  await cluster.publish(`${LASTING} new`);
-  await cluster.settle('it is on disk', leader.group!.lastingWritten());
+  await cluster.publish(`${PERSISTENT} new`);
+  await cluster.settle('it is on disk', leader.group!.persistentWritten());
   for (const node of cluster.nodes) if (node !== away) cluster.crash(node);
   await cluster.startAll();
   await cluster.publish('more');
   await cluster.untilEqual();
   for (const { machine, id } of cluster.nodes) {
-    assert.deepEqual(machine!.bodies, [`${LASTING} old`, `${LASTING} new`, 'more'], id);
+    assert.deepEqual(machine!.bodies, [`${PERSISTENT} old`, `${PERSISTENT} new`, 'more'], id);
   }
 });
 

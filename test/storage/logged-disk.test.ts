@@ -22,9 +22,9 @@ class Place {
   readonly files = new FaultyFiles();
   readonly database = new FaultyDatabase();
 
-  open(whenRoomy?: () => Promise<void>): Promise<LoggedDisk> {
+  open(whenSpaceIsFree?: () => Promise<void>): Promise<LoggedDisk> {
     const database = this.database.mount();
-    const files = Object.assign(this.files.mount(), whenRoomy && { whenRoomy });
+    const files = Object.assign(this.files.mount(), whenSpaceIsFree && { whenSpaceIsFree });
     return LoggedDisk.open({
       files,
       database,
@@ -156,7 +156,10 @@ test('space comes back when what was in it is deleted, and what is left of a seg
   await again.close();
 });
 
-/** Writes and deletes entries at random. Checks the live bytes afterwards, and returns how many keys the index looked up. */
+/**
+ * Writes and deletes entries at random. Checks the live bytes afterwards, and returns how many keys the index looked
+ * up.
+ */
 async function churn(seed: number, { tellsFacts }: { tellsFacts: boolean }): Promise<number> {
   const random = new Random(seed);
   const place = new Place();

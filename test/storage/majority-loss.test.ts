@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openRecord } from '../../src/storage/format/record.ts';
-import { LASTING } from './counting-machine.ts';
+import { PERSISTENT } from './counting-machine.ts';
 import { GROUP, HostCluster, type TestNode } from './host-cluster.ts';
 
 const EAGER = { afterEntries: 10, trailingEntries: 2 };
@@ -18,10 +18,10 @@ interface Loss {
 /** A group with some entries, and the way its nodes are divided: `survivors` of them live on. */
 async function filledCluster(nodes: number, survivors: number, keep: 'leader' | 'followers'): Promise<Loss> {
   const cluster = await HostCluster.started({ nodes, storage: 'memory', checkpoints: EAGER });
-  await cluster.publish(`${LASTING} old`, ...Array.from({ length: 25 }, (_, at) => `old ${at}`));
+  await cluster.publish(`${PERSISTENT} old`, ...Array.from({ length: 25 }, (_, at) => `old ${at}`));
   await cluster.untilEqual();
   const leader = await cluster.untilLeader();
-  await cluster.settle('the lasting pages are on disk', leader.group!.lastingWritten());
+  await cluster.settle('the persistent pages are on disk', leader.group!.persistentWritten());
   const followers = cluster.nodes.filter((node) => node !== leader);
   const ordered = keep === 'leader' ? [leader, ...followers] : [...followers, leader];
   return { cluster, survivors: ordered.slice(0, survivors), restarted: ordered.slice(survivors) };
@@ -33,7 +33,7 @@ async function restart({ cluster, restarted }: Loss, pauseMs: number): Promise<v
   for (const node of restarted) await cluster.start(node);
 }
 
-/** All replicas continue with the lasting data and what is published now, and every entry can be read. */
+/** All replicas continue with the persistent data and what is published now, and every entry can be read. */
 async function assertBeganAgain({ cluster }: Loss): Promise<void> {
   // The old leader leads until it finds that no majority answers.
   const isLedAgain = (): boolean => cluster.leader()?.machine?.bodies.includes('old 0') === false;
@@ -42,7 +42,7 @@ async function assertBeganAgain({ cluster }: Loss): Promise<void> {
   await cluster.publish(...texts);
   await cluster.untilEqual();
   for (const { id, group, machine } of cluster.nodes) {
-    assert.deepEqual(machine!.bodies, [`${LASTING} old`, ...texts], id);
+    assert.deepEqual(machine!.bodies, [`${PERSISTENT} old`, ...texts], id);
     assert.equal(group!.status.repairing, false, id);
     for (const [at, index] of machine!.indexes.entries()) {
       const entry = openRecord(await group!.readRecord(index), { group: GROUP, index });

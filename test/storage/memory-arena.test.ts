@@ -19,7 +19,7 @@ test('values keep their content and order while they are moved, and the arena fo
     else model.set(key, value);
     if (model.has(key)) disk.put(Buffer.from(key), Buffer.alloc(value.bytes, value.fill));
     else disk.delete(Buffer.from(key));
-    arena.tidy(1);
+    arena.compact(1);
   }
   const keys: string[] = [];
   for await (const [key, value] of disk.entries({ from: Buffer.from('0'), to: Buffer.from(':') })) {

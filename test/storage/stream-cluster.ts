@@ -13,7 +13,7 @@ import {
 import { baseConfig, describe, encodeMessages, RecordingConsumers, START_US } from '../stream/stream-fixture.ts';
 import { GROUP, HostCluster, type TestNode } from './host-cluster.ts';
 
-/** Time in which a quiet group takes a checkpoint and tidies its records. */
+/** Time in which a quiet group takes a checkpoint and compacts its records. */
 const SETTLING_MS = 8000;
 
 export class StreamCluster extends HostCluster {

@@ -63,7 +63,7 @@ test('a checkpoint that is converted for an earlier version and back has the sam
   }
   const pages = new Map<string, Buffer>();
   checkpoint(source.machine, pages);
-  source.group.tidy();
+  source.group.compact();
   const former = new Map<string, Buffer>();
   for await (const [key, value] of source.machine.formerFormat!.convert(sortedPages(pages))) {
     assert.ok(key[0]! < 0x80, 'earlier versions refuse pages that they do not know');

@@ -159,7 +159,7 @@ export class FakeGroup implements GroupHandle {
   }
 
   /** Trims and deletes the records of all applied entries as far as the last checkpoint allows, as a group does. */
-  tidy(): void {
+  compact(): void {
     const { records } = this.#machine!;
     for (const [index, entry] of this.entries) {
       const answer = records!.needed(index);
@@ -206,7 +206,7 @@ export class FakeGroup implements GroupHandle {
     };
   }
 
-  lastingWritten(): Promise<void> {
+  persistentWritten(): Promise<void> {
     return Promise.resolve();
   }
 

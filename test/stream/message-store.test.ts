@@ -29,12 +29,12 @@ class StoreRun {
       this.held.set(store.add(bytes, 0, bytes.length, 10 + bytes.length), subject);
     }
     store.endBatch();
-    store.table.tidy();
+    store.table.compact();
   }
 
   remove(seq: number): void {
     assert.equal(this.store.remove(seq, true), this.held.delete(seq));
-    this.store.table.tidy();
+    this.store.table.compact();
   }
 
   /** Takes a checkpoint, and runs `change` after it has begun. */
@@ -141,7 +141,7 @@ test('the table of blocks shrinks when blocks become empty, wherever they were',
   const run = new StoreRun();
   for (let i = 0; i < 20_000; i++) run.add([`s.${i % 50}`]);
   for (let seq = 1; seq <= 20_000; seq++) if (seq % 100 !== 0) run.store.remove(seq, true);
-  for (let entry = 0; entry < 3; entry++) run.store.table.tidy();
+  for (let entry = 0; entry < 3; entry++) run.store.table.compact();
   const slots = run.store.table.blocks.slice(1, -1).reduce((sum, block) => sum + block.slots, 0);
   assert.equal(run.store.messages, 200);
   assert.ok(slots <= 200, `${slots} slots for 200 messages`);

@@ -123,7 +123,7 @@ test('a secure delete removes the payload from the record, and the messages next
   await run(fixture, { op: 'deleteMessage', seq: 2, erase: true });
   assert.deepEqual(fixture.machine.records!.erasures, [{ at: 2, first: 1, last: 1 }]);
   checkpoint(fixture.machine, new Map());
-  fixture.group.tidy();
+  fixture.group.compact();
   const [entry] = fixture.group.entries.values();
   assert.equal(entry!.record.includes('secret'), false);
   assert.deepEqual(readAll(fixture.stream), ['1 a keep-me', '3 a too']);
@@ -139,10 +139,10 @@ test("a secure delete rewrites the record only after a checkpoint, when the reco
   checkpoint(fixture.machine, new Map());
   await run(fixture, { op: 'deleteMessage', seq: 2, erase: true });
   checkpoint(fixture.machine, new Map(), { durable: false });
-  fixture.group.tidy();
+  fixture.group.compact();
   assert.ok([...fixture.group.entries.values()][0]!.record.includes('secret'));
   checkpoint(fixture.machine, new Map());
-  fixture.group.tidy();
+  fixture.group.compact();
   const [entry] = fixture.group.entries.values();
   assert.equal(entry!.record.includes('secret'), false);
   assert.deepEqual(readAll(fixture.stream), ['1 a keep-me']);
@@ -161,7 +161,7 @@ test('a record with mostly removed messages is rewritten without them, and witho
   fixture.group.run();
   for (let i = 0; i < 18; i++) fixture.publish(`s.${i}`, {}, 'new');
   checkpoint(fixture.machine, new Map());
-  fixture.group.tidy();
+  fixture.group.compact();
   const [entry] = fixture.group.entries.values();
   assert.ok(entry!.record.length < 10_000);
   assert.deepEqual(readAll(fixture.stream).slice(0, 2), [`18 s.18 ${payload}`, `19 s.19 ${payload}`]);

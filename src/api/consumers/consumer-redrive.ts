@@ -15,7 +15,7 @@ import {
 } from '../../base/api-errors.ts';
 import { isLiteralSubject, isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
 import { redrive, type RedriveOrder, type RedriveReport } from '../../redrive/index.ts';
-import { LEVEL_5, type StreamConfig } from '../../stream/index.ts';
+import { LEVEL_OF, type StreamConfig } from '../../stream/index.ts';
 import { decodeOptionalBody, failure, success, type Answer, type Call, type Endpoint } from '../call.ts';
 import { assignedConfig } from '../streams/stream-info-json.ts';
 
@@ -75,7 +75,8 @@ function configOf({ backend, account }: Call, name: string): StreamConfig | unde
 }
 
 function flawOf({ backend }: Call, source: StreamConfig, { subject, to, sequences = [] }: Request): string | undefined {
-  if (!backend.knowsSettings(LEVEL_5)) return 'a redrive needs version 0.2 or later on every server of the cluster';
+  if (!backend.knowsSettings(LEVEL_OF.redrives))
+    return 'a redrive needs version 0.2 or later on every server of the cluster';
   if (source.mirror !== undefined) return `${source.name} is a mirror, which stores only the messages of its origin`;
   if (subject !== undefined && !isValidSubject(subject)) return 'subject is not a valid subject filter';
   if (to !== undefined && !hasSubject(source, to)) return `${source.name} does not have the subject ${to}`;
@@ -132,7 +133,9 @@ function orderOf(call: Call, source: StreamConfig, holders: readonly StreamConfi
   };
 }
 
-/** Any publisher to a dead-letter stream can name a subject there, so it must be one that the source could have stored. */
+/**
+ * Any publisher to a dead-letter stream can name a subject there, so it must be one that the source could have stored.
+ */
 function subjectRefusal(call: Call, source: StreamConfig, subject: string, isPublish: boolean): string | undefined {
   const { name, subjects, sources } = source;
   const isTransformed = !isPublish && isLiteralSubject(subject) && isTransformResult(source, subject);

@@ -1,8 +1,8 @@
 /** Owns the form of a consumer in the API's JSON. Configurations are read and written, infos are only written. */
 import { choice, flag, struct, text, type Decoded } from '../../base/api-decoder.ts';
 import type { TimestampUs } from '../../base/brand.ts';
-import { CONSUMER_MEMBERS } from '../../base/config/consumer-members.ts';
-import { fieldsOf, finerTimes, readMembers, writeMembers } from '../../base/config/member.ts';
+import { CONSUMER_FIELDS } from '../../base/config/consumer-fields.ts';
+import { fieldsOf, finerTimes, readFields, writeFields } from '../../base/config/field.ts';
 import type {
   ConsumerConfig,
   ConsumerConfigRequest,
@@ -14,7 +14,7 @@ import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 
 const NS_PER_US = 1000;
 
-const CONSUMER_CONFIG_FIELDS = fieldsOf(CONSUMER_MEMBERS);
+const CONSUMER_CONFIG_FIELDS = fieldsOf(CONSUMER_FIELDS);
 export type ConsumerConfigJson = Decoded<typeof CONSUMER_CONFIG_FIELDS>;
 
 export const CONSUMER_CREATE_REQUEST = {
@@ -34,7 +34,7 @@ export function toConsumerConfigRequest(
 ): ConsumerConfigRequest {
   return {
     generatedName: identity.generatedName || undefined,
-    ...readMembers(CONSUMER_MEMBERS, json),
+    ...readFields(CONSUMER_FIELDS, json),
     name: identity.name,
     pauseUntilUs: pauseOf(json.pause_until?.timeUs),
   };
@@ -63,7 +63,7 @@ export function consumerConfigJson(
     filterSubjects: singleFilter ? [] : filterSubjects,
     metadata,
   };
-  return writeMembers(CONSUMER_MEMBERS, shown, sentTimes);
+  return writeFields(CONSUMER_FIELDS, shown, sentTimes);
 }
 
 /** Facts in a consumer's info that the consumer itself does not know. */
@@ -121,7 +121,7 @@ function priorityGroupJson({ group, pinId, pinnedUs }: PriorityGroupState): obje
   return { group, pinned_client_id: pinId || undefined, pinned_ts: formatRfc3339(pinnedUs ?? 0) };
 }
 
-/** Returns the members that describe a pause. There are none if the consumer is not paused. */
+/** Returns the fields that describe a pause. There are none if the consumer is not paused. */
 export function pauseJson(untilUs: TimestampUs | undefined, nowUs: TimestampUs): object {
   if (untilUs === undefined || untilUs <= nowUs) return {};
   return { paused: true, pause_remaining: (untilUs - nowUs) * NS_PER_US };

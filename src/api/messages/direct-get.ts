@@ -66,7 +66,7 @@ const NOTHING: DirectGetRequest = {
   noHeaders: false,
 };
 
-/** Unlike the rest of the API, this call ignores unknown members. */
+/** Unlike the rest of the API, this call ignores unknown fields. */
 function decode(body: Buffer): DirectGetRequest | undefined {
   const decoded = decodeRequest(body, REQUEST, false);
   if (!decoded.ok) return undefined;

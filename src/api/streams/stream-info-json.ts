@@ -1,7 +1,7 @@
 /** Owns the JSON that describes a stream, as its leader sees it, or as another member sees it if there is no leader. */
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
-import { writeMembers } from '../../base/config/member.ts';
-import { PLACEMENT, SOURCE } from '../../base/config/stream-members.ts';
+import { writeFields } from '../../base/config/field.ts';
+import { PLACEMENT, SOURCE } from '../../base/config/stream-fields.ts';
 import { invariant } from '../../base/errors.ts';
 import { msToNanos } from '../../base/time/go-duration.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
@@ -126,7 +126,7 @@ function desiredJson(backend: ApiBackend, assignment: StreamAssignment, status: 
     created: formatRfc3339(reconfiguration.startedUs),
     name: backend.clusterName,
     replicas: [...members].sort().map((name) => ({ name, peer: peerId(name) })),
-    origin: { replicas: numReplicas, placement: placement && writeMembers(PLACEMENT, placement) },
+    origin: { replicas: numReplicas, placement: placement && writeFields(PLACEMENT, placement) },
     status: status.role === 'leader' ? progressJson(backend, members, status) : undefined,
   };
 }
@@ -189,7 +189,7 @@ function originsJson({ stream, origins }: ApiStream): object {
 }
 
 function originJson({ source, lag, activeMs, seq, error }: OriginInfo): object {
-  const { name, external, filter_subject, subject_transforms } = writeMembers(SOURCE, source);
+  const { name, external, filter_subject, subject_transforms } = writeFields(SOURCE, source);
   return {
     name,
     external,

@@ -2,24 +2,24 @@
 import { flag, type Decoded } from '../../base/api-decoder.ts';
 import { API_LEVEL } from '../../base/api-level.ts';
 import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../base/asset.ts';
-import { fieldsOf, readMembers, writeMembers } from '../../base/config/member.ts';
-import { STREAM_MEMBERS, STREAM_REQUEST_MEMBERS } from '../../base/config/stream-members.ts';
+import { fieldsOf, readFields, writeFields } from '../../base/config/field.ts';
+import { STREAM_FIELDS, STREAM_REQUEST_FIELDS } from '../../base/config/stream-fields.ts';
 import type { StreamConfig, StreamConfigRequest, StreamState } from '../../stream/index.ts';
 import type { LongJson } from '../long-json.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { withActive, type HeldSettings } from '../../base/setting-keys.ts';
 
-const STREAM_CONFIG_FIELDS = { ...fieldsOf(STREAM_REQUEST_MEMBERS), pedantic: flag };
+const STREAM_CONFIG_FIELDS = { ...fieldsOf(STREAM_REQUEST_FIELDS), pedantic: flag };
 
 export const STREAM_CONFIG_REQUEST = { rootType: 'StreamConfigRequest', fields: STREAM_CONFIG_FIELDS } as const;
 export type StreamConfigJson = Decoded<typeof STREAM_CONFIG_FIELDS>;
 
 export function toStreamConfigRequest(json: StreamConfigJson): StreamConfigRequest {
-  return readMembers(STREAM_REQUEST_MEMBERS, json);
+  return readFields(STREAM_REQUEST_FIELDS, json);
 }
 
 export function streamConfigJson(config: StreamConfig, metadata: Readonly<Record<string, string>>): object {
-  return writeMembers(STREAM_MEMBERS, { ...config, metadata });
+  return writeFields(STREAM_FIELDS, { ...config, metadata });
 }
 
 /** The stored metadata plus the features in force. */

@@ -34,8 +34,8 @@ const MAX_WORDS_BYTES = 128;
 
 /**
  * Copies from buffers that often stay the same between two calls, like the record that a consumer reads. It copies
- * 32-bit words through DataViews, which it creates when a source is used for the second time. That is faster than a call
- * into native code, and than a loop over bytes.
+ * 32-bit words through DataViews, which it creates when a source is used for the second time. That is faster than a
+ * call into native code, and than a loop over bytes.
  */
 export class WordCopier {
   #source: Buffer | undefined;
@@ -126,7 +126,7 @@ export function writeVarint(target: Buffer, at: number, value: number): number {
 }
 
 /** A copy of `source[start, end)` that may be kept for long. One from Node's pool would keep 8 KiB alive. */
-export function lastingCopy(source: Buffer, start = 0, end = source.length): Buffer {
+export function unpooledCopy(source: Buffer, start = 0, end = source.length): Buffer {
   const copy = Buffer.alloc(end - start);
   copyBytes(copy, 0, source, start, end);
   return copy;

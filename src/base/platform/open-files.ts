@@ -53,7 +53,7 @@ export function isOutOfOpenFiles(error: unknown): boolean {
 }
 
 /** Opens a file like `open` of Node.js, but waits while too many files are open. */
-export async function openPatiently(path: string, flags: string | number, mode?: number): Promise<FileHandle> {
+export async function openWithRetries(path: string, flags: string | number, mode?: number): Promise<FileHandle> {
   for (;;) {
     try {
       return await open(path, flags, mode);

@@ -3,7 +3,7 @@ import { constants, readvSync, writeFileSync, writev, writevSync } from 'node:fs
 import { link, mkdir, readdir, readFile, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import type { FileSystem, OpenFile, OpenMode } from '../file-system.ts';
 import { spaceOf } from './free-space.ts';
-import { openPatiently } from './open-files.ts';
+import { openWithRetries } from './open-files.ts';
 
 const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_DSYNC } = constants;
 const FLAGS: { readonly [mode in OpenMode]: string | number } = {
@@ -20,7 +20,7 @@ export const systemFiles: FileSystem = {
   // On other systems, the data of such a write may only reach the drive's cache.
   writesCanSync: process.platform === 'linux',
   async open(path, mode) {
-    return new SystemFile(await openPatiently(path, FLAGS[mode], mode === 'create' ? OWNER_ONLY : undefined));
+    return new SystemFile(await openWithRetries(path, FLAGS[mode], mode === 'create' ? OWNER_ONLY : undefined));
   },
   readFile: (path) => readFile(path),
   touchNow(path) {
@@ -35,7 +35,7 @@ export const systemFiles: FileSystem = {
   rename,
   link,
   async syncDirectory(path) {
-    const directory = await openPatiently(path, 'r');
+    const directory = await openWithRetries(path, 'r');
     try {
       await directory.sync();
     } finally {

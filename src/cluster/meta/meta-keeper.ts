@@ -23,7 +23,7 @@ import { nextVoters } from './meta-voters.ts';
 
 const RETRY_MS = 1000;
 /** If a change takes longer than this, it probably waits for a failed node, and the next change gets its turn. */
-const CHANGE_PATIENCE_MS = 10_000;
+const CHANGE_TIMEOUT_MS = 10_000;
 
 export interface MetaKeeperOptions {
   readonly meta: MetaMember;
@@ -198,13 +198,13 @@ export class MetaKeeper {
 
   async #change(handle: GroupHandle, members: Parameters<GroupHandle['changeMembership']>[0]): Promise<void> {
     let timer: Timer | undefined;
-    const patience = new Promise<never>((_resolve, reject) => {
-      timer = this.#options.runtime.after(CHANGE_PATIENCE_MS, () => {
+    const timeout = new Promise<never>((_resolve, reject) => {
+      timer = this.#options.runtime.after(CHANGE_TIMEOUT_MS, () => {
         reject(new UnavailableError('timeout', 'the change of members waits for a node that is away'));
       });
     });
     try {
-      await Promise.race([handle.changeMembership(members), patience]);
+      await Promise.race([handle.changeMembership(members), timeout]);
     } finally {
       timer?.cancel();
     }

@@ -1,4 +1,4 @@
-/** Owns what happens to messages whose ack wait has ended. `Ledger.ackDueMs` says when to look for them. */
+/** Owns the handling of messages whose ack wait has ended. `Ledger.ackDueMs` says when to look for them. */
 import { lowerBound } from '../../base/lower-bound.ts';
 import { SLACK_MS, type Ledger } from '../state/ledger.ts';
 import type { WorkerAnswers } from './worker-answers.ts';

@@ -67,7 +67,7 @@ export function nextRequest(payload: Buffer, start: number, end: number): Buffer
 function jsonDelayNs(text: string): number | undefined {
   const parsed = parsePlainJson(text);
   if (!parsed.ok || parsed.value.kind !== 'object') return undefined;
-  const [, delay] = parsed.value.members.findLast(([name]) => name.toLowerCase() === 'delay') ?? [];
+  const [, delay] = parsed.value.fields.findLast(([name]) => name.toLowerCase() === 'delay') ?? [];
   return delay?.kind === 'number' && isInt64(delay.text) ? Number(delay.text) : undefined;
 }
 

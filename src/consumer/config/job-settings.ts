@@ -1,9 +1,11 @@
-/** Owns the settings in a consumer's metadata that make it a job queue: dead letters, retries, order by key and limits. */
+/**
+ * Owns the settings in a consumer's metadata that make it a job queue: dead letters, retries, order by key and limits.
+ */
 import { consumerCreateFailed } from '../../base/api-errors.ts';
 import { parseDurationNs } from '../../base/time/go-duration.ts';
 import { DEFAULT_ORDER_WINDOW, SettingKeys, type Features, type HeldSettings } from '../../base/setting-keys.ts';
 import { isLiteralSubject, subjectsCollide } from '../../base/subjects.ts';
-import { LEVEL_3, LEVEL_5, type StreamConfig } from '../../stream/index.ts';
+import { LEVEL_OF, type StreamConfig } from '../../stream/index.ts';
 import { DEAD_REASONS } from '../state/dead-messages.ts';
 import type { ConsumerConfig, DeadLetterSettings, DeadReason, JobSettings, OrderKey, OrderSettings } from '../types.ts';
 import type { ConsumerConfigResult } from './normalise.ts';
@@ -92,7 +94,7 @@ export function withJobSettings(config: ConsumerConfig, context: JobContext): Co
 function levelOf(name: string, value: string): number {
   const isLater =
     [MAX_PER_KEY, MAX_PER_WORKER, RATE].includes(name) || (name === DEAD_LETTER_ON && value.includes('expired'));
-  return isLater ? LEVEL_5 : LEVEL_3;
+  return isLater ? LEVEL_OF.laterJobSettings : LEVEL_OF.settingsInMetadata;
 }
 
 /** True if the consumer has a setting that was accepted only because all nodes knew apply level 5. */

@@ -17,7 +17,7 @@ import { AckSampling } from '../acks/ack-sampling.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
 import { Acks } from '../acks/acks.ts';
 import { EarlyAcks, type EarlyAck } from '../acks/early-acks.ts';
-import { isOfFormerLife } from '../acks/former-life.ts';
+import { isStaleAck } from '../acks/stale-acks.ts';
 import { WorkerWatch } from '../acks/worker-watch.ts';
 import type { AttemptFacts } from '../advisories.ts';
 import { limitsWorkers } from '../config/attempt-rules.ts';
@@ -167,7 +167,9 @@ export class ConsumerCore {
     this.#used();
   }
 
-  /** An earlier leader had this consumer, and may have made deliveries that it did not record. Call it after `start`. */
+  /**
+   * An earlier leader had this consumer, and may have made deliveries that it did not record. Call it after `start`.
+   */
   inherited(): void {
     if (this.dispatcher.recordsFirst || this.config.ackPolicy === 'none') return;
     this.dispatcher.earlyAcks = new EarlyAcks(this.#environment.stream, this.ledger.state.deliveredConsumerSeq);
@@ -260,7 +262,7 @@ export class ConsumerCore {
   /** Handles an ack whose kind is in payload[start, end). `reply` is empty if the client wants no answer. */
   ack(tokens: AckTokens, payload: Buffer, start: number, end: number, reply: string): void {
     const { deliveredStreamSeq, pending, jobs } = this.ledger.state;
-    if (tokens.seq === 0 || isOfFormerLife(tokens, pending, this.#environment.stream)) return;
+    if (tokens.seq === 0 || isStaleAck(tokens, pending, this.#environment.stream)) return;
     if (tokens.seq <= deliveredStreamSeq || tokens.seq <= (jobs?.highestDelivered ?? 0)) {
       this.#used();
       this.#acks.handle(tokens, payload, start, end, reply);
@@ -368,7 +370,7 @@ export class ConsumerCore {
       priorityGroup: this.#priority.state,
       deliveredUs: this.dispatcher.lastUs,
       ackedUs: this.#acks.lastUs,
-      lanes: this.dispatcher.order?.summary(),
+      keyQueues: this.dispatcher.order?.summary(),
       timedOutInBuffer: this.#acks.answers.timedOutInBuffer,
     });
   }

@@ -168,8 +168,8 @@ export class Dispatcher {
   }
 
   /**
-   * Notes the delivery of the next new message, which an early ack has proved. Without an ack of its own, the message is
-   * delivered again at once: its ack may have been lost with the leader.
+   * Notes the delivery of the next new message, which an early ack has proved. Without an ack of its own, the message
+   * is delivered again at once: its ack may have been lost with the leader.
    */
   #noteUnrecorded(acks: EarlyAcks): 'deferred' | 'none' {
     const source = this.#source;
@@ -189,12 +189,12 @@ export class Dispatcher {
   #hasClient(): boolean {
     // A client may be pinned only when there is a message for it.
     if (this.#ledger.state.config.priorityPolicy === 'pinned_client' && !this.#messageWaits()) {
-      this.#endUnwilling();
+      this.#endNoWaitRequests();
       return false;
     }
     const readiness = this.push === undefined ? this.#pulls.ready(this.#nowMs, this.#messageWaits) : this.push.ready();
     if (readiness === 'congested') this.#retryAt(this.#nowMs + CONGESTION_RETRY_MS);
-    if (readiness === 'passedOver') this.#endUnwilling();
+    if (readiness === 'ineligible') this.#endNoWaitRequests();
     return readiness === 'ready' && this.#ledger.log.bytes <= MAX_UNRECORDED_BYTES && !this.#ledger.held.isFull;
   }
 
@@ -202,9 +202,9 @@ export class Dispatcher {
    * Ends pull requests with `no_wait`, because there is no message for them. If only the limit of pending acks blocks
    * delivery, even these requests stay.
    */
-  #endUnwilling(): void {
+  #endNoWaitRequests(): void {
     const isHeldUp = this.#ledger.full && this.#ledger.redelivery.size === 0;
-    if (!isHeldUp) this.#pulls.endUnwilling();
+    if (!isHeldUp) this.#pulls.endNoWaitRequests();
   }
 
   // ---- the message ----------------------------------------------------------------------------------------------
@@ -250,7 +250,7 @@ export class Dispatcher {
         case 'wait':
           return LOADING;
         case 'end':
-          this.#pulls.endUnwilling();
+          this.#pulls.endNoWaitRequests();
           return NO_MESSAGE;
         case 'lost':
           this.#effects.lost(this.#source.position);
@@ -258,7 +258,7 @@ export class Dispatcher {
     }
   }
 
-  /** Puts the next message of the stream into its lane. Returns false if none can be read now. */
+  /** Puts the next message of the stream into its queue. Returns false if none can be read now. */
   #readAhead(order: KeyOrder): boolean {
     const step = this.#source.next();
     if (step === 'lost') this.#effects.lost(this.#source.position);
@@ -286,7 +286,7 @@ export class Dispatcher {
         return DEFERRED;
       case 'blocked':
         source.putBack();
-        this.#pulls.endUnwilling();
+        this.#pulls.endNoWaitRequests();
         return NO_MESSAGE;
     }
   }
@@ -478,11 +478,13 @@ export class Dispatcher {
     return false;
   }
 
-  /** Returns false, and schedules a retry, if `allowedAtMs` has not come yet. Requests with `no_wait` don't wait for it. */
+  /**
+   * Returns false, and schedules a retry, if `allowedAtMs` has not come yet. Requests with `no_wait` don't wait for it.
+   */
   #rateAllows(allowedAtMs: number): boolean {
     if (allowedAtMs <= this.#nowMs) return true;
     this.#retryAt(Math.ceil(allowedAtMs));
-    this.#pulls.endUnwilling();
+    this.#pulls.endNoWaitRequests();
     return false;
   }
 

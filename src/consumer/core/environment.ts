@@ -31,8 +31,8 @@ export interface CoreEnvironment {
   isShortOfMemory(): boolean;
   /** See `Outlet.watchWorker`. The core asks for the target to be closed as an effect. */
   watchWorker(worker: string, onChange: () => void): DeliveryTarget;
-  /** True if all replicas know the steps of apply level 5. */
-  knowsLevel5(): boolean;
+  /** True if all replicas know the steps of `LEVEL_OF.jobSteps`. */
+  knowsJobSteps(): boolean;
   /** True if a client subscribes to this consumer's advisories about terminated messages. */
   terminationsHeard(consumer: string): boolean;
 }

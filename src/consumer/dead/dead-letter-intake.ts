@@ -17,7 +17,7 @@ const CLOCK_SKEW_US = 30_000_000;
 const MAX_SEARCHED_MESSAGES = 100_000;
 const MAX_SEARCHED_BYTES = 64 * 1024 * 1024;
 const SEARCHED_PER_TURN = 2048;
-const LOAD_PATIENCE_MS = 1000;
+const LOAD_TIMEOUT_MS = 1000;
 const STORED: DeadLetterResult = { kind: 'stored' };
 
 export class DeadLetterIntake {
@@ -78,7 +78,7 @@ async function findStored(
     if (step !== 'wait' && steps % SEARCHED_PER_TURN !== 0) continue;
     const loaded = new Promise<void>((resolve) => (wake = resolve));
     // A replica that is closed meanwhile never reports the record as loaded.
-    await (step === 'wait' ? waitAtMost(target.runtime, LOAD_PATIENCE_MS, loaded) : yieldToEventLoop(target.runtime));
+    await (step === 'wait' ? waitAtMost(target.runtime, LOAD_TIMEOUT_MS, loaded) : yieldToEventLoop(target.runtime));
     if (!target.status.ready) break;
   }
   cursor.close();

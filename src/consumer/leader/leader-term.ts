@@ -9,7 +9,7 @@ import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import { runInSlices, type Sliced } from '../../base/slices.ts';
 import type { Term } from '../../raft/index.ts';
-import { emptyStoredMessage, LEVEL_5, type ConsumerHost } from '../../stream/index.ts';
+import { type ConsumerHost, emptyStoredMessage, LEVEL_OF } from '../../stream/index.ts';
 import type { ReplySubjects } from '../acks/reply-subjects.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
 import { provesLevel5 } from '../config/job-settings.ts';
@@ -22,16 +22,16 @@ import { Consumer, type ConsumerServices } from './consumer.ts';
 import { DeadlineQueue } from './deadline-queue.ts';
 import { DeliveryTurns } from './delivery-turns.ts';
 import { DirectConsumers } from './direct-consumers.ts';
-import { PassedOver } from './passed-over.ts';
+import { SkippedMessages } from './skipped-messages.ts';
 import { ProgressRecorder } from './progress-recorder.ts';
 import { UnrecordedProgress } from './unrecorded-progress.ts';
 
 const EMPTY = Buffer.alloc(0);
 /** Longest wait, before leadership is handed over, for the last acks to be replicated. */
-const HANDOVER_PATIENCE_MS = 2_000;
+const HANDOVER_TIMEOUT_MS = 2_000;
 const UNSENT_CHECK_MS = 1;
 /** Longest wait of an API call for earlier pull requests and acks. Without a quorum or disk space they stay open. */
-const SETTLE_PATIENCE_MS = 1_000;
+const SETTLE_TIMEOUT_MS = 1_000;
 const ADVISORIES_PER_SLICE = 256;
 
 /** Services that a leader's term uses and that outlive it. */
@@ -57,7 +57,7 @@ export class LeaderTerm {
   readonly recorder: ProgressRecorder;
   readonly #deadlines: DeadlineQueue;
   readonly #turns: DeliveryTurns;
-  readonly passedOver: PassedOver;
+  readonly skippedMessages: SkippedMessages;
   readonly #consumerServices: ConsumerServices;
   /** Services of direct consumers, whose progress is not replicated. */
   readonly #directServices: ConsumerServices;
@@ -65,24 +65,24 @@ export class LeaderTerm {
   /** True while this node still leads but is about to hand over. */
   #leaving = false;
   /** Once true, it stays so. A consumer's settings may prove it, also for a replica that is down. */
-  #knowsLevel5 = false;
+  #knowsJobSteps = false;
 
   constructor(number: Term, services: TermServices) {
     const { host, registry, outlet, deadLetters, runtime, advisories, nowMs } = services;
     const answer = (reply: string): void => {
       outlet.publish(reply, EMPTY);
     };
-    const knowsLevel5 = (): boolean => (this.#knowsLevel5 ||= host.rulesAreKnown(LEVEL_5));
+    const knowsJobSteps = (): boolean => (this.#knowsJobSteps ||= host.rulesAreKnown(LEVEL_OF.jobSteps));
     this.number = number;
     this.#services = services;
     this.#deadlines = new DeadlineQueue(runtime, nowMs);
     this.#turns = new DeliveryTurns(runtime, host);
     this.recorder = new ProgressRecorder({ runtime, nowMs, propose: (body) => host.proposeProgress(body), answer });
-    this.passedOver = new PassedOver({
+    this.skippedMessages = new SkippedMessages({
       host,
       runtime,
       member: (name) => registry.get(name),
-      canRewind: () => !registry.hasSourcing && knowsLevel5(),
+      canRewind: () => !registry.hasSourcing && host.rulesAreKnown(LEVEL_OF.rewindOnWiderFilter),
       consumer: (name) => this.find(name),
       reset: (name, seq) => this.reset(name, seq),
       recorded: (consumer) => this.recorder.recorded(consumer),
@@ -96,7 +96,7 @@ export class LeaderTerm {
         congested: (target) => outlet.congested(target),
         isShortOfMemory: () => outlet.isShortOfMemory === true,
         watchWorker: (worker, onChange) => outlet.watchWorker(worker, onChange),
-        knowsLevel5,
+        knowsJobSteps,
         terminationsHeard: (consumer) => advisories.terminationsHeard(consumer),
       },
       outlet,
@@ -128,7 +128,7 @@ export class LeaderTerm {
     // Resume the filter changes for which the previous leader was still waiting for acks.
     for (const { replicated } of this.#services.registry.members()) {
       if (replicated.formerFilters === undefined) continue;
-      this.passedOver.deliverSkipped(replicated.name).catch(ignoreLostLeadership);
+      this.skippedMessages.deliverSkipped(replicated.name).catch(ignoreLostLeadership);
     }
     this.continueSweep();
   }
@@ -172,7 +172,7 @@ export class LeaderTerm {
     const { host, runtime } = this.#services;
     if (work === 'removals' && host.config.retention === 'limits') return undefined;
     if (this.#turns.isIdle && !this.#lacksRecord(work)) return undefined;
-    return waitAtMost(runtime, SETTLE_PATIENCE_MS, this.#settle(work));
+    return waitAtMost(runtime, SETTLE_TIMEOUT_MS, this.#settle(work));
   }
 
   /** A delivery that waits for a record, such as the first one to a pinned client, needs a second turn. */
@@ -218,7 +218,7 @@ export class LeaderTerm {
         return;
       }
       case 'configured':
-        this.#knowsLevel5 ||= provesLevel5(config);
+        this.#knowsJobSteps ||= provesLevel5(config);
         this.#refiltered.add(member);
         this.#consumers.get(member)?.configure(config, rewoundTo);
         return;
@@ -280,7 +280,7 @@ export class LeaderTerm {
   }
 
   #lead(member: Member, isInherited = false): Consumer {
-    this.#knowsLevel5 ||= provesLevel5(member.replicated.config);
+    this.#knowsJobSteps ||= provesLevel5(member.replicated.config);
     const consumer = new Consumer(member.replicated, this.#consumerServices);
     if (consumer.tracksAny) this.#refiltered.add(member);
     this.#consumers.set(member, consumer);
@@ -389,7 +389,7 @@ export class LeaderTerm {
    */
   beforeHandover(): Promise<void> {
     this.#leaving = true;
-    return waitAtMost(this.#services.runtime, HANDOVER_PATIENCE_MS, this.#finishDeliveries());
+    return waitAtMost(this.#services.runtime, HANDOVER_TIMEOUT_MS, this.#finishDeliveries());
   }
 
   /** A recorded message may still wait for a confirmation of leadership or for the disk, and sending it adds steps. */

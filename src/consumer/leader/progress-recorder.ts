@@ -54,7 +54,7 @@ export class ProgressRecorder implements ProgressSink {
   readonly #writer = new ByteWriter();
   #dirty = new Set<Recorded>();
   /** Shortest time requested for the consumers in `#dirty`. */
-  #patienceMs = Infinity;
+  #maxWaitMs = Infinity;
   #inFlight = new Set<Recorded>();
   /** An entry that the group has not accepted yet. */
   #unsent: Buffer | undefined;
@@ -97,7 +97,7 @@ export class ProgressRecorder implements ProgressSink {
   }
 
   #expect(withinMs: number): void {
-    this.#patienceMs = Math.min(this.#patienceMs, withinMs);
+    this.#maxWaitMs = Math.min(this.#maxWaitMs, withinMs);
     if (!this.#busy) this.#flushAfter(withinMs);
   }
 
@@ -175,11 +175,13 @@ export class ProgressRecorder implements ProgressSink {
       this.#urgent = false;
       this.#flushSoon();
     } else if (this.#dirty.size > 0 || this.#sweep) {
-      this.#flushAfter(this.#patienceMs);
+      this.#flushAfter(this.#maxWaitMs);
     }
   }
 
-  /** Other entries are about to be proposed: progress that waits for the disk, or is due soon, is proposed with them. */
+  /**
+   * Other entries are about to be proposed: progress that waits for the disk, or is due soon, is proposed with them.
+   */
   rideAlong(): void {
     this.canProposeAgain();
     if (this.#busy || this.#timer === undefined) return;
@@ -240,7 +242,7 @@ export class ProgressRecorder implements ProgressSink {
 
   #build(): Buffer | undefined {
     const writer = this.#writer;
-    this.#patienceMs = Infinity;
+    this.#maxWaitMs = Infinity;
     writer.clear();
     writer.byte(PROGRESS_VERSION);
     writer.number(this.#nowMs());

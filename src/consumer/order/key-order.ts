@@ -1,6 +1,6 @@
 /**
  * Owns order by key: of each key at most one message is out, in stream order. A new message whose key is busy is
- * deferred, and the consumer reads on. It is delivered when the messages before it in its lane have ended.
+ * deferred, and the consumer reads on. It is delivered when the messages before it in its queue have ended.
  *
  * With `max_per_key`, several messages of a key may be out, and keys take turns. For that, every message is deferred as
  * far as the window reaches, also if its key is free.
@@ -18,7 +18,7 @@ import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { OrderKey } from '../types.ts';
-import { KeyLanes, type BlockedKey, type LanesSummary } from './key-lanes.ts';
+import { KeyQueues, type BlockedKey, type KeyQueuesSummary } from './key-queues.ts';
 import { messageKey, type KeyParts } from './message-key.ts';
 
 /** Keys looked up in one turn. */
@@ -35,7 +35,7 @@ export class KeyOrder {
   /** Undefined after the order was switched off: the deferred messages then wait for no other. */
   readonly #by: OrderKey | undefined;
   readonly #filter: SubjectFilter | undefined;
-  readonly #lanes: KeyLanes;
+  readonly #keyQueues: KeyQueues;
   readonly #view = emptyStoredMessage();
   /** Messages whose keys are not looked up yet, from `#next` on: first the holders, then the deferred ones. */
   #unknown: Float64Array;
@@ -54,7 +54,7 @@ export class KeyOrder {
     this.#ledger = ledger;
     this.#onReady = onReady;
     this.#by = config.jobs?.order?.by;
-    this.#lanes = new KeyLanes(config.jobs?.order?.maxPerKey ?? 1);
+    this.#keyQueues = new KeyQueues(config.jobs?.order?.maxPerKey ?? 1);
     this.#filter = subjectFilter(config.filterSubjects);
     this.#unknown = holdersAndDeferred(ledger);
     if (this.#unknown.length > 0) effects.turn = true;
@@ -62,10 +62,10 @@ export class KeyOrder {
 
   /** The deferred messages whose key is free, in the order in which they are delivered. */
   get free(): Iterable<number> & { readonly size: number } {
-    return this.#lanes.free;
+    return this.#keyQueues.free;
   }
 
-  /** True if the next message of the stream must join its lane before any message is delivered. */
+  /** True if the next message of the stream must join its queue before any message is delivered. */
   get readsAhead(): boolean {
     const { config, numDeferred } = this.#ledger.state;
     return config.jobs?.order?.maxPerKey !== undefined && this.#unknown.length === 0 && numDeferred < this.#window;
@@ -75,12 +75,12 @@ export class KeyOrder {
     return this.#ledger.state.config.jobs?.order?.window ?? Infinity;
   }
 
-  summary(): LanesSummary {
-    return this.#lanes.summary();
+  summary(): KeyQueuesSummary {
+    return this.#keyQueues.summary();
   }
 
   blockedKeys(limit: number): BlockedKey[] {
-    return this.#lanes.blocked(limit);
+    return this.#keyQueues.blocked(limit);
   }
 
   // ---- deliveries -----------------------------------------------------------------------------------------------
@@ -90,7 +90,7 @@ export class KeyOrder {
    * may be delivered either, and a turn will follow.
    */
   nextFree(into: StoredMessage): 'message' | 'wait' | 'none' {
-    const { free } = this.#lanes;
+    const { free } = this.#keyQueues;
     for (let seq = free.peek(); seq !== undefined; seq = free.peek()) {
       const step = this.#stream.read(seq as Seq, into, this.#onReady);
       if (step === 'message' || step === 'wait') return step;
@@ -100,7 +100,7 @@ export class KeyOrder {
   }
 
   deliveredFree(seq: number): void {
-    this.#lanes.promote(seq);
+    this.#keyQueues.promote(seq);
   }
 
   /**
@@ -109,7 +109,7 @@ export class KeyOrder {
    */
   admit(message: StoredMessage): 'deliver' | 'deferred' | 'blocked' {
     const key = this.#keyOf(message.seq, message);
-    if (!this.#lanes.isBusy(key)) {
+    if (!this.#keyQueues.isBusy(key)) {
       this.#admittedKey = key;
       return 'deliver';
     }
@@ -118,19 +118,19 @@ export class KeyOrder {
     return 'deferred';
   }
 
-  /** Puts the next message of the stream at the end of its lane. */
+  /** Puts the next message of the stream at the end of its queue. */
   defer(message: StoredMessage, key = this.#keyOf(message.seq, message)): void {
-    this.#lanes.wait(message.seq, key);
+    this.#keyQueues.wait(message.seq, key);
     this.#ledger.defer(message.seq);
   }
 
   deliveredNew(seq: number): void {
-    this.#lanes.hold(seq, this.#admittedKey);
+    this.#keyQueues.hold(seq, this.#admittedKey);
   }
 
   /** Message `seq` is no longer pending, dead or deferred. That may free a key, or a place in the window. */
   ended(seq: number): void {
-    if (this.#lanes.leave(seq) || this.#next < this.#unknown.length) this.#effects.turn = true;
+    if (this.#keyQueues.leave(seq) || this.#next < this.#unknown.length) this.#effects.turn = true;
   }
 
   // ---- looking up keys ------------------------------------------------------------------------------------------
@@ -154,16 +154,16 @@ export class KeyOrder {
     }
   }
 
-  /** Puts message `seq` into its lane, unless it has ended meanwhile. */
+  /** Puts message `seq` into its queue, unless it has ended meanwhile. */
   #lookUp(seq: number): 'done' | 'wait' {
     const { state } = this.#ledger;
     const holds = state.pending.has(seq) || (state.jobs?.dead.get(seq)?.deliveries ?? 0) > 0;
     if (!holds && state.jobs?.deferred.has(seq) !== true) return 'done';
     const message = this.#keyPartsOf(seq);
     if (message === 'wait') return 'wait';
-    if (holds) this.#lanes.hold(seq, message === undefined ? '' : this.#keyOf(seq, message));
+    if (holds) this.#keyQueues.hold(seq, message === undefined ? '' : this.#keyOf(seq, message));
     else if (message === undefined) this.#skipUnreadable(seq);
-    else if (this.#matches(message)) this.#lanes.wait(seq, this.#keyOf(seq, message));
+    else if (this.#matches(message)) this.#keyQueues.wait(seq, this.#keyOf(seq, message));
     else this.#ledger.skip(seq);
     return 'done';
   }

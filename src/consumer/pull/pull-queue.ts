@@ -18,13 +18,13 @@ import {
   serverShutdown,
   wrongPinId,
 } from './status-messages.ts';
-import { isUnwilling, timeoutStatus, unfilled, type WaitingPull } from './waiting-pull.ts';
+import { isNoWait, timeoutStatus, unfilled, type WaitingPull } from './waiting-pull.ts';
 import type { WorkerLimits, WorkerVerdict } from './worker-limits.ts';
 
 const MESSAGE_AT_HAND = (): boolean => true;
 
-/** `passedOver`: the consumer's priority policy and limits allow no waiting request to be served now. */
-export type PullReadiness = 'ready' | 'nobody' | 'passedOver' | 'congested';
+/** `ineligible`: the consumer's priority policy and limits allow no waiting request to be served now. */
+export type PullReadiness = 'ready' | 'nobody' | 'ineligible' | 'congested';
 
 export class PullQueue {
   readonly #environment: CoreEnvironment;
@@ -127,33 +127,33 @@ export class PullQueue {
    */
   ready(nowMs: number, messageWaits: () => boolean): PullReadiness {
     let congested = false;
-    let passedOver = false;
+    let ineligible = false;
     for (let at = 0; at < this.#requests.length;) {
       const request = this.#requests[at]!;
       if (request.expiresAtMs <= nowMs) {
         this.#end(request, timeoutStatus(request));
       } else if (!request.target.interested) {
-        if (isUnwilling(request) || messageWaits()) this.#end(request, undefined);
+        if (isNoWait(request) || messageWaits()) this.#end(request, undefined);
         else at++;
       } else {
         const verdict = this.#judge(request);
         if (verdict === 'wait') return 'nobody';
         if (verdict === 'stale') {
           this.#end(request, wrongPinId(unfilled(request)));
-        } else if (verdict === 'full' && isUnwilling(request)) {
+        } else if (verdict === 'full' && isNoWait(request)) {
           this.#end(request, NO_MESSAGES);
         } else if (verdict === 'serve' && !this.#isCongested(request)) {
           this.#choose(request, at);
           return 'ready';
         } else {
           congested ||= verdict === 'serve';
-          passedOver = true;
+          ineligible = true;
           at++;
         }
       }
     }
     if (congested) return 'congested';
-    return passedOver ? 'passedOver' : 'nobody';
+    return ineligible ? 'ineligible' : 'nobody';
   }
 
   #judge(request: WaitingPull): PriorityVerdict | WorkerVerdict {
@@ -214,7 +214,7 @@ export class PullQueue {
     } else {
       this.#rotate(request);
       if (this.limits === undefined) return;
-      request.cutAtMs = nowMs + this.limits.patienceMs(request);
+      request.cutAtMs = nowMs + this.limits.maxWaitMs(request);
       this.dueMs = Math.min(this.dueMs, request.cutAtMs);
     }
   }
@@ -231,8 +231,8 @@ export class PullQueue {
   }
 
   /** No more messages are available: ends the requests that don't wait for new ones (`no_wait`). */
-  endUnwilling(): void {
-    this.#endWhere(isUnwilling, () => NO_MESSAGES);
+  endNoWaitRequests(): void {
+    this.#endWhere(isNoWait, () => NO_MESSAGES);
   }
 
   /**
@@ -243,7 +243,7 @@ export class PullQueue {
     const isCut = (request: WaitingPull): boolean => request.cutAtMs <= nowMs && this.limits?.roomFor(request) === 0;
     this.#endWhere((request) => request.expiresAtMs <= nowMs || isCut(request), timeoutStatus);
     this.#endWhere(
-      (request) => request.heartbeatAtMs <= nowMs && isUnwilling(request),
+      (request) => request.heartbeatAtMs <= nowMs && isNoWait(request),
       () => NO_MESSAGES,
     );
     let next = Infinity;

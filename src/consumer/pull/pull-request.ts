@@ -14,7 +14,7 @@ export interface PullRequestBody {
   readonly group: PullRequestGroup | undefined;
 }
 
-/** The members of a request that concern the consumer's priority policy. */
+/** The fields of a request that concern the consumer's priority policy. */
 export interface PullRequestGroup {
   readonly name: string;
   /** Id of the client's pin; empty if it has none. */
@@ -40,7 +40,7 @@ const ONE: PullRequestBody = {
 /** Matches numbers that `JSON.parse` may change: fractions, exponents and very large ones. */
 const ODD_NUMBER = /\d[.eE]|\d{16}/;
 
-/** Members of a request, with the type names that the reference server uses in its errors. */
+/** Fields of a request, with the type names that the reference server uses in its errors. */
 const TYPES: Readonly<Record<string, 'int' | 'int64' | 'time.Duration' | 'bool' | 'string'>> = {
   batch: 'int',
   expires: 'time.Duration',
@@ -54,7 +54,7 @@ const TYPES: Readonly<Record<string, 'int' | 'int64' | 'time.Duration' | 'bool' 
   priority: 'int',
 };
 
-interface Members {
+interface Fields {
   batch?: number;
   expires?: number;
   no_wait?: boolean;
@@ -76,57 +76,57 @@ export function parsePullRequest(body: Buffer): ParsedPullRequest {
 }
 
 function parseObject(text: string): ParsedPullRequest {
-  const members: Members = {};
-  const problem = ODD_NUMBER.test(text) ? readExactly(text, members) : readPlainly(text, members);
+  const fields: Fields = {};
+  const problem = ODD_NUMBER.test(text) ? readExactly(text, fields) : readPlainly(text, fields);
   if (problem !== undefined) return { problem };
-  const heartbeatMs = Math.max(0, members.idle_heartbeat ?? 0) / NS_PER_MS;
-  const expiresMs = (members.expires ?? 0) / NS_PER_MS;
+  const heartbeatMs = Math.max(0, fields.idle_heartbeat ?? 0) / NS_PER_MS;
+  const expiresMs = (fields.expires ?? 0) / NS_PER_MS;
   if (heartbeatMs > 0 && heartbeatMs * 2 > expiresMs) return { problem: HEARTBEAT_TOO_LARGE };
   return {
-    batch: Math.max(1, members.batch ?? 1),
+    batch: Math.max(1, fields.batch ?? 1),
     expiresMs,
-    noWait: members.no_wait ?? false,
-    maxBytes: Math.max(0, members.max_bytes ?? 0),
+    noWait: fields.no_wait ?? false,
+    maxBytes: Math.max(0, fields.max_bytes ?? 0),
     heartbeatMs,
     group: {
-      name: members.group ?? '',
-      id: members.id ?? '',
-      minPending: members.min_pending ?? 0,
-      minAckPending: members.min_ack_pending ?? 0,
-      priority: members.priority ?? 0,
+      name: fields.group ?? '',
+      id: fields.id ?? '',
+      minPending: fields.min_pending ?? 0,
+      minAckPending: fields.min_ack_pending ?? 0,
+      priority: fields.priority ?? 0,
     },
   };
 }
 
-/** Fills `members`. Returns a description of the first error. */
-function readPlainly(text: string, members: Members): string | undefined {
+/** Fills `fields`. Returns a description of the first error. */
+function readPlainly(text: string, fields: Fields): string | undefined {
   let value: Record<string, unknown>;
   try {
     value = JSON.parse(text) as Record<string, unknown>;
   } catch {
     // The text of `JSON.parse` errors depends on the runtime. `readExactly` reports the error in the reference server's
     // words.
-    return readExactly(text, members);
+    return readExactly(text, fields);
   }
   for (const name of Object.keys(value)) {
-    const problem = take(members, name, value[name]);
+    const problem = take(fields, name, value[name]);
     if (problem !== undefined) return problem;
   }
   return undefined;
 }
 
 /** Like `readPlainly`, with a parser that keeps numbers as they were written. */
-function readExactly(text: string, members: Members): string | undefined {
+function readExactly(text: string, fields: Fields): string | undefined {
   const parsed = parsePlainJson(text);
   if (!parsed.ok) return parsed.error;
-  for (const [name, value] of parsed.value.kind === 'object' ? parsed.value.members : []) {
-    const problem = take(members, name, plainValue(value));
+  for (const [name, value] of parsed.value.kind === 'object' ? parsed.value.fields : []) {
+    const problem = take(fields, name, plainValue(value));
     if (problem !== undefined) return problem;
   }
   return undefined;
 }
 
-/** A number that is not an int64, kept as text for the error message. It matches no member's type. */
+/** A number that is not an int64, kept as text for the error message. It matches no field's type. */
 class OddNumber {
   readonly text: string;
 
@@ -151,8 +151,8 @@ function plainValue(value: JsonValue): unknown {
   }
 }
 
-/** Stores one member, whose name may be in any case. Returns a description of the error if its type is wrong. */
-function take(members: Members, given: string, value: unknown): string | undefined {
+/** Stores one field, whose name may be in any case. Returns a description of the error if its type is wrong. */
+function take(fields: Fields, given: string, value: unknown): string | undefined {
   const name = Object.hasOwn(TYPES, given) ? given : given.toLowerCase();
   const type = Object.hasOwn(TYPES, name) ? TYPES[name] : undefined;
   if (type === undefined || value === null) return undefined;
@@ -161,7 +161,7 @@ function take(members: Members, given: string, value: unknown): string | undefin
       ? typeof value === (type === 'string' ? 'string' : 'boolean')
       : Number.isSafeInteger(value);
   if (!fits) return wrongType(value, name, type);
-  (members as Record<string, unknown>)[name] = value;
+  (fields as Record<string, unknown>)[name] = value;
   return undefined;
 }
 

@@ -18,7 +18,7 @@ export interface WaitingPull {
   /** Pin id that the request named or was given; empty if none. */
   pinId: string;
   heartbeatAtMs: number;
-  /** When the request ends early if its worker is still at its limit (`WorkerLimits.patienceMs`); Infinity: never. */
+  /** When the request ends early if its worker is still at its limit (`WorkerLimits.maxWaitMs`); Infinity: never. */
   cutAtMs: number;
   remaining: number;
   /** Bytes that the request may still receive, if it has a limit of bytes. */
@@ -36,7 +36,7 @@ export interface WaitingPull {
  * True if the request ends as soon as no message is available (`no_wait`). With an expiry time, it waits for its first
  * message.
  */
-export function isUnwilling(request: WaitingPull): boolean {
+export function isNoWait(request: WaitingPull): boolean {
   return request.noWait && (request.expiresAtMs === Infinity || request.delivered > 0);
 }
 

@@ -3,8 +3,8 @@
  * message's last attempt goes out alone: to a worker that holds nothing else, and gets nothing else until the attempt
  * has ended. If that worker dies, no other message can have been the cause.
  *
- * Workers that prefetch never run empty by themselves. So while a last attempt waits, the worker with the fewest messages
- * gets no new ones, and the others carry on.
+ * Workers that prefetch never run empty by themselves. So while a last attempt waits, the worker with the fewest
+ * messages gets no new ones, and the others carry on.
  */
 import { shortHash } from '../../base/short-hash.ts';
 import { workerIn } from '../../base/worker-header.ts';
@@ -41,8 +41,8 @@ export class WorkerLimits {
   }
 
   /**
-   * Chooses the worker for a last attempt. Call it before each delivery. A silent worker may hang in an earlier message,
-   * although it holds none any more, so it is chosen only if there is no other.
+   * Chooses the worker for a last attempt. Call it before each delivery. A silent worker may hang in an earlier
+   * message, although it holds none any more, so it is chosen only if there is no other.
    */
   plan(requests: readonly WaitingPull[], canReceive: (request: WaitingPull) => boolean): void {
     this.#chosen = undefined;
@@ -74,7 +74,7 @@ export class WorkerLimits {
    * only when it is complete, and can't ack before that, so the request must end well within the ack wait. Clients that
    * ask for heartbeats hand each message on as it arrives.
    */
-  patienceMs(request: WaitingPull): number {
+  maxWaitMs(request: WaitingPull): number {
     const mayCollect = request.heartbeatMs === 0 && request.expiresAtMs !== Infinity;
     return mayCollect ? Math.ceil(this.#ledger.state.config.ackWaitMs / 3) : Infinity;
   }

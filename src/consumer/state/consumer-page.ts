@@ -33,7 +33,7 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
   writer.number(state.deliveredStreamSeq);
   writer.number(state.floorConsumerSeq);
   writer.number(state.floorStreamSeq);
-  writer.number(state.passedOverBelow);
+  writer.number(state.skippedBelow);
   writer.number(state.initial.seqs.length);
   writer.number(state.waiting.size);
   for (const inbox of state.waiting) writer.text(inbox);
@@ -108,7 +108,7 @@ export function decodeConsumer(page: Buffer): { readonly state: ReplicatedConsum
   state.deliveredStreamSeq = reader.number();
   state.floorConsumerSeq = reader.number();
   state.floorStreamSeq = reader.number();
-  state.passedOverBelow = reader.number();
+  state.skippedBelow = reader.number();
   const initialLength = reader.number();
   for (let left = reader.number(); left > 0; left--) state.waiting.add(reader.text());
   state.pin = { id: reader.text(), sinceUs: reader.number() as TimestampUs };

@@ -81,7 +81,10 @@ export class Ledger {
     return limitsWorkers(config) && pending.attempts(seq) + 1 === config.maxDeliver;
   }
 
-  /** Changes the configuration. Delays that the log has only as shifted ack waits are noted again, so they keep their end. */
+  /**
+   * Changes the configuration. Delays that the log has only as shifted ack waits are noted again, so they keep their
+   * end.
+   */
   configure(config: ConsumerConfig): void {
     const { state, replicated } = this;
     const waitsOf = ({ ackWaitMs: plainMs, backoffMs }: ConsumerConfig): string => `${plainMs} ${backoffMs.join()}`;
@@ -173,7 +176,7 @@ export class Ledger {
     this.log.markDead(seq, reason);
     if (detail !== '') {
       this.state.jobs?.dead.explain(seq, detail);
-      if (this.#environment.knowsLevel5()) this.log.explain(seq, detail);
+      if (this.#environment.knowsJobSteps()) this.log.explain(seq, detail);
     }
     this.redelivery.delete(seq);
     this.#noted();
@@ -194,7 +197,7 @@ export class Ledger {
   /** Notes that the pull request of `worker` got the pending message `seq`. Only limits need that in the log. */
   handOut(seq: number, worker: string): void {
     this.state.handOut(seq, worker);
-    if (limitsWorkers(this.state.config) && this.#environment.knowsLevel5()) this.log.handOut(seq, worker);
+    if (limitsWorkers(this.state.config) && this.#environment.knowsJobSteps()) this.log.handOut(seq, worker);
   }
 
   /** Queues the pending message `seq` for its next attempt, without a note: the next leader can tell that itself. */
@@ -207,7 +210,7 @@ export class Ledger {
   giveBack(seq: number, retryMs: number): void {
     const { state } = this;
     state.giveBack(seq, retryMs);
-    if (this.#environment.knowsLevel5()) this.log.giveBack(seq, retryMs);
+    if (this.#environment.knowsJobSteps()) this.log.giveBack(seq, retryMs);
     else this.log.touch(seq, retryMs - ackWaitMs(state.config, state.pending.attempts(seq)));
     this.#noted();
     this.#workerFreed();
@@ -301,7 +304,7 @@ export class Ledger {
     this.redelivery.deleteThrough(seq - 1, this.state.pending);
     this.state.removeBelow(seq, this.onEnded);
     this.#workerFreed();
-    if (purge) this.state.passOver(seq);
+    if (purge) this.state.skipTo(seq);
     this.followFloor();
   }
 

@@ -47,7 +47,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   /**
    * Messages below this sequence may have been skipped, by the start position or a former filter, and never delivered.
    */
-  passedOverBelow: number;
+  skippedBelow: number;
   /**
    * Subjects that every earlier filter of this consumer matched, so that none of their messages was skipped. Undefined
    * if the filter was not changed since this node started. Not part of checkpoints.
@@ -83,7 +83,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     this.config = config;
     this.deliveredStreamSeq = startSeq - 1;
     this.floorStreamSeq = startSeq - 1;
-    this.passedOverBelow = startSeq;
+    this.skippedBelow = startSeq;
     this.lastDeliveryUs = this.lastAckUs = 0 as TimestampUs;
   }
 
@@ -117,7 +117,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   skipReserved(count: number, lastSeq: number): void {
     this.reservedThrough = 0;
     this.floorConsumerSeq = this.deliveredConsumerSeq += count;
-    this.passOver(lastSeq + 1);
+    this.skipTo(lastSeq + 1);
   }
 
   /**
@@ -310,7 +310,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   }
 
   /** Every message below `seq` was purged or skipped: it counts as delivered and acked. */
-  passOver(seq: number): void {
+  skipTo(seq: number): void {
     this.deliveredStreamSeq = Math.max(this.deliveredStreamSeq, seq - 1);
     this.floorStreamSeq = Math.max(this.floorStreamSeq, seq - 1);
   }
@@ -324,7 +324,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     if (this.tracksAny) this.withJobs().undeferFrom(seq);
     this.deliveredStreamSeq = seq - 1;
     this.floorStreamSeq = Math.min(this.floorStreamSeq, seq - 1);
-    this.passedOverBelow = Math.min(this.passedOverBelow, seq);
+    this.skippedBelow = Math.min(this.skippedBelow, seq);
   }
 
   /** Messages beyond the position that must not be delivered as new ones: after a rewind, or because they expired. */
@@ -347,7 +347,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
 
   /** True if message `seq` was delivered to this consumer and is done, provided that its filter matches. */
   isDoneWith(seq: number): boolean {
-    return seq >= this.passedOverBelow && !this.needs(seq);
+    return seq >= this.skippedBelow && !this.needs(seq);
   }
 
   /** True if the removal of message `seq` changes this state. */
@@ -374,7 +374,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     const leaving = filterSubjects.length === 0 ? ['>'] : filterSubjects;
     const former = this.formerFilters ?? leaving;
     this.formerFilters = [...new Set([...within(former, leaving), ...within(leaving, former)])];
-    this.passedOverBelow = this.deliveredStreamSeq + 1;
+    this.skippedBelow = this.deliveredStreamSeq + 1;
   }
 
   /** Stores times as clients wrote them, and drops those that the configuration no longer contains. */
@@ -394,7 +394,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     copy.floorConsumerSeq = this.floorConsumerSeq;
     copy.floorStreamSeq = this.floorStreamSeq;
     copy.reservedThrough = this.reservedThrough;
-    copy.passedOverBelow = this.passedOverBelow;
+    copy.skippedBelow = this.skippedBelow;
     copy.lastDeliveryUs = this.lastDeliveryUs;
     copy.lastAckUs = this.lastAckUs;
     copy.pending = this.pending.clone();

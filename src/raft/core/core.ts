@@ -108,7 +108,7 @@ export class RaftCore {
         this.#electionTimeout(effects);
         return;
       case 'heartbeatTimeout':
-        this.#member.patienceMs = input.patienceMs ?? 0;
+        this.#member.failureTimeoutMs = input.failureTimeoutMs ?? 0;
         this.#heartbeatTimeout(input.nodeContact, effects);
         return;
       case 'peer':

@@ -13,11 +13,11 @@ export type RaftInput =
   | { readonly kind: 'electionTimeout' }
   /**
    * Comes at every heartbeat interval. `nodeContact`, for a leader: when the host last received any message from a
-   * voter's node, on the clock of `now`. A node whose slow disk delays its Raft answers has not failed. `patienceMs`:
-   * how long a leader must be silent to be considered failed, if longer than the shortest election timeout. It only
-   * delays elections; votes and leases don't depend on it.
+   * voter's node, on the clock of `now`. A node whose slow disk delays its Raft answers has not failed.
+   * `failureTimeoutMs`: how long a leader must be silent to be considered failed, if longer than the shortest election
+   * timeout. It only delays elections; votes and leases don't depend on it.
    */
-  | { readonly kind: 'heartbeatTimeout'; readonly nodeContact?: NodeContact; readonly patienceMs?: number }
+  | { readonly kind: 'heartbeatTimeout'; readonly nodeContact?: NodeContact; readonly failureTimeoutMs?: number }
   | { readonly kind: 'peer'; readonly message: PeerMessage }
   /**
    * Records from `allocateRecord` with their bodies filled in. Ignored unless `canPropose`. `mayHold`: the entries may

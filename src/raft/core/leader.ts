@@ -18,7 +18,7 @@ import { Replicator } from './replicator.ts';
 import { MAX_WAITING_READS, Rounds } from './rounds.ts';
 
 /** Election timeouts for which a transfer waits while its target is alive, and still writes its vote for itself. */
-const PATIENCE_WITH_CANDIDATE = 5;
+const TIMEOUTS_WITH_CANDIDATE = 5;
 
 interface Transfer {
   readonly to: NodeId;
@@ -372,11 +372,11 @@ export class Leader {
    * depose this leader if its node is alive. Entries that the leader accepted meanwhile would get no answer.
    */
   #isOverdue({ to, since, toldRound }: Transfer, nodeContact: NodeContact | undefined): boolean {
-    const { now, electionTimeoutMinMs, patienceMs } = this.#member;
+    const { now, electionTimeoutMinMs, failureTimeoutMs } = this.#member;
     const isAlive = now - (nodeContact?.(to) ?? Number.NEGATIVE_INFINITY) < electionTimeoutMinMs;
     const isCampaigning = toldRound !== undefined && (this.#peers.get(to)?.ackedRound ?? Infinity) < toldRound;
-    const slowLimitMs = isAlive && isCampaigning ? PATIENCE_WITH_CANDIDATE * electionTimeoutMinMs : 0;
-    return now - since >= Math.max(electionTimeoutMinMs, patienceMs, slowLimitMs);
+    const slowLimitMs = isAlive && isCampaigning ? TIMEOUTS_WITH_CANDIDATE * electionTimeoutMinMs : 0;
+    return now - since >= Math.max(electionTimeoutMinMs, failureTimeoutMs, slowLimitMs);
   }
 
   /** Starts a new round for the request, later than any round up to which followers consider transfers over. */

@@ -68,7 +68,7 @@ export class MemberState {
   /** When this member last heard from a leader. Votes are refused for a while after that, which protects leases. */
   lastLeaderContact = Number.NEGATIVE_INFINITY;
   /** How long a leader may be silent before this follower supports another one, if longer than the election timeout. */
-  patienceMs = 0;
+  failureTimeoutMs = 0;
   /** When this process started after an earlier one, whose last messages from leaders it doesn't know. */
   restartedAt = Number.NEGATIVE_INFINITY;
   /** In the current term, leadership transfers up to this round are over, according to the leader. */
@@ -161,7 +161,7 @@ export class MemberState {
   }
 
   get awaitsLeader(): boolean {
-    return this.now - this.lastLeaderContact < this.patienceMs;
+    return this.now - this.lastLeaderContact < this.failureTimeoutMs;
   }
 
   /** The leader of the current term says that no transfer up to this round counts any more. */

@@ -31,7 +31,7 @@ export type Action =
   | { readonly kind: 'snapshotReceived'; readonly from: NodeId; readonly snapshot: SnapshotPoint }
   /** Fetches an entry from a peer that has an intact copy. */
   | { readonly kind: 'fetchRecord'; readonly index: LogIndex }
-  /** Like `fetchRecord`, for entries that the tidying of records has found missing or damaged. */
+  /** Like `fetchRecord`, for entries that the compaction of records has found missing or damaged. */
   | { readonly kind: 'fetchRecords'; readonly indexes: readonly LogIndex[] }
   /** Reports a read that failed for another reason than damaged data. */
   | { readonly kind: 'reportRead'; readonly error: unknown }
@@ -41,7 +41,7 @@ export type Action =
   | { readonly kind: 'rebuild' }
   /** Rebuilds the state from the valid part of the log and, if necessary, from a leader's checkpoint. */
   | { readonly kind: 'startOver' }
-  /** Starts a memory group again that no member remembers, with its lasting pages or with nothing. */
+  /** Starts a memory group again that no member remembers, with its persistent pages or with nothing. */
   | { readonly kind: 'beginAgain'; readonly withPages: boolean }
   | { readonly kind: 'transferLeadership' }
   /** Stops the group on this node. */

@@ -25,8 +25,8 @@ const EAGER_TICKS = 16;
 export class GroupClock {
   readonly #node: NodeView;
   #electionTick = 0;
-  /** Patience with the leader (see host/patience.ts) when `#electionTick` was drawn. */
-  #drawnPatienceMs = 0;
+  /** Failure timeout of the leader (see host/failure-detector.ts) when `#electionTick` was drawn. */
+  #drawnTimeoutMs = 0;
   #quietBeats = 0;
   #eagerTicks = 0;
   /** The member that this one voted for before its start, as long as that one may campaign first. */
@@ -59,20 +59,20 @@ export class GroupClock {
       this.#eagerTicks = 0;
     }
     this.#electionTick = this.#node.drawElectionTick(leader);
-    this.#drawnPatienceMs = this.#node.patienceMs(leader);
+    this.#drawnTimeoutMs = this.#node.failureTimeoutMs(leader);
   }
 
   tick(tick: number, isBeat: boolean, group: GroupView): Actions {
     if (group.isLeader) return this.#leaderTick(isBeat, group);
     if (this.#eagerTicks > 0 && this.#campaignsEagerly(group)) return this.#campaign(group);
-    const isDue = this.#electionTick < tick + 1 && !this.#hasMorePatience(group.core.leader);
+    const isDue = this.#electionTick < tick + 1 && !this.#hasLongerTimeout(group.core.leader);
     if (!isDue && !isBeat) return NO_ACTIONS;
     const actions: Action[] = [];
     if (isDue && this.#givesPrecedence()) this.restartElectionTimer(group.core.leader);
     else if (isDue) actions.push(this.#campaignAfter(this.#electionTick - tick, group));
     if (isBeat) {
-      const patienceMs = this.#node.patienceMs(group.core.leader);
-      actions.push({ kind: 'step', input: { kind: 'heartbeatTimeout', patienceMs } });
+      const failureTimeoutMs = this.#node.failureTimeoutMs(group.core.leader);
+      actions.push({ kind: 'step', input: { kind: 'heartbeatTimeout', failureTimeoutMs } });
     }
     return actions;
   }
@@ -118,10 +118,10 @@ export class GroupClock {
    * Postpones the election if heartbeats have become slower since the time was drawn, because a silence then means
    * less. Returns true if it did.
    */
-  #hasMorePatience(leader: NodeId | undefined): boolean {
-    const moreMs = leader === undefined ? 0 : this.#node.patienceMs(leader) - this.#drawnPatienceMs;
+  #hasLongerTimeout(leader: NodeId | undefined): boolean {
+    const moreMs = leader === undefined ? 0 : this.#node.failureTimeoutMs(leader) - this.#drawnTimeoutMs;
     if (moreMs <= 0) return false;
-    this.#drawnPatienceMs += moreMs;
+    this.#drawnTimeoutMs += moreMs;
     this.#electionTick += moreMs / (this.#node.timing.heartbeatMs / TICKS_PER_HEARTBEAT);
     return true;
   }
@@ -131,7 +131,11 @@ export class GroupClock {
     if (group.canHibernate) this.#quietBeats++;
     else this.#quietBeats = 0;
     if (this.#quietBeats >= this.#node.timing.hibernateAfterBeats) return { kind: 'hibernate' };
-    return { kind: 'heartbeatTimeout', nodeContact: this.#nodeContact, patienceMs: this.#node.patienceMs(undefined) };
+    return {
+      kind: 'heartbeatTimeout',
+      nodeContact: this.#nodeContact,
+      failureTimeoutMs: this.#node.failureTimeoutMs(undefined),
+    };
   }
 
   /**

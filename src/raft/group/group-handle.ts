@@ -35,8 +35,8 @@ export interface HandledGroup extends GroupView {
   readonly status: GroupStatus;
   readonly lastApplied: LogIndex;
   readonly startedAfterMemoryLoss: boolean;
-  /** See `GroupHandle.lastingWritten`. */
-  readonly lastingWritten: Promise<void>;
+  /** See `GroupHandle.persistentWritten`. */
+  readonly persistentWritten: Promise<void>;
   /** False while the state is being rebuilt, and after the group was closed. */
   readonly takesInputs: boolean;
   readonly isInUse: boolean;
@@ -68,8 +68,8 @@ export class Handle implements GroupHandle {
     return this.#group.startedAfterMemoryLoss;
   }
 
-  lastingWritten(): Promise<void> {
-    return this.#group.lastingWritten;
+  persistentWritten(): Promise<void> {
+    return this.#group.persistentWritten;
   }
 
   // --- Proposals ---

@@ -120,10 +120,10 @@ export class Group implements HandledGroup, UpkeptGroup {
   }
 
   async #recover({ hasCheckpoint, state }: RecoveredGroup): Promise<void> {
-    const { lasting } = this.#checkpoints;
+    const { persistent } = this.#checkpoints;
     // The former leader of a memory group has lost its log, and may not be able to campaign.
     if (this.storage.storage === 'file') this.#clock.recovered(state.hardState.votedFor);
-    if (lasting !== undefined) {
+    if (persistent !== undefined) {
       this.#repair.memoryLoss.found();
       this.startedAfterMemoryLoss = !this.#core.repairing;
     }
@@ -147,7 +147,7 @@ export class Group implements HandledGroup, UpkeptGroup {
     this.#host.markDirty(this);
   }
 
-  /** Starts again with what is left: the valid part of the log, the lasting pages (`withPages`), or nothing. */
+  /** Starts again with what is left: the valid part of the log, the persistent pages (`withPages`), or nothing. */
   async #startOver(withPages: boolean): Promise<void> {
     this.#rebuilding = true;
     this.#contact.forget();
@@ -157,17 +157,17 @@ export class Group implements HandledGroup, UpkeptGroup {
     storage.cold.packs.void();
     const { repairing } = storage;
     try {
-      const lasting = withPages ? await storage.beginFromLasting(this.#core.membership) : undefined;
-      const state = await stateToStartOver(storage, this.#core, { lasting, logger: this.#logger });
-      this.#beginning = lasting?.index ?? (0 as LogIndex);
+      const persistent = withPages ? await storage.beginFromPersistent(this.#core.membership) : undefined;
+      const state = await stateToStartOver(storage, this.#core, { persistent, logger: this.#logger });
+      this.#beginning = persistent?.index ?? (0 as LogIndex);
       this.#core = this.#makeCore({ kind: 'recovered', state, repairing });
-      if (lasting === undefined) await this.#checkpoints.restoreNothing();
-      else await this.#checkpoints.restoreLasting(lasting.index);
+      if (persistent === undefined) await this.#checkpoints.restoreNothing();
+      else await this.#checkpoints.restorePersistent(persistent.index);
       if (storage.storage === 'memory') {
         // The term and vote may not be on disk yet, and the new core relies on that.
         this.#effects.hardState = this.#core.hardState;
         // Only now: until the restore was complete, readers saw the old state.
-        if (lasting === undefined) this.#repair.memoryDropped();
+        if (persistent === undefined) this.#repair.memoryDropped();
       }
       this.#startCore();
     } catch (error) {
@@ -230,8 +230,8 @@ export class Group implements HandledGroup, UpkeptGroup {
     return this.#applier.lastApplied;
   }
 
-  get lastingWritten(): Promise<void> {
-    return this.#checkpoints.lasting?.written ?? Promise.resolve();
+  get persistentWritten(): Promise<void> {
+    return this.#checkpoints.persistent?.written ?? Promise.resolve();
   }
 
   get status(): GroupStatus {
@@ -374,10 +374,10 @@ export class Group implements HandledGroup, UpkeptGroup {
   }
 
   #statusChanged(): void {
-    const { lasting, sender } = this.#checkpoints;
+    const { persistent, sender } = this.#checkpoints;
     this.#effects.statusChanged = false;
     this.members.refresh(this.#core.leader !== undefined);
-    if (lasting !== undefined) this.#performAll(lasting.keepMembership(this.#core.membership));
+    if (persistent !== undefined) this.#performAll(persistent.keepMembership(this.#core.membership));
     if (!this.isLeader) sender.stop();
     this.handle.statusChanged();
     this.#status.changed(this.#core, this.#applier.lastApplied);
@@ -475,11 +475,11 @@ export class Group implements HandledGroup, UpkeptGroup {
     if (!this.hasToApply) return false;
     const { runtime } = this.#host;
     const applier = this.#applier;
-    const { lasting } = this.#checkpoints;
+    const { persistent } = this.#checkpoints;
     const startMs = runtime.monotonicMs();
     applier.applySlice();
     applier.msSinceCheckpoint += runtime.monotonicMs() - startMs;
-    if (lasting !== undefined) this.#performAll(lasting.keepPages(this));
+    if (persistent !== undefined) this.#performAll(persistent.keepPages(this));
     const differsAt = applier.compareExpected();
     if (differsAt !== undefined) this.#doubt(differsAt);
     if (this.isLeader && applier.digestIsComparable) {

@@ -5,7 +5,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { PeerFlows } from './catch-up/peer-flows.ts';
 import type { CheckpointPolicy } from './checkpoints/checkpointer.ts';
 import type { HostMetrics } from '../host-metrics.ts';
-import type { TidyLanes } from './upkeep/tidy-lanes.ts';
+import type { CompactionSlots } from './upkeep/compaction-slots.ts';
 import type { Timing } from '../timing.ts';
 
 export interface NodeView {
@@ -15,7 +15,7 @@ export interface NodeView {
   readonly timing: Timing;
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
-  readonly tidyLanes: TidyLanes;
+  readonly compactionSlots: CompactionSlots;
   readonly flows: PeerFlows;
   /** Number of groups open on this node. */
   readonly groupCount: number;
@@ -27,7 +27,7 @@ export interface NodeView {
   /**
    * How long `node` may be silent before it is considered failed; without a node, the longest such time of all nodes.
    */
-  patienceMs(node: NodeId | undefined): number;
+  failureTimeoutMs(node: NodeId | undefined): number;
   /**
    * The tick at which a follower that no longer hears from `leader` campaigns. It has a random fraction, so that nodes
    * don't campaign at the same time.

@@ -108,7 +108,7 @@ export class FrameIntake {
     switch (frame.kind) {
       case 'chunk':
       case 'nothingLeft':
-      case 'lasting':
+      case 'persistentPages':
       case 'digest':
         group.receiveFrame(from, frame);
         return;

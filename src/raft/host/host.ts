@@ -15,7 +15,7 @@ import { PeerFlows } from '../group/catch-up/peer-flows.ts';
 import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/checkpoints/checkpointer.ts';
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
 import { worthReleasing } from '../group/upkeep/log-budget.ts';
-import { TidyLanes } from '../group/upkeep/tidy-lanes.ts';
+import { CompactionSlots } from '../group/upkeep/compaction-slots.ts';
 import { makeMembership } from '../../storage/format/index.ts';
 import { FirstElections } from './first-elections.ts';
 import { FrameIntake } from './frame-intake.ts';
@@ -55,7 +55,7 @@ const SLABS_PER_REVIEW = 24;
 /** Applying entries stops after this time per turn, so that sockets get their share. */
 const APPLY_BUDGET_MS = 4;
 /** A candidate waits for votes for this fraction (1/3) of the time for which a leader may be silent. */
-const VOTES_IN_PATIENCE = 3;
+const VOTES_PER_TIMEOUT = 3;
 /**
  * Number of beats between two reviews of all groups. Reviewing thousands of idle ones with every beat would take a
  * sixth of a core.
@@ -95,7 +95,7 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly timing: Timing;
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
-  readonly tidyLanes = new TidyLanes();
+  readonly compactionSlots = new CompactionSlots();
   readonly flows: PeerFlows;
   readonly #options: RaftHostOptions;
   readonly #storage: NodeStorage;
@@ -396,13 +396,13 @@ class Host implements RaftHost, GroupHost<Group> {
     return this.#peers.lastContactMs(node);
   }
 
-  patienceMs(node: NodeId | undefined): number {
-    return this.#peers.patienceMs(node);
+  failureTimeoutMs(node: NodeId | undefined): number {
+    return this.#peers.failureTimeoutMs(node);
   }
 
   drawElectionTick(leader: NodeId | undefined): number {
     // Without a leader, only the voters' answers need time.
-    const silenceMs = this.#peers.patienceMs(leader) / (leader === undefined ? VOTES_IN_PATIENCE : 1);
+    const silenceMs = this.#peers.failureTimeoutMs(leader) / (leader === undefined ? VOTES_PER_TIMEOUT : 1);
     const delayMs = Math.max(this.timing.electionTimeoutMinMs, silenceMs) * (1 + this.runtime.random());
     return this.#timer.tickIn(delayMs);
   }
@@ -543,7 +543,9 @@ class Host implements RaftHost, GroupHost<Group> {
     }
   }
 
-  /** Spreads the checkpoints of a review over the beats until the next one, so that they don't delay clients together. */
+  /**
+   * Spreads the checkpoints of a review over the beats until the next one, so that they don't delay clients together.
+   */
   #beginSomeCheckpoints(beatsLeft: number): void {
     for (const group of this.#toCheckpoint.splice(0, Math.ceil(this.#toCheckpoint.length / beatsLeft))) {
       if (group.takesInputs && group.replayed.canCheckpoint) group.beginCheckpoint();
@@ -565,7 +567,7 @@ class Host implements RaftHost, GroupHost<Group> {
     for (const [upkeep, how] of worthReleasing(upkeeps)) upkeep.release(how);
     this.flows.review();
     this.#memory.records.age();
-    this.#memory.arena.tidy(SLABS_PER_REVIEW);
+    this.#memory.arena.compact(SLABS_PER_REVIEW);
   }
 
   // --- Peers ---

@@ -12,7 +12,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { Patience } from './patience.ts';
+import { FailureDetector } from './failure-detector.ts';
 import type { NodeStorage } from '../../storage/index.ts';
 import type { Timing } from '../timing.ts';
 import type { Beat } from '../wire/node-frame.ts';
@@ -35,7 +35,7 @@ interface Peer {
   heardAtMs: number;
   /** When the peer's last beat arrived, on the `listenedMs` clock. */
   beatAtMs: number | undefined;
-  readonly patience: Patience;
+  readonly detector: FailureDetector;
   incarnation: number;
   /** The peer's journal counter that this node had seen before that incarnation. */
   counterBefore: number;
@@ -105,7 +105,7 @@ export class Peers {
   beatReceived(node: NodeId, beat: Beat): { restarted: boolean; answered: boolean; amnesia: number | undefined } {
     const peer = this.#peer(node);
     const now = this.#listening().listenedMs;
-    if (peer.beatAtMs !== undefined) peer.patience.beat(now - peer.beatAtMs);
+    if (peer.beatAtMs !== undefined) peer.detector.beat(now - peer.beatAtMs);
     peer.beatAtMs = now;
     const restarted = beat.incarnation !== peer.incarnation;
     if (restarted) {
@@ -137,18 +137,18 @@ export class Peers {
   isSilent(node: NodeId): boolean {
     const peer = this.#peers.get(node);
     if (peer?.lastContactMs === undefined) return true;
-    return this.#listening().listenedMs - peer.heardAtMs > this.patienceMs(node);
+    return this.#listening().listenedMs - peer.heardAtMs > this.failureTimeoutMs(node);
   }
 
   /**
    * How long `node` may be silent; without a node, the longest such time of all nodes. Longer while this node is slow
    * itself.
    */
-  patienceMs(node: NodeId | undefined): number {
+  failureTimeoutMs(node: NodeId | undefined): number {
     const { slowness } = this.#listening();
-    if (node !== undefined) return (this.#peers.get(node)?.patience.ms ?? this.#timing.electionTimeoutMinMs) * slowness;
+    if (node !== undefined) return (this.#peers.get(node)?.detector.ms ?? this.#timing.electionTimeoutMinMs) * slowness;
     let longestMs = this.#timing.electionTimeoutMinMs;
-    for (const { patience } of this.#peers.values()) longestMs = Math.max(longestMs, patience.ms);
+    for (const { detector } of this.#peers.values()) longestMs = Math.max(longestMs, detector.ms);
     return longestMs * slowness;
   }
 
@@ -173,7 +173,7 @@ export class Peers {
         lastContactMs: undefined,
         heardAtMs: 0,
         beatAtMs: undefined,
-        patience: new Patience(electionTimeoutMinMs, heartbeatMs),
+        detector: new FailureDetector(electionTimeoutMinMs, heartbeatMs),
         incarnation: 0,
         counterBefore: 0,
         answer: undefined,

@@ -10,12 +10,12 @@
  *     85  nothing left    u32 group
  *     86  journal         u64 counter
  *     87  digest          u32 group | u64 index | u32 digest | u8 purpose
- *     88  lasting         u32 group | u64 index | u64 term | u32 checksum | u32 pages | page*
+ *     88  persistent         u32 group | u64 index | u64 term | u32 checksum | u32 pages | page*
  *           page          u16 key bytes | u32 value bytes | key | value
  */
 import { FrameReader, FrameWriter } from '../../base/bytes/frame-fields.ts';
 import { recordBytesAt } from '../../storage/format/index.ts';
-import type { LastingPoint } from '../../storage/index.ts';
+import type { PersistentPoint } from '../../storage/index.ts';
 import type { GroupId, LogIndex, Term } from '../types.ts';
 
 const BEAT = 0x81;
@@ -25,7 +25,7 @@ const RECORD = 0x84;
 const NOTHING_LEFT = 0x85;
 const JOURNAL = 0x86;
 const DIGEST = 0x87;
-const LASTING = 0x88;
+const PERSISTENT = 0x88;
 
 const CHUNK_HEADER_BYTES = 18;
 const PAGE_ITEM_HEADER_BYTES = 7;
@@ -79,13 +79,13 @@ export interface NothingLeft {
 }
 
 /**
- * The lasting pages of a memory group on the sender's disk, from which the group may start again. The notice sent with
- * `nothingLeft` has only their log position. A second notice carries the pages if the receiver's are older.
+ * The persistent pages of a memory group on the sender's disk, from which the group may start again. The notice sent
+ * with `nothingLeft` has only their log position. A second notice carries the pages if the receiver's are older.
  */
-export interface LastingNotice {
-  readonly kind: 'lasting';
+export interface PersistentNotice {
+  readonly kind: 'persistentPages';
   readonly group: GroupId;
-  readonly point: LastingPoint;
+  readonly point: PersistentPoint;
   readonly pages: readonly (readonly [key: Buffer, value: Buffer])[];
 }
 
@@ -112,10 +112,10 @@ export interface DigestNotice {
 }
 
 export type NodeFrame =
-  Beat | SnapshotChunk | RecordWanted | RecordFound | NothingLeft | LastingNotice | JournalCounter | DigestNotice;
+  Beat | SnapshotChunk | RecordWanted | RecordFound | NothingLeft | PersistentNotice | JournalCounter | DigestNotice;
 
 /** Frames that a group handles itself. */
-export type GroupFrame = SnapshotChunk | NothingLeft | LastingNotice | DigestNotice;
+export type GroupFrame = SnapshotChunk | NothingLeft | PersistentNotice | DigestNotice;
 
 /** True if `frame` is of a kind defined in this file, and not a frame of group messages. */
 export function isNodeFrame(frame: Buffer): boolean {
@@ -140,9 +140,9 @@ export function encodeNodeFrame(frame: NodeFrame): Buffer {
       writer.u8(DIGEST).u32(frame.group).u64(frame.index);
       writer.u32(frame.digest >>> 0);
       return writer.u8(DIGEST_PURPOSES.indexOf(frame.purpose)).finish();
-    case 'lasting': {
+    case 'persistentPages': {
       const { group, point, pages } = frame;
-      writer.u8(LASTING).u32(group).u64(point.index).u64(point.term).u32(point.checksum).u32(pages.length);
+      writer.u8(PERSISTENT).u32(group).u64(point.index).u64(point.term).u32(point.checksum).u32(pages.length);
       for (const [key, value] of pages) writePage(writer, key, value);
       return writer.finish();
     }
@@ -183,7 +183,7 @@ function readFrame(reader: FrameReader): NodeFrame | undefined {
   const group = reader.u32() as GroupId;
   if (kind === NOTHING_LEFT) return { kind: 'nothingLeft', group };
   if (kind === CHUNK) return readChunk(reader, group);
-  if (kind === LASTING) return readLasting(reader, group);
+  if (kind === PERSISTENT) return readPersistent(reader, group);
   const index = reader.u64() as LogIndex;
   if (index < 1) return undefined;
   if (kind === DIGEST) return readDigest(reader, group, index);
@@ -208,12 +208,12 @@ function readDigest(reader: FrameReader, group: GroupId, index: LogIndex): Diges
   return purpose && { kind: 'digest', purpose, group, index, digest };
 }
 
-function readLasting(reader: FrameReader, group: GroupId): LastingNotice | undefined {
+function readPersistent(reader: FrameReader, group: GroupId): PersistentNotice | undefined {
   const point = { index: reader.u64() as LogIndex, term: reader.u64() as Term, checksum: reader.u32() };
   if (point.index < 0 || point.term < 0) return undefined;
   const pages: (readonly [Buffer, Buffer])[] = [];
   for (let left = reader.u32(); left > 0 && !reader.isCut; left--) pages.push(readPage(reader));
-  return { kind: 'lasting', group, point, pages };
+  return { kind: 'persistentPages', group, point, pages };
 }
 
 function readChunk(reader: FrameReader, group: GroupId): SnapshotChunk | undefined {

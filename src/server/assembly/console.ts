@@ -12,7 +12,7 @@ import type { SubjectRouter } from '../router/index.ts';
 import type { ServerState } from './server-state.ts';
 
 const SERVICE = 'console.view';
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 const SWITCHED_OFF = { enabled: false, messages: false, actions: false };
 
 export function createConsole(
@@ -37,7 +37,7 @@ export function createConsole(
     peers: {
       nodes: () => sources.loads.nodes(),
       ask: (node, body) =>
-        jetStream()?.cluster.request(node as NodeId, SERVICE, body, PATIENCE_MS) ??
+        jetStream()?.cluster.request(node as NodeId, SERVICE, body, TIMEOUT_MS) ??
         Promise.reject(new Error('no cluster')),
     },
   });

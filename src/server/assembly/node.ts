@@ -70,7 +70,7 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
   const logger = namingStreams(parts.logger, (group) => late.cluster?.catalogue.streamOfGroup(group as GroupId));
   const { runtime } = machine;
   const { jetStream, cluster: clusterOptions } = options;
-  // A node without a store needs no lasting name, but its name must be unique in the cluster.
+  // A node without a store needs no permanent name, but its name must be unique in the cluster.
   const unnamed = jetStream === undefined ? parts.serverId : UNNAMED_NODE;
   const node = (options.serverName ?? unnamed) as NodeId;
   const named: Named = { node, clusterName: clusterOptions?.name ?? '', runtime, logger };

@@ -1,4 +1,4 @@
-/** Owns what the arguments on the command line lead to: options to run with, or an output and an exit code. */
+/** Owns the outcome of parsing the command line: options to run with, or an output and an exit code. */
 import {
   ConfigError,
   loadOptions,

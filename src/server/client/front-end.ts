@@ -43,7 +43,7 @@ const SHUTDOWN_MS = HANDOVER_MS + 200;
 const RETURN_MS = 500;
 /** After this time, the stopping server refuses clients that still reconnect to it. */
 const MAX_RETURNS_MS = 5_000;
-const LOOK_MS = 10;
+const POLL_MS = 10;
 /** Longest time between closing two connections in lame duck mode. It limits the time for few clients. */
 const MAX_LAME_DUCK_GAP_MS = 1_000;
 
@@ -459,7 +459,7 @@ export class FrontEnd {
     const untilMs = runtime.monotonicMs() + MAX_RETURNS_MS;
     let lastSeenMs = runtime.monotonicMs();
     while (runtime.monotonicMs() < Math.min(untilMs, lastSeenMs + RETURN_MS)) {
-      await delay(runtime, LOOK_MS);
+      await delay(runtime, POLL_MS);
       if (this.#connections.size > 0) lastSeenMs = runtime.monotonicMs();
     }
   }

@@ -7,11 +7,11 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { Message } from '../../protocol/index.ts';
 
 /** Nearly all requests are answered within this time, and most clients do not wait much longer. */
-const ANSWER_PATIENCE_MS = 3_000;
+const ANSWER_TIMEOUT_MS = 3_000;
 /** Requests from before this object existed are not known. For this time it assumes that there are some. */
 const UNKNOWN_MS = 250;
 /** A pull request is answered immediately, or waits for messages that may never arrive. */
-const PULL_PATIENCE_MS = 100;
+const PULL_TIMEOUT_MS = 100;
 const PULL_PREFIX = '$JS.API.CONSUMER.MSG.NEXT.';
 /** Prefix of the reply subjects of delivered stream messages. Acks are not answers that anyone waits for. */
 const ACK_PREFIX = '$JS.ACK.';
@@ -55,8 +55,8 @@ export class OpenQuestions {
     if (replyEnd === replyStart) return undefined;
     const reply = replyBuffer.toString('latin1', replyStart, replyEnd);
     const isPull = subject.startsWith(PULL_PREFIX);
-    if (isPull) this.#note(this.#pulls, reply, PULL_PATIENCE_MS);
-    else this.#note(this.#asked, reply, ANSWER_PATIENCE_MS);
+    if (isPull) this.#note(this.#pulls, reply, PULL_TIMEOUT_MS);
+    else this.#note(this.#asked, reply, ANSWER_TIMEOUT_MS);
     return isPull ? undefined : reply;
   }
 
@@ -67,7 +67,7 @@ export class OpenQuestions {
     this.#settle(this.#pulls, subject);
     if (replyEnd === replyStart) return;
     const reply = replyBuffer.toString('latin1', replyStart, replyEnd);
-    if (!reply.startsWith(ACK_PREFIX)) this.#note(this.#owed, reply, ANSWER_PATIENCE_MS);
+    if (!reply.startsWith(ACK_PREFIX)) this.#note(this.#owed, reply, ANSWER_TIMEOUT_MS);
   }
 
   /** Forgets what the client must answer, because its input is no longer read. */
@@ -89,10 +89,10 @@ export class OpenQuestions {
     return this.#asked.size + this.#pulls.size + this.#owed.size;
   }
 
-  #note(questions: Map<string, number>, reply: string, patienceMs: number): void {
+  #note(questions: Map<string, number>, reply: string, maxWaitMs: number): void {
     const [oldest] = questions.size >= MAX_QUESTIONS ? questions.keys() : [];
     if (oldest !== undefined) questions.delete(oldest);
-    questions.set(reply, this.#runtime.monotonicMs() + patienceMs);
+    questions.set(reply, this.#runtime.monotonicMs() + maxWaitMs);
   }
 
   #settle(questions: Map<string, number>, reply: string): void {

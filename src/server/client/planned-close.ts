@@ -11,8 +11,8 @@ import type { CloseReason } from '../../protocol/index.ts';
  */
 const SERVING_MS = 1_000;
 /** After `SERVING_MS`, the server closes the connection when the client next sends something, or after this time. */
-const SPEAKING_WITHIN_MS = 250;
-const LOOK_MS = 10;
+const NEXT_INPUT_WITHIN_MS = 250;
+const POLL_MS = 10;
 /** Time to log in for a client that reconnects to a stopping node. */
 const LOGIN_MS = 3_000;
 /** Time to subscribe and to send buffered messages, after the login. */
@@ -58,7 +58,7 @@ export function closeOnceAnswered(
       closeIfAnswered();
       const overtimeMs = runtime.monotonicMs() - servedUntilMs;
       const isTimeUp = overtimeMs >= 0;
-      if (connection.closed || (!isAlone && overtimeMs >= SPEAKING_WITHIN_MS)) end();
+      if (connection.closed || (!isAlone && overtimeMs >= NEXT_INPUT_WITHIN_MS)) end();
       if (connection.closed) return;
       if (isTimeUp && !isAlone) connection.afterNextRead(end);
       if (isRead && isTimeUp && isAlone) {
@@ -66,7 +66,7 @@ export function closeOnceAnswered(
         connection.pause();
         questions.forgetOwed();
       }
-      runtime.after(LOOK_MS, () => {
+      runtime.after(POLL_MS, () => {
         runtime.defer(look);
       });
     };
@@ -89,7 +89,7 @@ export async function sendOn(
   const { runtime } = options;
   const pause = (ms: number): Promise<void> => new Promise((resolve) => void runtime.after(ms, resolve));
   const untilMs = runtime.monotonicMs() + LOGIN_MS;
-  while (!connection.closed && !connection.greeted && runtime.monotonicMs() < untilMs) await pause(LOOK_MS);
+  while (!connection.closed && !connection.greeted && runtime.monotonicMs() < untilMs) await pause(POLL_MS);
   await pause(SETTLING_MS);
   await closeOnceAnswered(connection, { ...options, isAlone: false, servingMs: 0 });
 }

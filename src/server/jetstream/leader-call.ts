@@ -16,7 +16,7 @@ export interface LeaderCallOptions<Answer> {
    */
   readonly ask: (node: NodeId) => Promise<Answer | undefined>;
   /** How long the request may wait for a leader. */
-  readonly patienceMs?: number;
+  readonly maxWaitMs?: number;
 }
 
 /**
@@ -25,7 +25,7 @@ export interface LeaderCallOptions<Answer> {
  */
 export function callLeader<Answer>(lane: Lane, options: LeaderCallOptions<Answer>): Promise<Answer | undefined> {
   return new Promise((resolve, reject) => {
-    lane.send(new LeaderCall(options, { resolve, reject }), options.patienceMs);
+    lane.send(new LeaderCall(options, { resolve, reject }), options.maxWaitMs);
   });
 }
 

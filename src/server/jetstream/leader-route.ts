@@ -26,13 +26,13 @@ import type { ClusterNode } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 
 /** How long a task waits for a leader: longer than an election takes, and shorter than clients wait. */
-export const PATIENCE_MS = 4_000;
+export const LEADER_WAIT_MS = 4_000;
 /** Delay before a refused task is repeated, unless there is a new leader earlier. */
 const RETRY_MS = 20;
 /** Interval of the search for tasks that wait for the answer of a replaced node. */
 const WATCH_MS = 50;
 /** A replaced leader that this node still hears may not hear this node. It must answer a task within this time. */
-const REPLACED_PATIENCE_MS = 1_000;
+const REPLACED_TIMEOUT_MS = 1_000;
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
 const MAX_WAITING_SHARE_OF_MEMORY = 1 / 8;
 const MAX_WAITING_TASKS = 50_000;
@@ -58,7 +58,9 @@ export abstract class LeaderTask {
 
   /** This node leads the stream. Calls `lane.settle` exactly once, possibly before it returns. */
   abstract runHere(lane: Lane): void;
-  /** Sends the task to a remote leader. Calls `lane.settle` once unless `attempt` changes, possibly before it returns. */
+  /**
+   * Sends the task to a remote leader. Calls `lane.settle` once unless `attempt` changes, possibly before it returns.
+   */
   abstract sendTo(leader: NodeId, lane: Lane): void;
   /** The task has had no effect, and is not tried again. */
   abstract refuse(): void;
@@ -246,9 +248,9 @@ export class Lane {
     return this.#waiting.length === 0;
   }
 
-  /** `patienceMs`: how long the task may wait for a leader. */
-  send(task: LeaderTask, patienceMs = PATIENCE_MS): void {
-    this.#admit(task, patienceMs);
+  /** `maxWaitMs`: how long the task may wait for a leader. */
+  send(task: LeaderTask, maxWaitMs = LEADER_WAIT_MS): void {
+    this.#admit(task, maxWaitMs);
     const leader = this.isEmpty ? this.#nextLeader() : undefined;
     if (leader !== undefined) this.#start(task, leader);
     else if (!this.#isClosed && this.#route.hasRoomFor(task)) this.#wait(task);
@@ -287,12 +289,12 @@ export class Lane {
     // After a handover, the former leader's answer is worth waiting for, unless that holds up other work.
     if (this.isEmpty && !this.#underWay[0]!.mayRepeat) return false;
     const nowMs = this.#route.nowMs();
-    return nowMs - (this.#replacedAtMs ??= nowMs) >= REPLACED_PATIENCE_MS;
+    return nowMs - (this.#replacedAtMs ??= nowMs) >= REPLACED_TIMEOUT_MS;
   }
 
   /** The link over which the task was sent has broken. Only for tasks that were settled when they were sent. */
   linkBroke(task: LeaderTask): void {
-    this.#admit(task, PATIENCE_MS);
+    this.#admit(task, LEADER_WAIT_MS);
     this.#failed(task);
   }
 
@@ -314,8 +316,8 @@ export class Lane {
     while (!this.isEmpty) this.#takeFirst().refuse();
   }
 
-  #admit(task: LeaderTask, patienceMs: number): void {
-    task.deadlineMs = this.#route.nowMs() + patienceMs;
+  #admit(task: LeaderTask, maxWaitMs: number): void {
+    task.deadlineMs = this.#route.nowMs() + maxWaitMs;
     task.place = ++this.#lastPlace;
   }
 

@@ -11,7 +11,7 @@ import { LeaderBalancer } from './upkeep/leader-balancer.ts';
 import { GarbageWatch, heldBytes, processorMs } from './upkeep/garbage-watch.ts';
 import { MemoryGuard } from './upkeep/memory-guard.ts';
 import { NodeSpace } from './upkeep/node-space.ts';
-import { StoreLedger } from './upkeep/store-ledger.ts';
+import { StoreTotals } from './upkeep/store-totals.ts';
 import { StoreLimits } from './upkeep/store-limits.ts';
 import { StreamHandover } from './upkeep/stream-handover.ts';
 import { UpstreamNetwork } from './upkeep/upstream-network.ts';
@@ -32,19 +32,19 @@ export class StreamHolder {
   constructor(parts: SharedParts) {
     this.#parts = parts;
     const { cluster, streams, advisories, memoryMeter: meter, runtime, logger } = parts;
-    const ledger = new StoreLedger();
+    const totals = new StoreTotals();
     this.memory = new MemoryGuard({ meter, budget: parts.memoryBudget, runtime, logger });
     this.pressure = new ClusterPressure(cluster, this.memory, runtime);
     this.usage = new ClusterUsage(cluster, streams);
     this.quotas = new AccountQuotas({
       runtime,
       limits: parts.accounts,
-      ledger,
+      totals,
       usedElsewhere: (account) => this.usage.elsewhere(account),
     });
     this.limits = new StoreLimits({
       ...parts,
-      ledger,
+      totals,
       quotas: this.quotas,
       pressureOf: (group) => this.pressure.ofGroup(group),
     });

@@ -36,7 +36,7 @@ import type { Remote } from './remote.ts';
 import { Remotes } from './remotes.ts';
 import { SolicitingStage } from './soliciting-stage.ts';
 import { SpareLinks } from './spare-links.ts';
-import { Speakers } from './speakers.ts';
+import { Delegates } from './delegates.ts';
 import { EXTENSION_WARNING, SAME_DOMAIN_WARNING } from './stored-mark.ts';
 
 const TICK_MS = 500;
@@ -77,7 +77,7 @@ type LinkOrigin = Pick<Arrival, 'host' | 'port'> & Partial<Pick<Arrival, 'securi
 
 /** State shared by the links of one account. */
 interface AccountLinks {
-  readonly speakers: Speakers;
+  readonly delegates: Delegates;
   readonly services: OwnServices;
   readonly loops: LoopGuard;
 }
@@ -346,7 +346,7 @@ export class LeafNodes {
     });
     this.#links.add(link);
     const unwatch = frontEnd.watchRights(terms.rights);
-    const unlink = isHub ? shared.speakers.linked(link.leaf.cluster) : undefined;
+    const unlink = isHub ? shared.delegates.linked(link.leaf.cluster) : undefined;
     connection.onClosed((reason) => {
       this.#links.delete(link);
       if (!this.#closed) this.#spares.remove(link);
@@ -372,10 +372,10 @@ export class LeafNodes {
     const { frontEnd, runtime, cluster } = this.#parts;
     const { router } = frontEnd;
     const others = cluster?.clustered === true ? cluster : undefined;
-    const speakers = new Speakers({ router, account: router.account(name), runtime, cluster: others });
+    const delegates = new Delegates({ router, account: router.account(name), runtime, cluster: others });
     const created: AccountLinks = {
-      speakers,
-      services: new OwnServices({ account: name, cluster, domain: this.#own().domain, speakers }),
+      delegates,
+      services: new OwnServices({ account: name, cluster, domain: this.#own().domain, delegates }),
       loops: new LoopGuard(router, name, runtime),
     };
     this.#accounts.set(name, created);

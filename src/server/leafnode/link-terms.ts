@@ -3,7 +3,7 @@ import type { Identity } from '../client/rights/connection-auth.ts';
 import type { FarServer } from './far-server.ts';
 import type { LinkRights } from './link-rights.ts';
 import type { GateRules } from './subject-gate.ts';
-import { INTERNAL_SUBJECTS } from './speakers.ts';
+import { INTERNAL_SUBJECTS } from './delegates.ts';
 
 export interface LinkTerms {
   /** The account on this side. */

@@ -1,13 +1,13 @@
 /**
- * Owns deciding which of this server's streams, services, imports and mappings a server at the other end of a leaf connection is told
- * about. Every node of a cluster answers for all streams. So if several nodes are connected to the same hub, only one
- * of them reports them, and requests are answered once.
+ * Owns deciding which of this server's streams, services, imports and mappings a server at the other end of a leaf
+ * connection is told about. Every node of a cluster answers for all streams. So if several nodes are connected to the
+ * same hub, only one of them reports them, and requests are answered once.
  */
 import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import { replySubjects } from '../../consumer/index.ts';
 import { byteString } from '../../base/byte-string.ts';
 import type { Interest, LeafPeer } from '../router/index.ts';
-import type { Speakers } from './speakers.ts';
+import type { Delegates } from './delegates.ts';
 
 /**
  * Subjects of acks and flow control are reported per stream, because other servers have consumers, too. Requests for
@@ -32,7 +32,7 @@ export interface OwnServicesOptions {
   readonly cluster: ClusterNode | undefined;
   /** Empty for none. */
   readonly domain: string;
-  readonly speakers: Speakers;
+  readonly delegates: Delegates;
 }
 
 export class OwnServices {
@@ -41,14 +41,14 @@ export class OwnServices {
 
   constructor(options: OwnServicesOptions) {
     this.#options = options;
-    const { account, cluster, speakers } = options;
+    const { account, cluster, delegates } = options;
     cluster?.onCatalogueChange(({ previous, current }) => {
       if (previous?.account === account && previous.group !== current?.group) this.#tell(previous, false);
       if (current?.account === account && current.group !== previous?.group) this.#tell(current, true);
     });
-    speakers.onChange(() => {
+    delegates.onChange(() => {
       for (const [watcher, peer] of this.#watchers) {
-        peer.speaks = speakers.isSpeaker(peer);
+        peer.isDelegate = delegates.isDelegate(peer);
         this.#tellAll(watcher, peer.origin.handlers);
       }
     });
@@ -63,7 +63,7 @@ export class OwnServices {
   /** Reports existing streams at once, and then every change. Returns a function that ends this. */
   watch(peer: LeafPeer, watcher: ServiceWatcher): () => void {
     this.#watchers.set(watcher, peer);
-    peer.speaks = this.#options.speakers.isSpeaker(peer);
+    peer.isDelegate = this.#options.delegates.isDelegate(peer);
     if (peer.origin.handlers) this.#tellAll(watcher, true);
     return () => this.#watchers.delete(watcher);
   }

@@ -4,7 +4,7 @@ import { goDurationText } from '../../base/time/go-duration.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 export class ClockReport {
   readonly #runtime: Runtime;
@@ -24,7 +24,7 @@ export class ClockReport {
   }
 
   #lookLater(): Timer {
-    return this.#runtime.after(LOOK_MS, () => {
+    return this.#runtime.after(POLL_MS, () => {
       const stepMs = Math.round(this.#watch.takeStepMs());
       if (stepMs > 0) {
         this.#logger.warn(

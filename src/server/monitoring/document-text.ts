@@ -77,10 +77,10 @@ function* pieces(value: unknown, step: string, newLine: string): Iterable<string
     yield separator === '' ? ']' : `${newLine}]`;
   } else if (holdsLazyList(value)) {
     yield '{';
-    for (const [key, member] of Object.entries(value)) {
-      if (member === undefined) continue;
+    for (const [key, field] of Object.entries(value)) {
+      if (field === undefined) continue;
       yield `${separator}${inner}${JSON.stringify(key)}:${step === '' ? '' : ' '}`;
-      yield* pieces(member, step, inner);
+      yield* pieces(field, step, inner);
       separator = ',';
     }
     yield `${newLine}}`;
@@ -92,5 +92,5 @@ function* pieces(value: unknown, step: string, newLine: string): Iterable<string
 /** Ordinary arrays are not searched: a lazy list in one is converted in one piece. */
 function holdsLazyList(value: unknown): value is Record<string, unknown> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
-  return Object.values(value).some((member) => member instanceof LazyList || holdsLazyList(member));
+  return Object.values(value).some((field) => field instanceof LazyList || holdsLazyList(field));
 }

@@ -46,17 +46,17 @@ function round(value: number): number {
   return Math.round(value * 1e6) / 1e6;
 }
 
-/** An object with the member `key`, or an empty one if `member` is zero, empty or false, like Go's `omitempty`. */
+/** An object with the field `key`, or an empty one if `field` is zero, empty or false, like Go's `omitempty`. */
 export function unlessEmpty<Key extends string, Value>(
   key: Key,
-  member: Value,
+  field: Value,
 ): Partial<Record<Key, NonNullable<Value>>> {
   const empty =
-    member === undefined ||
-    member === null ||
-    member === 0 ||
-    member === '' ||
-    member === false ||
-    (Array.isArray(member) && member.length === 0);
-  return empty ? {} : ({ [key]: member } as Record<Key, NonNullable<Value>>);
+    field === undefined ||
+    field === null ||
+    field === 0 ||
+    field === '' ||
+    field === false ||
+    (Array.isArray(field) && field.length === 0);
+  return empty ? {} : ({ [key]: field } as Record<Key, NonNullable<Value>>);
 }

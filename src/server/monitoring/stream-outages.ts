@@ -8,8 +8,10 @@ import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import type { GroupId, GroupStatus } from '../../raft/index.ts';
 import { contactProblem } from './group-contact.ts';
 
-/** Time for a majority that is online to elect a leader. A memory stream that restarts empty takes up to ten seconds. */
-export const ELECTION_PATIENCE_MS = 20_000;
+/**
+ * Time for a majority that is online to elect a leader. A memory stream that restarts empty takes up to ten seconds.
+ */
+export const ELECTION_GRACE_MS = 20_000;
 
 type Judge = (
   assignment: Pick<StreamAssignment, 'group' | 'members'>,
@@ -42,7 +44,7 @@ export class StreamOutages {
       if (unreached.length * 2 >= voters.length) return true;
       const sinceMs = before.get(group) ?? nowMs;
       electing.set(group, sinceMs);
-      return nowMs - sinceMs >= ELECTION_PATIENCE_MS;
+      return nowMs - sinceMs >= ELECTION_GRACE_MS;
     };
   }
 }

@@ -22,7 +22,7 @@ const PACK_OF_ALL_SUBJECT = '$SYS._MILLRACE.CLAIMS.PACK';
  * twice as long.
  */
 const FIRST_SYNC_MS = 500;
-const SYNC_PATIENCE_MS = 5_000;
+const SYNC_TIMEOUT_MS = 5_000;
 
 export interface ClaimsServicesOptions {
   readonly operator: OperatorOptions;
@@ -170,7 +170,7 @@ export class ClaimsServices {
     const { directory } = store;
     if (directory === undefined) return;
     inquiry.gather(PACK_OF_ALL_SUBJECT, directory.digest(), {
-      forMs: SYNC_PATIENCE_MS,
+      forMs: SYNC_TIMEOUT_MS,
       onAnswer: (payload) => {
         const [account = '', jwt = ''] = payload.toString('utf8').split('|');
         if (jwt === '' || subjectOf(jwt) !== account || !isNewer(jwt, directory.get(account))) return;

@@ -27,8 +27,8 @@ export class LeafPeer implements LinkPeer {
   readonly spokeCluster: string;
   /** Whether the server must not learn of the interest of spokes. */
   readonly isolated: boolean;
-  /** Whether this node speaks to the hub for the handlers of the whole cluster. */
-  speaks = false;
+  /** Whether this node subscribes at the hub for the handlers of the whole cluster. */
+  isDelegate = false;
   readonly #port: LeafPort;
 
   constructor(port: LeafPort, terms: Pick<LeafPeer, 'name' | 'isHub' | 'cluster' | 'isolated'>) {
@@ -43,7 +43,7 @@ export class LeafPeer implements LinkPeer {
   /** The origin of messages from this server. */
   get origin(): Origin {
     if (!this.isHub) return ORIGINS.spoke;
-    return this.speaks ? ORIGINS.hub : ORIGINS.hubOfOtherNode;
+    return this.isDelegate ? ORIGINS.hub : ORIGINS.hubOfOtherNode;
   }
 
   get pendingBytes(): number {

@@ -57,7 +57,7 @@ export const ORIGINS: Readonly<Record<OriginName, Origin>> = {
   node:              { mapped: 'never',          handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named', passesOn: true },
   nodeWhileStopping: { mapped: 'never',          handlers: false, importers: true,  nodes: 'spare', hubs: false, groups: 'named' },
   spoke:             { mapped: 'client',         handlers: true,  importers: true,  nodes: 'yes',   hubs: true,  groups: 'named' },
-  // A hub sends a message to each interested node of this cluster. One of these nodes speaks for the whole cluster.
+  // A hub sends a message to each interested node of this cluster. One of these nodes is the whole cluster's delegate.
   hub:               { mapped: 'mappedFromHub',  handlers: true,  importers: true,  nodes: 'no',    hubs: false, groups: 'named' },
   hubOfOtherNode:    { mapped: 'drop',           handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named' },
   mappedFromHub:     { mapped: 'never',          handlers: true,  importers: true,  nodes: 'yes',   hubs: false, groups: 'all' },

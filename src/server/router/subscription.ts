@@ -2,7 +2,7 @@
  * Owns the kinds of receivers, what each gets with a message, and the subscription with which any of them shows
  * interest in a subject filter.
  */
-import { lastingCopy } from '../../base/bytes/byte-writing.ts';
+import { unpooledCopy } from '../../base/bytes/byte-writing.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { SubjectTransform } from '../../base/matching/subject-transform.ts';
 import { type Message, NO_BYTES } from '../../protocol/index.ts';
@@ -181,7 +181,7 @@ export class Subscription<R extends Receiver = Subscriber> {
     this.subject = subject;
     this.queue = queue;
     this.sid = sid;
-    this.sidBytes = sid === '' ? NO_BYTES : lastingCopy(Buffer.from(sid, 'latin1'));
+    this.sidBytes = sid === '' ? NO_BYTES : unpooledCopy(Buffer.from(sid, 'latin1'));
     this.members = members;
     this.leafs = leafs;
   }

@@ -79,7 +79,7 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
 
   /** `loggedIn`: whether the client's login had been accepted. */
   disconnected(report: ConnectionReport, loggedIn: boolean): void {
-    const members = (): object => ({
+    const fields = (): object => ({
       client: this.#client(report),
       sent: { msgs: report.inMessages, bytes: report.inBytes },
       received: { msgs: report.outMessages, bytes: report.outBytes },
@@ -87,10 +87,10 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
     });
     if (!loggedIn && report.reason === 'Authentication Failure') {
       const { serverId } = this.#options.sources.identity;
-      this.#publish(`$SYS.SERVER.${serverId}.CLIENT.AUTH.ERR`, 'client_disconnect', members);
+      this.#publish(`$SYS.SERVER.${serverId}.CLIENT.AUTH.ERR`, 'client_disconnect', fields);
     }
     const account = loggedIn ? report.account : GLOBAL_ACCOUNT;
-    this.#publish(`$SYS.ACCOUNT.${account}.DISCONNECT`, 'client_disconnect', members);
+    this.#publish(`$SYS.ACCOUNT.${account}.DISCONNECT`, 'client_disconnect', fields);
     if (loggedIn) this.#connectionsChanged(account);
   }
 
@@ -105,8 +105,8 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
     const client = connectionType.startsWith('LEAFNODE')
       ? this.#client(facts, 'Leafnode')
       : this.#client({ ...facts, clientType: clientType ?? 'nats', mqttClient });
-    const members = { client, sent: NO_TRAFFIC, received: NO_TRAFFIC, reason };
-    this.#publishIfHeard('$SYS.ACCOUNT.CLIENT.AUTH.ERR', () => this.#event('client_disconnect', members), account);
+    const fields = { client, sent: NO_TRAFFIC, received: NO_TRAFFIC, reason };
+    this.#publishIfHeard('$SYS.ACCOUNT.CLIENT.AUTH.ERR', () => this.#event('client_disconnect', fields), account);
   }
 
   /** As in the reference server, only the server that accepted the link reports that it is open. */
@@ -163,12 +163,12 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
 
   #tellConnections(account: string): void {
     if (account === GLOBAL_ACCOUNT) return;
-    const members = (): object => {
+    const fields = (): object => {
       const facts = this.#options.sources.accounts().find(({ name }) => name === account);
       return facts === undefined ? { acc: account, conns: 0 } : accountStatistics(this.#options.sources, facts);
     };
-    this.#publish(`$SYS.ACCOUNT.${account}.SERVER.CONNS`, 'account_connections', members);
-    this.#publish(`$SYS.SERVER.ACCOUNT.${account}.CONNS`, 'account_connections', members);
+    this.#publish(`$SYS.ACCOUNT.${account}.SERVER.CONNS`, 'account_connections', fields);
+    this.#publish(`$SYS.SERVER.ACCOUNT.${account}.CONNS`, 'account_connections', fields);
   }
 
   #leafNode({ account, connectionId, description, terms }: OpenLink, stopUs?: TimestampUs): object {
@@ -225,18 +225,18 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
     this.#publishIfHeard(`$SYS.SERVER.${sources.identity.serverId}.${what}`, () => header.next());
   }
 
-  #publish(subject: string, type: string, members: () => object): void {
-    this.#publishIfHeard(subject, () => this.#event(type, members()));
+  #publish(subject: string, type: string, fields: () => object): void {
+    this.#publishIfHeard(subject, () => this.#event(type, fields()));
   }
 
-  #event(type: string, members: object): object {
+  #event(type: string, fields: object): object {
     const { runtime, header, sources } = this.#options;
     return {
       type: TYPE_PREFIX + type,
       id: randomToken(runtime, ID_LENGTH),
       timestamp: formatTime(sources.nowUs()),
       server: header.next(),
-      ...members,
+      ...fields,
     };
   }
 

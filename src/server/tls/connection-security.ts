@@ -1,4 +1,4 @@
-/** Owns what is known about a client from its TLS connection. */
+/** Owns the facts that the server learns about a client from its TLS connection. */
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import type { TlsOptions } from '../config/index.ts';

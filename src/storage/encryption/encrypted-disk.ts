@@ -6,10 +6,10 @@ import { invariant } from '../../base/errors.ts';
 import type { GroupId } from '../format/entry.ts';
 import type { IndexRanges } from '../index-ranges.ts';
 import {
-  glanceAt,
+  listRange,
   type DiskBatch,
   type DiskUsage,
-  type Glance,
+  type RangeListing,
   type KeyRange,
   type KeyValueDisk,
   type PutFacts,
@@ -60,8 +60,8 @@ export class EncryptedDisk implements KeyValueDisk {
     return sealed && this.#open(key, sealed);
   }
 
-  async glance(range: KeyRange, limit: number): Promise<Glance> {
-    const found = await glanceAt(this.#inner, range, limit);
+  async list(range: KeyRange, limit: number): Promise<RangeListing> {
+    const found = await listRange(this.#inner, range, limit);
     return found.map(([key, sealed]) => [key, typeof sealed === 'number' ? sealed : this.#open(key, sealed)]);
   }
 

@@ -15,7 +15,7 @@ export { decodeMembership, encodeMembership, makeMembership, type Membership, so
 export {
   BULK_PAGES,
   type FormerFormat,
-  type LastingPages,
+  type PersistentPages,
   type PageReader,
   type Pages,
   type PageSink,

@@ -30,7 +30,7 @@ export interface FormerFormat {
 }
 
 /** Changes of a memory group's pages that survive the loss of all memory. */
-export interface LastingPages {
+export interface PersistentPages {
   /** True if `pages` is complete: all other pages are deleted. */
   readonly isWhole: boolean;
   /** A page without a value is deleted. */

@@ -23,8 +23,8 @@ import {
 import type { SegmentFile, SegmentFiles } from './segment-files.ts';
 
 const SCAN_WINDOW_BYTES = 1024 * 1024;
-const GLANCE_WINDOW_BYTES = 32 * 1024;
-const ZEROS = Buffer.alloc(GLANCE_WINDOW_BYTES);
+const SKIM_WINDOW_BYTES = 32 * 1024;
+const ZEROS = Buffer.alloc(SKIM_WINDOW_BYTES);
 /** The large values of the latest segments are remembered, up to these numbers. */
 const SEGMENTS_REMEMBERED = 32;
 const VALUES_REMEMBERED = 16_384;
@@ -247,13 +247,13 @@ export class BatchLog {
   }
 
   /**
-   * Reads the valid batches of a segment from `offset` on, and skips damaged ones. `glance`: doesn't read or
+   * Reads the valid batches of a segment from `offset` on, and skips damaged ones. `skim`: doesn't read or
    * verify the values.
    */
-  async *batches(segment: number, offset: number, glance = false): AsyncIterable<LoggedBatch> {
+  async *batches(segment: number, offset: number, skim = false): AsyncIterable<LoggedBatch> {
     const window = new Window(
       (from, bytes) => this.#using(segment, (file) => file?.read(from, bytes) ?? Promise.resolve(Buffer.alloc(0))),
-      glance ? GLANCE_WINDOW_BYTES : SCAN_WINDOW_BYTES,
+      skim ? SKIM_WINDOW_BYTES : SCAN_WINDOW_BYTES,
     );
     const fileEnd = this.bytesOf(segment);
     let at = offset;
@@ -262,14 +262,14 @@ export class BatchLog {
       if (start.length < BATCH_HEADER_BYTES) return;
       const header = readBatchHeader(start, this.#database);
       const fits = header !== undefined && at + header.bytes <= fileEnd;
-      const changes = fits ? await readChanges(window, at, header, glance) : undefined;
+      const changes = fits ? await readChanges(window, at, header, skim) : undefined;
       if (header === undefined || changes === undefined) {
         at += BLOCK_BYTES;
         continue;
       }
       const end = at + header.bytes;
-      // A glance jumps over large values, and reads small batches many at a time.
-      if (glance) window.bytes = header.bytes > GLANCE_WINDOW_BYTES ? GLANCE_WINDOW_BYTES : SCAN_WINDOW_BYTES / 4;
+      // Skimming jumps over large values, and reads small batches many at a time.
+      if (skim) window.bytes = header.bytes > SKIM_WINDOW_BYTES ? SKIM_WINDOW_BYTES : SCAN_WINDOW_BYTES / 4;
       const { number } = header;
       yield { number, durableNumber: takeDurableNumber(changes, number), segment, offset: at, end, changes };
       at = end;
@@ -363,12 +363,12 @@ async function readChanges(
   window: Window,
   at: number,
   header: BatchHeader,
-  glance: boolean,
+  skim: boolean,
 ): Promise<LoggedChange[] | undefined> {
   const head = await window.read(at, header.headBytes);
   if (head.length < header.headBytes) return undefined;
   const changes = decodeChanges(head);
-  if (changes === undefined || glance) return changes;
+  if (changes === undefined || skim) return changes;
   const values = await window.read(at + header.headBytes, header.valuesBytes);
   return values.length === header.valuesBytes && crc32c(values) === header.valuesChecksum ? changes : undefined;
 }

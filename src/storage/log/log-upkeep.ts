@@ -19,7 +19,9 @@ import { isSamePlace, type ReplayStart, type ValueIndex } from './value-index.ts
 const REVIEW_MS = 1000;
 /** The load is what was written during this many reviews. */
 const LOAD_REVIEWS = 4;
-/** Up to these loads a node is idle, and calm. It then tolerates `slack` segments of garbage, plus `share` of its data. */
+/**
+ * Up to these loads a node is idle, and calm. It then tolerates `slack` segments of garbage, plus `share` of its data.
+ */
 const LOADS = [
   { maxBytes: 256 * 1024, slack: 1 / 16, share: 1 / 16 },
   { maxBytes: 8 * 1024 * 1024, slack: 1 / 2, share: 1 / 8 },
@@ -41,7 +43,7 @@ export interface UpkeptDisk {
   indexed(): ReplayStart;
   /** Resolves when the changes, and all before them, are durable and in the index. */
   writeThrough(changes: readonly Change[]): Promise<void>;
-  whenRoomy(): Promise<void> | undefined;
+  whenSpaceIsFree(): Promise<void> | undefined;
   failed(error: unknown): Error;
 }
 
@@ -105,7 +107,7 @@ export class LogUpkeep {
     const { index } = this.#disk;
     const end = this.#disk.indexed();
     this.#bytesSinceSettled = 0;
-    await this.#disk.whenRoomy();
+    await this.#disk.whenSpaceIsFree();
     await this.#contents.storeBefore(end.segment);
     await index.settle(end);
   }
@@ -160,7 +162,7 @@ export class LogUpkeep {
       this.#startUnlessBusy(() => this.#cleanWhile(() => this.#closed(this.#mostWasteful())));
     } else if (index.churnBytes > Math.max(this.#slackBytes(load), index.bytes * INDEX_CHURN)) {
       this.#startUnlessBusy(async () => {
-        await this.#disk.whenRoomy();
+        await this.#disk.whenSpaceIsFree();
         await index.compact();
       });
     }
@@ -225,7 +227,7 @@ export class LogUpkeep {
       await this.settle();
       await this.cleaner.removeCleaned();
     }
-    await this.#disk.whenRoomy();
+    await this.#disk.whenSpaceIsFree();
     for (const group of erased.keys()) for (const range of rangesWithUserData(group)) await index.compact(range);
   }
 

@@ -11,7 +11,7 @@ import type { GroupId } from '../format/entry.ts';
 import { BatchLog, type LogPosition } from './batch-log.ts';
 import { type Change, type Place } from './batch-record.ts';
 import type { IndexRanges } from '../index-ranges.ts';
-import type { DiskBatch, DiskUsage, Glance, KeyRange, KeyValueDisk, PutFacts } from '../key-value-disk.ts';
+import type { DiskBatch, DiskUsage, RangeListing, KeyRange, KeyValueDisk, PutFacts } from '../key-value-disk.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { findReplay } from './log-replay.ts';
 import { LogUpkeep } from './log-upkeep.ts';
@@ -20,8 +20,8 @@ import { UnindexedBatches } from './unindexed-batches.ts';
 import { isSamePlace, ValueIndex, type IndexDatabase } from './value-index.ts';
 
 /**
- * Values from this size on stay in the log, if their key allows it. Smaller ones are stored in the index: LevelDB writes
- * them several times, but reads hundreds with one call.
+ * Values from this size on stay in the log, if their key allows it. Smaller ones are stored in the index: LevelDB
+ * writes them several times, but reads hundreds with one call.
  */
 const LARGE_VALUE_BYTES = 1024;
 /** Small values that are not in the index yet are kept in memory. Above this size of their batches, writes wait. */
@@ -93,9 +93,9 @@ export class LoggedDisk implements KeyValueDisk {
   #indexed: LogPosition & { readonly number: number };
   #indexing = false;
   #failure: StorageError | undefined;
-  /** Callers that wait for the index. Those in `#patient` don't make it hurry. */
+  /** Callers that wait for the index. Those in `#unhurried` don't make it hurry. */
   readonly #progress: (() => void)[] = [];
-  readonly #patient: (() => void)[] = [];
+  readonly #unhurried: (() => void)[] = [];
   /** Ends the current wait for more batches. */
   #stopGathering: (() => void) | undefined;
 
@@ -114,7 +114,7 @@ export class LoggedDisk implements KeyValueDisk {
       segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
       indexed: () => this.#indexed,
       writeThrough: (changes) => this.#writeThrough(changes),
-      whenRoomy: () => options.files.whenRoomy?.(),
+      whenSpaceIsFree: () => options.files.whenSpaceIsFree?.(),
       failed: (error) => this.#fail(error),
     });
   }
@@ -200,12 +200,12 @@ export class LoggedDisk implements KeyValueDisk {
     yield* this.#index.keys(range);
   }
 
-  glance(range: KeyRange, limit: number): Promise<Glance> {
-    return this.#index.glance(range, limit);
+  list(range: KeyRange, limit: number): Promise<RangeListing> {
+    return this.#index.list(range, limit);
   }
 
   whenIndexed(): Promise<void> {
-    return this.#caughtUp(() => new Promise((resolve) => this.#patient.push(resolve)));
+    return this.#caughtUp(() => new Promise((resolve) => this.#unhurried.push(resolve)));
   }
 
   scrub(group: GroupId, entries: IndexRanges): Promise<void> {
@@ -289,7 +289,7 @@ export class LoggedDisk implements KeyValueDisk {
     const taken = this.#unindexed.upTo(this.#log.durableNumber, GATHERED_CHANGES);
     if (taken.length === 0) return;
     // Once LevelDB has run out of space, it accepts no more writes until it is opened again.
-    await this.#options.files.whenRoomy?.();
+    await this.#options.files.whenSpaceIsFree?.();
     await this.#index.apply(taken);
     const { number, segment, end } = taken.at(-1)!;
     this.#indexed = { number, segment, offset: end };
@@ -320,7 +320,7 @@ export class LoggedDisk implements KeyValueDisk {
   }
 
   #madeProgress(): void {
-    const waiting = [...this.#progress.splice(0), ...this.#patient.splice(0)];
+    const waiting = [...this.#progress.splice(0), ...this.#unhurried.splice(0)];
     for (const resume of waiting) resume();
   }
 

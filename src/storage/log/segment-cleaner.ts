@@ -10,8 +10,8 @@ import { isSamePlace, type ValueIndex } from './value-index.ts';
 /** A busy node cleans a segment if at most this part of it is in use. */
 const WORTH_CLEANING = 1 / 2;
 /**
- * A busy node cleans the latest closed segment only if at most this part of it is in use. The tidier is about to pack
- * its small records, so the cleaner would move them in vain.
+ * A busy node cleans the latest closed segment only if at most this part of it is in use. The compactor is about to
+ * pack its small records, so the cleaner would move them in vain.
  */
 const WORTH_CLEANING_LATEST = 1 / 8;
 const SEGMENTS_AT_ONCE = 16;
@@ -23,7 +23,9 @@ export type Recode = (key: Buffer, value: Buffer) => Buffer | undefined;
 
 interface Moving {
   readonly recode?: Recode;
-  /** The segment has erased data. A value that was cut off is replaced by zeros, which readers take for damage as well. */
+  /**
+   * The segment has erased data. A value that was cut off is replaced by zeros, which readers take for damage as well.
+   */
   readonly mustGo?: boolean;
 }
 

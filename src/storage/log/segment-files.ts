@@ -32,7 +32,7 @@ export interface SegmentFiles {
   /** The removal is durable when the promise resolves, so that erased data can't come back. */
   remove(segment: number): Promise<void>;
   /** Resolves when there is enough space for the index's own writes. Default: there always is. */
-  whenRoomy?(): Promise<void>;
+  whenSpaceIsFree?(): Promise<void>;
   /** From now on, writes without enough space fail instead of waiting. */
   stopWaiting?(): void;
 }
@@ -67,7 +67,7 @@ export class DirectoryFiles implements SegmentFiles {
     this.#shared = { room };
   }
 
-  async whenRoomy(): Promise<void> {
+  async whenSpaceIsFree(): Promise<void> {
     for (let { room } = this.#shared; room !== undefined; room = this.#shared.room) {
       if (await room.hasRoom()) return;
       await room.makeRoom();

@@ -17,7 +17,13 @@
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
 import type { LoggedBatch, LogPosition } from './batch-log.ts';
 import { placeOf, type LoggedChange, type Place } from './batch-record.ts';
-import { firstEntries, type DiskBatch, type Glance, type KeyRange, type KeyValueDisk } from '../key-value-disk.ts';
+import {
+  firstEntries,
+  type DiskBatch,
+  type RangeListing,
+  type KeyRange,
+  type KeyValueDisk,
+} from '../key-value-disk.ts';
 import { openValue, sealValue } from '../sealed-value.ts';
 
 const SPACE = 0xff;
@@ -39,7 +45,9 @@ export interface IndexDatabase extends KeyValueDisk {
   getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]>;
   /** Moves everything written before this call into synced files. */
   flush(): Promise<void>;
-  /** Merges tables, so that no file has values in `range` that were replaced or deleted before this call. Default: all. */
+  /**
+   * Merges tables, so that no file has values in `range` that were replaced or deleted before this call. Default: all.
+   */
   compact(range?: KeyRange): Promise<void>;
   /** Size of the tables. */
   size(): Promise<number>;
@@ -133,7 +141,7 @@ export class ValueIndex {
     for await (const [key, value] of this.#database.entries(range)) yield [key, value, this.#placeIn(key, value)];
   }
 
-  async glance(range: KeyRange, limit: number): Promise<Glance> {
+  async list(range: KeyRange, limit: number): Promise<RangeListing> {
     const found = await firstEntries(this.#database, range, limit);
     return found.map(([key, value]) => [key, this.#placeIn(key, value)?.bytes ?? value]);
   }
@@ -177,8 +185,9 @@ export class ValueIndex {
   }
 
   /**
-   * Current positions by key as latin1, for keys whose values may be in the log. Keys that the writer knew about are not
-   * looked up: after a few hundred reads that pass over a table, LevelDB merges it with all tables that it overlaps.
+   * Current positions by key as latin1, for keys whose values may be in the log. Keys that the writer knew about are
+   * not looked up: after a few hundred reads that pass over a table, LevelDB merges it with all tables that it
+   * overlaps.
    */
   async #placesBefore(batches: readonly LoggedBatch[]): Promise<Map<string, Place>> {
     const keys: Buffer[] = [];

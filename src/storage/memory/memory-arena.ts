@@ -81,7 +81,7 @@ export class MemoryArena {
   }
 
   /** Empties up to `most` slabs with much garbage, while there is too much. Each takes about half a millisecond. */
-  tidy(most: number): void {
+  compact(most: number): void {
     const garbageOf = ({ usedBytes, liveBytes }: Slab): number => usedBytes - liveBytes;
     for (let left = most; left > 0 && this.#hasTooMuchGarbage(); left--) {
       const slab = [...this.#slabs].reduce((a, b) => (garbageOf(a) >= garbageOf(b) ? a : b));

@@ -1,6 +1,6 @@
 /** Owns a disk in memory, where memory groups keep their entries and checkpoints. Its content ends with the process. */
 import { invariant } from '../../base/errors.ts';
-import type { DiskBatch, Glance, KeyRange, KeyValueDisk } from '../key-value-disk.ts';
+import type { DiskBatch, RangeListing, KeyRange, KeyValueDisk } from '../key-value-disk.ts';
 import { ArenaValue, MemoryArena } from './memory-arena.ts';
 import { SortedKeys } from './sorted-keys.ts';
 
@@ -42,8 +42,8 @@ export class MemoryDisk implements KeyValueDisk, DiskBatch {
     return value instanceof ArenaValue ? this.#arena.read(value) : value;
   }
 
-  async glance(range: KeyRange, limit: number): Promise<Glance> {
-    const found: Glance = [];
+  async list(range: KeyRange, limit: number): Promise<RangeListing> {
+    const found: RangeListing = [];
     for await (const key of this.keys(range)) {
       const value = this.#values.get(key.toString('latin1'));
       if (value !== undefined && found.push([key, value instanceof ArenaValue ? value.length : value]) === limit) break;

@@ -48,7 +48,7 @@ export interface AtomicIntakeOptions {
 }
 
 /** A message of a batch with its headers read. */
-interface BatchMember {
+interface BatchMessage {
   readonly message: MessageDraft;
   readonly seq: number;
   readonly commit: string;
@@ -99,7 +99,7 @@ export class AtomicIntake {
   }
 
   /** Checks a message by itself. An open batch stays open unless it has become too large. */
-  #refusal(id: string, { message, seq, commit }: BatchMember, config: StreamConfig): ApiError | undefined {
+  #refusal(id: string, { message, seq, commit }: BatchMessage, config: StreamConfig): ApiError | undefined {
     const { maxMsgs } = this.#options.budget.limits;
     if (config.sealed) return STREAM_SEALED;
     const bytes = message.headers.length + message.payload.length;
@@ -115,7 +115,7 @@ export class AtomicIntake {
   }
 
   /** Adds the message to its batch. From here on, any error in it ends the batch. */
-  #join(batch: OpenBatch, { message, seq, commit }: BatchMember): ApiError | undefined {
+  #join(batch: OpenBatch, { message, seq, commit }: BatchMessage): ApiError | undefined {
     if (commit !== '' && commit !== COMMIT_WITH_THIS && commit !== COMMIT_WITHOUT_THIS) {
       this.#batches.close(batch);
       return ATOMIC_COMMIT_INVALID;

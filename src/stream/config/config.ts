@@ -24,8 +24,8 @@ import {
   storedMetadata,
   sameConfig,
 } from '../../base/asset.ts';
-import type { ConfigOf } from '../../base/config/member.ts';
-import type { STREAM_REQUEST_MEMBERS } from '../../base/config/stream-members.ts';
+import type { ConfigOf } from '../../base/config/field.ts';
+import type { STREAM_REQUEST_FIELDS } from '../../base/config/stream-fields.ts';
 import { goDurationText } from '../../base/time/go-duration.ts';
 import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
 import { isSubjectSubset, isValidSubject, subjectsCollide } from '../../base/subjects.ts';
@@ -45,10 +45,10 @@ const MIN_DELETE_MARKER_TTL_MS = 1000;
 export const MAX_CHOSEN_SEQ = 2 ** 52;
 
 /**
- * Configuration as the client asked for it, in this server's units. A member that the client left out has its zero
+ * Configuration as the client asked for it, in this server's units. A field that the client left out has its zero
  * value.
  */
-export type StreamConfigRequest = ConfigOf<typeof STREAM_REQUEST_MEMBERS>;
+export type StreamConfigRequest = ConfigOf<typeof STREAM_REQUEST_FIELDS>;
 
 /** Limits of the server and the account; -1 means unlimited. */
 export interface StreamConfigLimits {

@@ -97,7 +97,7 @@ export class CounterRound {
     if (isSourced(view)) return this.#planSourced();
     const id = this.#idOfDraft();
     if (stage === undefined && this.#ids.has(id)) return { kind: 'repeated', stored: draft.toStored() };
-    const verdict = stage === undefined ? this.#checks.check(view, 0) : this.#checks.checkMember(view, 0, stage);
+    const verdict = stage === undefined ? this.#checks.check(view, 0) : this.#checks.checkInBatch(view, 0, stage);
     if (typeof verdict === 'number')
       return { kind: 'answered', isRefused: false, reply: this.#replies.duplicate(verdict) };
     if (verdict !== undefined) return this.#refused(verdict);

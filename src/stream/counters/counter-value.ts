@@ -83,10 +83,10 @@ export function sourcesText(sources: CounterSources): string {
   return objectText(sources, (shares) => objectText(shares, jsonText));
 }
 
-/** Writes the object member by member, because JavaScript moves names that look like numbers to the front. */
-function objectText<T>(members: Readonly<Record<string, T>>, valueText: (value: T) => string): string {
-  const names = Object.keys(members).sort();
-  return `{${names.map((name) => `${jsonText(name)}:${valueText(members[name]!)}`).join(',')}}`;
+/** Writes the object field by field, because JavaScript moves names that look like numbers to the front. */
+function objectText<T>(fields: Readonly<Record<string, T>>, valueText: (value: T) => string): string {
+  const names = Object.keys(fields).sort();
+  return `{${names.map((name) => `${jsonText(name)}:${valueText(fields[name]!)}`).join(',')}}`;
 }
 
 function jsonText(text: string): string {

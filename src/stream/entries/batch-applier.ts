@@ -5,7 +5,7 @@ import { startsWith } from '../../base/bytes/starts-with.ts';
 import { REDRIVE_ID_PREFIX } from '../../base/dead-letter-headers.ts';
 import { invariant } from '../../base/errors.ts';
 import type { Entry } from '../../raft/index.ts';
-import { LEVEL_3 } from '../apply-level.ts';
+import { LEVEL_OF } from '../apply-level.ts';
 import { BatchStage } from '../batches/batch-stage.ts';
 import { BATCH_HEADER_BYTES, batchCount, ENTRY_PREFIX_BATCH, entryKind } from './entry-format.ts';
 import { emptyMessageView, MESSAGE_PREFIX_BYTES, readMessage, type MessageView } from '../messages/message-format.ts';
@@ -113,7 +113,7 @@ export class BatchApplier {
     let at = BATCH_HEADER_BYTES;
     for (let ordinal = 0; ordinal < count; ordinal++, at = this.#view.end) {
       if (!readMessage(body, at, body.length, this.#view)) return { ordinal, error: BAD_REQUEST };
-      const error = this.#checks.checkMember(this.#view, this.#size(), stage);
+      const error = this.#checks.checkInBatch(this.#view, this.#size(), stage);
       if (error !== undefined) return { ordinal, error };
     }
     return at === body.length ? undefined : { ordinal: count, error: BAD_REQUEST };
@@ -270,7 +270,7 @@ export class BatchApplier {
   #cancelSchedules(): void {
     const { store, schedules, entryLevel } = this.#state;
     const { buffer, subjectStart, headersStart } = this.#view;
-    const replaces = entryLevel < LEVEL_3 || !this.#checks.headers.has(SCHEDULER);
+    const replaces = entryLevel < LEVEL_OF.scheduledKeepsSchedule || !this.#checks.headers.has(SCHEDULER);
     const replaced = replaces ? scheduleOn(this.#state, buffer, subjectStart, headersStart) : 0;
     // Possibly no consumer needs it, so nothing else would remove it.
     if (this.#state.keepsSchedules && schedules.has(replaced)) store.remove(replaced, true);
@@ -316,7 +316,7 @@ export class BatchApplier {
       return;
     }
     const { buffer, subjectStart, headersStart } = this.#view;
-    const pattern = entryLevel >= LEVEL_3 ? patternIn(buffer, subjectStart, headersStart) : undefined;
+    const pattern = entryLevel >= LEVEL_OF.wildcardSubjects ? patternIn(buffer, subjectStart, headersStart) : undefined;
     if (pattern !== undefined) {
       for (const earlier of collectMatching(store, pattern, { from: 0, below: seq, limit: Infinity }))
         store.remove(earlier, true);
@@ -359,7 +359,7 @@ export class BatchApplier {
   }
 
   #begin({ index }: Entry, timestampUs: TimestampUs, count: number): void {
-    this.#state.store.beginBatch(index, timestampUs, count, this.#state.entryLevel >= LEVEL_3);
+    this.#state.store.beginBatch(index, timestampUs, count, this.#state.entryLevel >= LEVEL_OF.timePerMessage);
   }
 
   /** Completes a batch whose first message has, or would have had, the sequence `first`. */

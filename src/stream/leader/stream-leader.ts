@@ -9,7 +9,7 @@ import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';
-import { LEVEL_2, headerLevel } from '../apply-level.ts';
+import { headerLevel, LEVEL_OF } from '../apply-level.ts';
 import type { AbandonReason } from '../batches/atomic-intake.ts';
 import type { BatchBudget } from '../batches/batch-limits.ts';
 import { CounterSink } from '../counters/counter-sink.ts';
@@ -170,7 +170,8 @@ export class StreamLeader {
   async place(batch: Buffer): Promise<Seq> {
     this.admission.checkRoom(batch.length);
     const { mirror, duplicateWindowMs } = this.#state.config;
-    const keepsIds = mirror !== undefined && duplicateWindowMs > 0 && this.#dependencies.rulesAreKnown(LEVEL_2);
+    const keepsIds =
+      mirror !== undefined && duplicateWindowMs > 0 && this.#dependencies.rulesAreKnown(LEVEL_OF.mirrorKeepsIds);
     const kind = keepsIds ? ENTRY_PLACED_BATCH_WITH_IDS : ENTRY_PLACED_BATCH;
     return (await this.proposer.execute(kind, batch)) as Seq;
   }
@@ -209,7 +210,7 @@ export class StreamLeader {
     return new PurgeKeeper(
       {
         store,
-        propose: (step) => this.#log(rulesAreKnown(LEVEL_2) ? { ...step, freesIds: true } : step),
+        propose: (step) => this.#log(rulesAreKnown(LEVEL_OF.purgeFreesIds) ? { ...step, freesIds: true } : step),
         pause: () => yieldToEventLoop(runtime),
         messagesPerStep: purgeStep,
         consumers: consumerMachine(),

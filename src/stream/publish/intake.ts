@@ -94,11 +94,12 @@ export class PublishIntake {
   }
 
   #take(message: MessageDraft, ordinal: number, split: SplitSubmission, run: MessageRun): void {
-    if (this.#config.allowAtomic && message.honoured.has(BATCH_ID)) this.#takeMember(message, ordinal, split, run);
+    if (this.#config.allowAtomic && message.honoured.has(BATCH_ID))
+      this.#takeBatchMessage(message, ordinal, split, run);
     else run.add(ordinal, message.toStored());
   }
 
-  #takeMember(message: MessageDraft, ordinal: number, split: SplitSubmission, run: MessageRun): void {
+  #takeBatchMessage(message: MessageDraft, ordinal: number, split: SplitSubmission, run: MessageRun): void {
     // Messages that arrived before the batch's commit are proposed before it.
     if (message.honoured.has(BATCH_COMMIT)) run.send();
     const told = split.defer(ordinal);

@@ -32,7 +32,7 @@ import {
   wrongLastSequence,
   type ApiError,
 } from '../../base/api-errors.ts';
-import { LEVEL_3 } from '../apply-level.ts';
+import { LEVEL_OF } from '../apply-level.ts';
 import type { BatchStage } from '../batches/batch-stage.ts';
 import { isSourced, type MessageView } from '../messages/message-format.ts';
 import { messageTtl, NO_TTL } from '../expiry/message-ttl.ts';
@@ -192,7 +192,7 @@ export class PublishChecks {
   }
 
   /** Checks a message of an atomic batch after the earlier ones in `stage`, and adds it to them. */
-  checkMember(view: MessageView, size: number, stage: BatchStage): ApiError | undefined {
+  checkInBatch(view: MessageView, size: number, stage: BatchStage): ApiError | undefined {
     this.#stage = stage;
     const verdict = this.check(view, size);
     this.#stage = undefined;
@@ -215,7 +215,7 @@ export class PublishChecks {
     const { config, entryLevel } = this.#state;
     if (view.payloadStart > view.headersStart) headers.scan(view.buffer, view.headersStart, view.payloadStart);
     // A copied message keeps its time to live while the stream allows none: it counts once `allow_msg_ttl` is set.
-    const keepsTtl = config.allowMsgTtl || entryLevel >= LEVEL_3;
+    const keepsTtl = config.allowMsgTtl || entryLevel >= LEVEL_OF.copiesKeepTtl;
     if (keepsTtl && headers.has(TTL)) this.ttl = messageTtl(headers, TTL) ?? NO_TTL;
     this.isSchedule = config.allowMsgSchedules && headers.has(SCHEDULE);
   }
@@ -304,10 +304,12 @@ export class PublishChecks {
     const { store, entryLevel } = this.#state;
     if (other) {
       const subject = this.headers.text(EXPECTED_LAST_SUBJECT_SEQUENCE_SUBJECT);
-      return entryLevel >= LEVEL_3 && !canMatch(subject) ? 0 : lastSeqOf(store, subjectFilter([subject]));
+      return entryLevel >= LEVEL_OF.strictFilters && !canMatch(subject)
+        ? 0
+        : lastSeqOf(store, subjectFilter([subject]));
     }
     const { buffer, subjectStart, headersStart } = view;
-    const pattern = entryLevel >= LEVEL_3 ? patternIn(buffer, subjectStart, headersStart) : undefined;
+    const pattern = entryLevel >= LEVEL_OF.wildcardSubjects ? patternIn(buffer, subjectStart, headersStart) : undefined;
     return pattern === undefined
       ? store.positions.lastOfSubject(buffer, subjectStart, headersStart)
       : lastSeqOf(store, pattern);
@@ -382,7 +384,7 @@ export class PublishChecks {
    */
   #checkDiscardNew(view: MessageView, size: number): ApiError | undefined {
     const { config, store, entryLevel } = this.#state;
-    if (entryLevel >= LEVEL_3 && !this.isKept(view)) return undefined;
+    if (entryLevel >= LEVEL_OF.fullStreamAcceptsUnneeded && !this.isKept(view)) return undefined;
     const { maxMsgs, maxBytes, maxMsgsPerSubject } = config;
     const stage = this.#stage;
     const id = maxMsgsPerSubject > 0 ? store.subjects.find(view.buffer, view.subjectStart, view.headersStart) : -1;

@@ -146,7 +146,7 @@ export class BlockTable {
   }
 
   /** Rebuilds some sparse blocks. Call it between entries: the former blocks leave the table. */
-  tidy(): void {
+  compact(): void {
     if (this.#sparse.size === 0) return;
     let left = REBUILDS_AT_ONCE;
     for (const block of this.#sparse) {

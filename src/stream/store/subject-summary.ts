@@ -14,7 +14,7 @@ const TOKEN_BITS = 11;
 const TOKEN_WORDS = (1 << TOKEN_BITS) / 32;
 const MAX_PREFIX_BYTES = 64;
 /** New subjects in a group after which it is summarised again: by then all of its subjects may have been replaced. */
-const BIRTHS_PER_LOOK = 4 * IDS_PER_GROUP;
+const BIRTHS_PER_REVIEW = 4 * IDS_PER_GROUP;
 /** A large number that is still a small integer for V8. */
 const MANY_TOKENS = 0x3fff_ffff;
 const DOT = 0x2e;
@@ -22,7 +22,7 @@ const DOT = 0x2e;
 export type GroupMatch = 'none' | 'some' | 'all';
 
 /** Access to the live subjects of a group, to summarise it again. */
-export interface SummaryMembers {
+export interface SummarySubjects {
   /** Calls `each` for every subject in the group. */
   forEachOf(group: number, each: (buffer: Buffer, start: number, end: number) => void): void;
 }
@@ -133,9 +133,9 @@ export class SubjectGroup {
 export class SubjectSummary {
   /** A group without subjects is undefined. */
   #groups: (SubjectGroup | undefined)[] = [];
-  readonly #members: SummaryMembers;
+  readonly #members: SummarySubjects;
 
-  constructor(members: SummaryMembers) {
+  constructor(members: SummarySubjects) {
     this.#members = members;
   }
 
@@ -150,7 +150,7 @@ export class SubjectSummary {
     const group = (this.#groups[number] ??= new SubjectGroup());
     group.subjects++;
     group.newest = generation;
-    if (group.births >= BIRTHS_PER_LOOK) {
+    if (group.births >= BIRTHS_PER_REVIEW) {
       group.forgetSubjects();
       this.#members.forEachOf(number, (otherBuffer, otherStart, otherEnd) => {
         group.add(otherBuffer, otherStart, otherEnd);

@@ -6,7 +6,7 @@ import type { Context } from '../context.ts';
 import { AdvisedError, apiCode, ApiRefusal, CONSUMER_NOT_FOUND, describe, STREAM_NOT_FOUND } from '../failure.ts';
 import { harmlessLine } from '../output/index.ts';
 import type { Adviser, Failure } from './adviser.ts';
-import { invalidMember } from './config-members.ts';
+import { invalidField } from './config-fields.ts';
 import { consumerExists, streamExists, unknownConsumer, unknownStream } from './names.ts';
 import { needsCluster, overlappingSubjects, tooFewServers } from './placement.ts';
 import { aboveMaxMessageSize, aboveMaxPayload, featureIsOff } from './publishing.ts';
@@ -15,7 +15,7 @@ import { aboveMaxMessageSize, aboveMaxPayload, featureIsOff } from './publishing
 const ADVISERS = new Map<number | undefined, Adviser>([
   [10005, tooFewServers],
   [CONSUMER_NOT_FOUND, unknownConsumer],
-  [10025, invalidMember],
+  [10025, invalidField],
   [10054, aboveMaxMessageSize],
   [10058, streamExists],
   [STREAM_NOT_FOUND, unknownStream],

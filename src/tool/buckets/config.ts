@@ -70,8 +70,8 @@ export function bucketOptions(input: Input<typeof NEW_BUCKET_OPTIONS>): Partial<
   });
 }
 
-/** Changed members of the stream's configuration, for an existing bucket. @throws {UsageError} */
-export function changedMembers(input: BucketInput, before: StreamConfig): Partial<StreamConfig> {
+/** Changed fields of the stream's configuration, for an existing bucket. @throws {UsageError} */
+export function changedFields(input: BucketInput, before: StreamConfig): Partial<StreamConfig> {
   checkHistory(input);
   return given<StreamConfig>({
     description: input.description,

@@ -8,7 +8,7 @@ import { bucketArgument, duration, flag, manyArguments, optional, withDefault } 
 import { editStream } from '../streams/configure.ts';
 import { formatBytes, formatCount, formatCountOf, formatTime } from '../units.ts';
 import { BUCKET, bucketInfo, bucketName, findBucket, FORCE, listBuckets, openBucket } from './bucket.ts';
-import { BUCKET_OPTIONS, bucketOptions, changedMembers, NEW_BUCKET_OPTIONS } from './config.ts';
+import { BUCKET_OPTIONS, bucketOptions, changedFields, NEW_BUCKET_OPTIONS } from './config.ts';
 import { keysOf, listValues } from './read.ts';
 import { statusText } from './status-text.ts';
 
@@ -47,7 +47,7 @@ export const EDIT = command({
   examples: ['kv edit settings --history 10', 'kv edit settings --replicas 3'],
   run: async (input, context) => {
     const { config: before } = await bucketInfo(context, input.bucket);
-    const after = { ...before, ...changedMembers(input, before) };
+    const after = { ...before, ...changedFields(input, before) };
     await editStream(context, before, after, { ...input, text: (info) => statusText(info, context) });
   },
 });

@@ -125,7 +125,7 @@ export const WATCH = command({
       throw new UsageError('--history, --updates-only and --from-revision exclude each other');
     }
     const signal = context.untilInterrupted();
-    await context.connect({ lasting: true });
+    await context.connect({ reconnects: true });
     const kv = await openBucket(context, input.bucket);
     const options: KvWatchOptions = { ignoreDeletes: input.ignoreDeletes };
     if (input.keys.length > 0) options.key = [...input.keys];

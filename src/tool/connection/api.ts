@@ -1,5 +1,5 @@
 /**
- * Owns requests to the JetStream API. The client library has methods for most of them, but adds and removes members of
+ * Owns requests to the JetStream API. The client library has methods for most of them, but adds and removes fields of
  * the answers. Here an answer stays as the server sent it, so that --json can print it.
  */
 import type { NatsConnection } from '@nats-io/transport-node';
@@ -73,14 +73,14 @@ export class ApiClient {
     return this.#name === undefined ? error : new ToolError(`${this.#name}: ${describe(error)}`, { cause: error });
   }
 
-  /** Requests all pages of a list, whose elements are in the member `key`. */
+  /** Requests all pages of a list, whose elements are in the field `key`. */
   async list<T>(call: string, key: string, filter: object = {}): Promise<readonly T[]> {
     const gathered: T[] = [];
     for (;;) {
       const page = await this.request<Page & Lists<T>>(call, { ...filter, offset: gathered.length });
-      const members = page[key] ?? [];
-      gathered.push(...members);
-      if (members.length === 0 || gathered.length >= page.total) return gathered;
+      const fields = page[key] ?? [];
+      gathered.push(...fields);
+      if (fields.length === 0 || gathered.length >= page.total) return gathered;
     }
   }
 }

@@ -13,7 +13,7 @@ import type { ConnectionSettings } from './settings.ts';
 
 export interface ConnectionChoices {
   /** Reconnects without limit, for commands that run until Ctrl-C. */
-  readonly lasting: boolean;
+  readonly reconnects: boolean;
   /** Called with errors that belong to no request, such as missing permissions. */
   readonly complain: (problem: string) => void;
 }
@@ -45,14 +45,14 @@ function unwrap(error: unknown): unknown {
 
 async function libraryOptions(
   settings: ConnectionSettings,
-  { lasting }: ConnectionChoices,
+  { reconnects }: ConnectionChoices,
 ): Promise<NodeConnectionOptions> {
   const options: NodeConnectionOptions = {
     servers: [...settings.servers],
     noRandomize: true,
     name: settings.name,
     timeout: settings.timeoutMs,
-    reconnect: lasting,
+    reconnect: reconnects,
     maxReconnectAttempts: -1,
   };
   if (settings.user !== undefined) options.user = settings.user;

@@ -1,12 +1,13 @@
 /**
- * Owns deleting the ordered consumers of a command. The client library creates one for each listing, watch and download,
- * and leaves it to expire. For five minutes it would show in reports, and count against the stream's `max_consumers`.
+ * Owns deleting the ordered consumers of a command. The client library creates one for each listing, watch and
+ * download, and leaves it to expire. For five minutes it would show in reports, and count against the stream's
+ * `max_consumers`.
  */
 import type { Consumer, JetStreamClient } from '@nats-io/jetstream';
 import type { ApiClient } from './api.ts';
 
 /** A command ends after this time even if the server has not confirmed the deletions. */
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 
 type Tracked = Pick<Consumer, 'info'>;
 
@@ -39,7 +40,7 @@ export class OrderedConsumers {
       await api.request(`CONSUMER.DELETE.${stream}.${name}`);
     });
     await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, PATIENCE_MS);
+      const timer = setTimeout(resolve, TIMEOUT_MS);
       void Promise.allSettled(deletions).then(() => {
         clearTimeout(timer);
         resolve();

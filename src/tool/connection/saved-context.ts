@@ -1,6 +1,6 @@
 /**
  * Owns saved contexts: connection settings under a name. They are stored in the files of the `nats` tool, so both
- * programs see the same contexts. Members that this program does not know are kept.
+ * programs see the same contexts. Fields that this program does not know are kept.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -53,9 +53,9 @@ export class SavedContexts {
       throw new ToolError(`no context is called ${name}; "millrace context ls" lists them`, { cause: error });
     }
     try {
-      // The `nats` tool writes empty members for settings that were not given.
-      const members = JSON.parse(text) as Readonly<Record<string, unknown>>;
-      return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== ''));
+      // The `nats` tool writes empty fields for settings that were not given.
+      const fields = JSON.parse(text) as Readonly<Record<string, unknown>>;
+      return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
     } catch (error) {
       throw new ToolError(`${this.#path(name)} is not JSON`, { cause: error });
     }

@@ -7,7 +7,7 @@ import { parseDuration, parseFutureTime, parseTime, toNanos } from '../units.ts'
 import type { ConsumerConfigInput } from './consumer-options.ts';
 import { jobSettings } from './job-options.ts';
 
-/** Configuration in the API's form. Members that this program does not know are kept. */
+/** Configuration in the API's form. Fields that this program does not know are kept. */
 export type ConsumerDocument = Partial<ConsumerConfig>;
 
 /** Returns `before` with the changes of --config, then of the other options. @throws {ToolError | UsageError} */
@@ -22,7 +22,7 @@ export async function changedConfig(before: ConsumerDocument, input: ConsumerCon
     ...pulling(input),
     ...pushing(input),
   };
-  // The API has one member for a single filter and one for several, which exclude each other.
+  // The API has one field for a single filter and one for several, which exclude each other.
   if (input.filter !== undefined) {
     delete config.filter_subject;
     delete config.filter_subjects;

@@ -66,7 +66,7 @@ export function jobFacts({ metadata }: ConsumerInfo['config']): readonly Fact[] 
 
 const BUFFER_ADVICE = 'workers prefetch more than they finish within --ack-wait: set or lower --max-per-worker';
 
-/** The member `millrace` of a consumer's info. Each feature adds its own counts. */
+/** The field `millrace` of a consumer's info. Each feature adds its own counts. */
 interface JobState {
   readonly num_delayed?: number;
   readonly num_timed_out_in_buffer?: number;

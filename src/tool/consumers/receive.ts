@@ -107,7 +107,7 @@ export const SUB = command({
   run: async (input, context) => {
     const print = printerOf(input, context, input.count);
     const signal = context.untilInterrupted();
-    const connection = await context.connect({ lasting: true });
+    const connection = await context.connect({ reconnects: true });
     const outcome = await outcomeOf(input, await context.api());
     const source = await sourceOf(await context.jetstream(connection), input, signal);
     context.note(`Receiving from ${input.consumer} of ${input.stream}`);

@@ -62,13 +62,13 @@ const SECRETS = new Set(['password', 'token', 'user_jwt', 'user_seed']);
 /** Prints the settings without passwords, tokens and keys. */
 async function show(context: Context, name: string): Promise<void> {
   const saved = contextsOf(context).read(name);
-  const members = Object.entries(saved).map(([member, value]): [string, string] => {
-    return [member, SECRETS.has(member) ? '********' : String(value)];
+  const fields = Object.entries(saved).map(([field, value]): [string, string] => {
+    return [field, SECRETS.has(field) ? '********' : String(value)];
   });
-  await context.output.document({ name, ...Object.fromEntries(members) }, () =>
-    members.length === 0
+  await context.output.document({ name, ...Object.fromEntries(fields) }, () =>
+    fields.length === 0
       ? `Context ${name} is empty.\n`
-      : context.output.facts([{ title: `Context ${name}`, facts: members }]),
+      : context.output.facts([{ title: `Context ${name}`, facts: fields }]),
   );
 }
 

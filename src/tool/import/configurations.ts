@@ -32,11 +32,11 @@ export function mirrorConfig(final: StreamDocument, api: string): StreamDocument
   };
 }
 
-function defined(members: object): object {
-  return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined));
+function defined(fields: object): object {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
 
-/** Final configuration: that of the source before it was closed, without members that refer to its cluster. */
+/** Final configuration: that of the source before it was closed, without fields that refer to its cluster. */
 export function finalConfig(config: StreamDocument, replicas: number | undefined): StreamDocument {
   const { metadata, ...others } = openConfig(config);
   const own = Object.entries(metadata ?? {}).filter(([key]) => !key.startsWith('_nats.'));

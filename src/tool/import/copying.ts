@@ -26,7 +26,7 @@ const MOST_SINGLE = 2000;
 const SINGLE_SHARE = 0.05;
 const POLL_MS = 100;
 /** Time limit for a linked mirror without progress. */
-const LINK_PATIENCE_MS = 60_000;
+const LINK_TIMEOUT_MS = 60_000;
 const NAME_IN_USE = 10130;
 const INVALID_JSON = 10025;
 const REPLICAS_NEED_CLUSTER = 10074;
@@ -91,7 +91,7 @@ export class MirrorCopy {
         this.#came(state.last_seq - reached);
         reached = state.last_seq;
         since = performance.now();
-      } else if (performance.now() - since > LINK_PATIENCE_MS) {
+      } else if (performance.now() - since > LINK_TIMEOUT_MS) {
         const reason = mirror?.error?.description ?? `no server answers on ${origin}`;
         throw new ToolError(`${name} gets nothing over the leaf link: ${reason}`);
       }

@@ -128,8 +128,8 @@ export class Finish {
     await inTurns(this.#names, (name) => refusePublishes(from, name, this.#pauses.get(name)));
   }
 
-  async #drain(patienceMs: number): Promise<void> {
-    const deadline = performance.now() + patienceMs;
+  async #drain(maxWaitMs: number): Promise<void> {
+    const deadline = performance.now() + maxWaitMs;
     try {
       await inTurns(this.#names, async (name) => {
         const waiting = await awaitAcks(this.#sides.from, name, deadline - performance.now());

@@ -86,7 +86,7 @@ export const IMPORT = command({
     const settings = sourceSettings(from, input, context.options, context.io.env);
     const connection = await context.openTo(settings, follow);
     try {
-      const to = await context.connect({ lasting: follow });
+      const to = await context.connect({ reconnects: follow });
       const sides = {
         from: context.apiOf(connection, settings, 'the source'),
         to: context.apiOf(to, context.settings, 'the server here'),

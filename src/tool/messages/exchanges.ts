@@ -31,7 +31,7 @@ export interface ExchangeOptions {
   /** Prefix of the subjects on which clients get their answers. */
   readonly inboxPrefix: string;
   /** How long a request waits for its answer. */
-  readonly patienceMs: number;
+  readonly maxWaitMs: number;
 }
 
 export class Exchanges {
@@ -99,7 +99,7 @@ export class Exchanges {
     this.#release(reply, undefined);
     const timer = setTimeout(() => {
       this.#release(reply, undefined);
-    }, this.#options.patienceMs);
+    }, this.#options.maxWaitMs);
     this.#waiting.set(reply, { request, pattern, sinceMs: performance.now(), timer });
     if (this.#waiting.size > MOST_WAITING) this.#release(this.#waiting.keys().next().value!, undefined);
   }

@@ -83,7 +83,7 @@ export async function readStream(
   if (startOptions(input).filter(Boolean).length > 1)
     throw new UsageError('--all, --last, --last-per-subject, --new, --start-sequence and --since exclude each other');
   const signal = context.untilInterrupted();
-  const connection = await context.connect({ lasting: true });
+  const connection = await context.connect({ reconnects: true });
   const js = await context.jetstream(connection);
   const stream = input.stream ?? (await streamOf(input.subjects, context));
   const consumer =

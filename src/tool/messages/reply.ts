@@ -66,7 +66,7 @@ ${TEMPLATE_HELP}`,
     const contentOf = answerer(input, source, context);
     const { output } = context;
     const signal = context.untilInterrupted();
-    const connection = await context.connect({ lasting: true });
+    const connection = await context.connect({ reconnects: true });
     const subscription = connection.subscribe(input.subject, { queue: input.queue });
     await connection.flush();
     context.note(`Answering on ${input.subject}`);

@@ -55,7 +55,7 @@ export const SUB = command({
 async function listen(input: SubInput, print: PrintMessage, context: Context): Promise<void> {
   if (input.subjects.length === 0 && !input.inbox) throw new UsageError('SUBJECT is missing');
   const signal = context.untilInterrupted();
-  const connection = await context.connect({ lasting: true });
+  const connection = await context.connect({ reconnects: true });
   const { createInbox } = await import('@nats-io/transport-node');
   const subjects = input.inbox ? [createInbox(context.settings.inboxPrefix), ...input.subjects] : input.subjects;
   const listening = input.matchReplies
@@ -109,7 +109,7 @@ function matched(
   { settings }: Context,
 ): Listening {
   const { inboxPrefix = INBOX_PREFIX, timeoutMs } = settings;
-  const exchanges = new Exchanges(connection, { subjects, queue, inboxPrefix, patienceMs: timeoutMs });
+  const exchanges = new Exchanges(connection, { subjects, queue, inboxPrefix, maxWaitMs: timeoutMs });
   return {
     deliver: async (receiver) => {
       for await (const { request, pattern, answer, answeredAfterMs } of exchanges)

@@ -190,7 +190,7 @@ export const WATCH = command({
   examples: ['object watch files', 'object watch files --count 1 --json'],
   run: async ({ bucket, updatesOnly, ignoreDeletes, count }, context) => {
     const signal = context.untilInterrupted();
-    await context.connect({ lasting: true });
+    await context.connect({ reconnects: true });
     const store = await openStore(context, bucket);
     const changes = await store.watch({ includeHistory: !updatesOnly, ignoreDeletes });
     context.note(`Watching ${bucket}`);

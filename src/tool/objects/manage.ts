@@ -155,7 +155,7 @@ export const INFO = command({
   },
 });
 
-/** Copies the library's object, whose members are accessors that JSON would leave out. */
+/** Copies the library's object, whose fields are accessors that JSON would leave out. */
 export function objectDocument(info: ObjectInfo): object {
   const { name, description, bucket, nuid, size, chunks, digest, deleted, mtime, revision, options, metadata } = info;
   return { name, description, bucket, nuid, size, chunks, digest, deleted, mtime, revision, options, metadata };

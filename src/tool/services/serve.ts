@@ -24,7 +24,7 @@ the instance, and Subject. Runs until Ctrl-C unless --count is given.`,
     if (!/^\d+\.\d+\.\d+([-+][\w.+-]+)?$/.test(version))
       throw new UsageError(`"${version}" is not a version such as 1.0.0`);
     const signal = context.untilInterrupted();
-    const connection = await context.connect({ lasting: true });
+    const connection = await context.connect({ reconnects: true });
     const { headers: noHeaders } = await import('@nats-io/transport-node');
     const subject = `${name}.echo`;
     const instance = new ServiceInstance(connection, { name, description, version, endpoint: 'echo', subject });

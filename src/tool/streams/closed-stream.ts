@@ -91,9 +91,9 @@ async function pause(api: ApiClient, stream: string, consumer: string, until: st
   }
 }
 
-/** Waits until all delivered messages are acknowledged, or for `patienceMs`. Resolves with the number of the others. */
-export async function awaitAcks(api: ApiClient, stream: string, patienceMs: number): Promise<number> {
-  const deadline = performance.now() + patienceMs;
+/** Waits until all delivered messages are acknowledged, or for `maxWaitMs`. Resolves with the number of the others. */
+export async function awaitAcks(api: ApiClient, stream: string, maxWaitMs: number): Promise<number> {
+  const deadline = performance.now() + maxWaitMs;
   for (;;) {
     const consumers = (await consumersOf(api, stream)).filter(isClients);
     const waiting = consumers.reduce((sum, { num_ack_pending: pending }) => sum + pending, 0);

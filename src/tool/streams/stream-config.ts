@@ -7,7 +7,7 @@ import { toNanos } from '../units.ts';
 import type { PLACEMENT_OPTIONS, StreamConfigInput } from './config-options.ts';
 import { changedMetadata, OFF, readsSetting, type SettingChanges } from './settings.ts';
 
-/** Configuration in the API's form. Members that this program does not know are kept. */
+/** Configuration in the API's form. Fields that this program does not know are kept. */
 export type StreamDocument = Partial<StreamConfig>;
 
 /** Returns `before` with the changes of --config, then of the other options. @throws {ToolError | UsageError} */
@@ -92,7 +92,7 @@ export function placementOf(
   return { cluster: cluster ?? before?.cluster ?? '', tags: [...(tags ?? before?.tags ?? [])] };
 }
 
-/** Members that are objects. Options change single parts of them. */
+/** Fields that are objects. Options change single parts of them. */
 function parts(config: StreamDocument, input: StreamConfigInput): StreamDocument {
   const changed: StreamDocument = {};
   const placement = placementOf(input, config);

@@ -29,7 +29,7 @@ export const EVENTS = command({
   run: async (input, context) => {
     for (const subject of input.subjects ?? []) checkSubject(subject);
     const signal = context.untilInterrupted();
-    const connection = await context.connect({ lasting: true });
+    const connection = await context.connect({ reconnects: true });
     const subscriptions = subjectsOf(input).map((subject) => connection.subscribe(subject));
     await connection.flush();
     context.note('Listening for events');
@@ -74,7 +74,7 @@ interface Event {
   readonly type?: string;
   readonly timestamp?: string;
   readonly time?: string;
-  readonly [member: string]: unknown;
+  readonly [field: string]: unknown;
 }
 
 async function print(message: Msg, { output }: Context): Promise<void> {
@@ -90,24 +90,23 @@ async function print(message: Msg, { output }: Context): Promise<void> {
 /** Formats an event with its time, type and main facts. Exported for its tests. */
 export function eventLine(subject: string, event: Event, { style }: Output): string {
   const name = event.type?.split('.').at(-1)?.replaceAll('_', ' ') ?? subject;
-  const facts = Object.entries(event).flatMap(([member, value]) => factText(member, value));
+  const facts = Object.entries(event).flatMap(([field, value]) => factText(field, value));
   const time = formatTime(event.timestamp ?? event.time ?? new Date());
   return `${style.dim(time)}  ${style.bold(harmlessLine(name))}  ${harmlessLine(facts.join(', '))}\n`;
 }
 
 const LEFT_OUT = new Set(['type', 'id', 'timestamp', 'time', 'response', 'request']);
 
-function factText(member: string, value: unknown): readonly string[] {
-  if (LEFT_OUT.has(member) || value === null || value === '') return [];
-  const label = member.replaceAll('_', ' ');
+function factText(field: string, value: unknown): readonly string[] {
+  if (LEFT_OUT.has(field) || value === null || value === '') return [];
+  const label = field.replaceAll('_', ' ');
   if (typeof value !== 'object') return [`${label} ${typeof value === 'string' ? value : JSON.stringify(value)}`];
   if (Array.isArray(value)) return [`${formatCount(value.length)} ${label}`];
   const { name, host, id, msgs, bytes, acc, user } = value as Readonly<Record<string, string | number | undefined>>;
-  if (member === 'client') {
+  if (field === 'client') {
     const who = [user, name].filter((part) => part !== undefined).join(' ');
     return [`client ${id ?? ''}${who === '' ? '' : ` (${who})`} of ${acc ?? '$G'} from ${host ?? 'unknown'}`];
   }
-  if (msgs !== undefined)
-    return [`${member} ${formatCount(Number(msgs))} messages, ${formatBytes(Number(bytes ?? 0))}`];
-  return name === undefined ? [] : [`${member} ${name}`];
+  if (msgs !== undefined) return [`${field} ${formatCount(Number(msgs))} messages, ${formatBytes(Number(bytes ?? 0))}`];
+  return name === undefined ? [] : [`${field} ${name}`];
 }

@@ -8,7 +8,7 @@ import { api, settledMembers } from './clients/jetstream.ts';
 import { isolate } from './faults.ts';
 import type { ServerNode } from './server-node.ts';
 import type { Stage } from './stage.ts';
-import { Ledger } from './workloads/ledger.ts';
+import { PublishHistory } from './workloads/publish-history.ts';
 
 const STREAM = 'TIMED';
 const BEAT_MS = 100;
@@ -84,12 +84,12 @@ interface Probe {
 
 export class Drills {
   readonly #stage: Stage;
-  readonly #ledger: Ledger;
+  readonly #publishes: PublishHistory;
   readonly #probes: readonly Probe[];
 
   private constructor(stage: Stage) {
     this.#stage = stage;
-    this.#ledger = new Ledger(stage, STREAM);
+    this.#publishes = new PublishHistory(stage, STREAM);
     this.#probes = stage.world.nodes.map((node) => ({
       client: stage.client('probe', { node, stays: true }),
       ackedSentMs: -1,
@@ -143,7 +143,7 @@ export class Drills {
     await this.#stage.addConsumer(consumer, { filter_subject: `timed.${client.name}` });
     await client.connected();
     new DefaultConsume(this.#stage.world, client, consumer, (delivery) => {
-      probe.receivedSentMs = Math.max(probe.receivedSentMs, this.#ledger.seen(delivery).sentMs);
+      probe.receivedSentMs = Math.max(probe.receivedSentMs, this.#publishes.seen(delivery).sentMs);
       client.publish(delivery.reply, '+ACK');
     });
   }
@@ -153,10 +153,12 @@ export class Drills {
     const { world, history } = this.#stage;
     const lacks = (probe: Probe): boolean => Math.min(probe.ackedSentMs, probe.receivedSentMs) < sinceMs;
     for (const probe of probes.filter((each) => lacks(each) && each.client.isConnected)) {
-      void this.#ledger.publish(probe.client, `timed.${probe.client.name}`).then(({ id, state, attempts, sentMs }) => {
-        if (state === 'acknowledged' && attempts === 1) probe.ackedSentMs = Math.max(probe.ackedSentMs, sentMs);
-        else history.check(!mustSucceed, () => `${id} failed in a planned change of leader`);
-      });
+      void this.#publishes
+        .publish(probe.client, `timed.${probe.client.name}`)
+        .then(({ id, state, attempts, sentMs }) => {
+          if (state === 'acknowledged' && attempts === 1) probe.ackedSentMs = Math.max(probe.ackedSentMs, sentMs);
+          else history.check(!mustSucceed, () => `${id} failed in a planned change of leader`);
+        });
     }
     await world.sleep(BEAT_MS);
     return !probes.some(lacks);

@@ -20,7 +20,7 @@ export function isolate(world: World, nodes: readonly ServerNode[]): () => void 
   };
 }
 
-/** What the faults of one run share. */
+/** State that the faults of one run share. */
 export class Storm {
   readonly stage: Stage;
   readonly #taken = new Set<ServerNode>();
@@ -185,7 +185,9 @@ export const MACHINE_FAULTS = {
     volume.syncMs -= extraMs;
   },
 
-  /** Another program fills the disk, up to the low-water mark or completely. It also takes the reserve when that goes. */
+  /**
+   * Another program fills the disk, up to the low-water mark or completely. It also takes the reserve when that goes.
+   */
   fullDisk: (storm) =>
     storm.withNode(async (node) => {
       const { world, history, random } = storm.stage;

@@ -1,6 +1,6 @@
 /** Owns bugs that are put into the real server, to show that the simulation of whole servers finds them. */
 import { ClusteredNode } from '../../../src/cluster/clustered-node.ts';
-import { KeyLanes } from '../../../src/consumer/order/key-lanes.ts';
+import { KeyQueues } from '../../../src/consumer/order/key-queues.ts';
 import { ActiveSegment } from '../../../src/storage/log/active-segment.ts';
 import { LoggedDisk } from '../../../src/storage/log/logged-disk.ts';
 import { LostGroups } from '../../../src/storage/lost-groups.ts';
@@ -79,7 +79,7 @@ export const PLANTED_BUGS = {
   },
   sharedKey: {
     what: 'a job is delivered while another one of its key is out',
-    changes: [faulty(KeyLanes, { isBusy: () => false })],
+    changes: [faulty(KeyQueues, { isBusy: () => false })],
     symptom: /of the same key/,
     seed: 3,
   },

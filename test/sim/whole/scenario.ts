@@ -5,7 +5,7 @@ import { addStream, readStream, streamInfo } from './clients/jetstream.ts';
 import type { History } from './history.ts';
 import type { ServerNode } from './server-node.ts';
 import { Stage } from './stage.ts';
-import type { Ledger } from './workloads/ledger.ts';
+import type { PublishHistory } from './workloads/publish-history.ts';
 import { World, type WorldOptions } from './world.ts';
 
 const SHOWN_LINES = 60;
@@ -59,12 +59,15 @@ export interface PublishRun {
   readonly onAck?: (count: number) => void;
 }
 
-/** Publishes to the subject that has the name of the ledger's stream, until that many messages are acknowledged. */
-export async function publishAll(stage: Stage, ledger: Ledger, run: PublishRun): Promise<void> {
+/** Publishes to the subject that has the name of the publishes's stream, until that many messages are acknowledged. */
+export async function publishAll(stage: Stage, publishes: PublishHistory, run: PublishRun): Promise<void> {
   let [begun, acknowledged] = [0, 0];
   const publish = async (): Promise<void> => {
     while (begun++ < run.messages) {
-      await stage.eventually('a publish', async () => (await ledger.publish(stage.operator.admin, ledger.stream)).seq);
+      await stage.eventually(
+        'a publish',
+        async () => (await publishes.publish(stage.operator.admin, publishes.stream)).seq,
+      );
       run.onAck?.(++acknowledged);
     }
   };

@@ -14,7 +14,7 @@ import type { GroupStorage, WriteBatch } from '../../../storage/index.ts';
 import type { LogIndex, StateMachine } from '../../types.ts';
 import { SMALL_LOG_BYTES } from '../upkeep/log-budget.ts';
 import { Checkpointer, isCheckpointDue } from './checkpointer.ts';
-import { LastingKeeper } from './lasting-keeper.ts';
+import { PersistentKeeper } from './persistent-keeper.ts';
 import { replayMs, type Replayed } from './replay-bound.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
@@ -40,7 +40,7 @@ export class GroupCheckpoints implements Replayed {
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
   /** Undefined for a file group. */
-  readonly lasting: LastingKeeper | undefined;
+  readonly persistent: PersistentKeeper | undefined;
   readonly #node: NodeView;
   readonly #group: CheckpointedGroup;
 
@@ -51,7 +51,7 @@ export class GroupCheckpoints implements Replayed {
     this.checkpointer = new Checkpointer(storage, machine, node.runtime);
     this.sender = new SnapshotSender(node, { storage, machine, checkpointer: this.checkpointer, readRecord });
     this.receiver = new SnapshotReceiver(node, storage, this.checkpointer);
-    this.lasting = storage.storage === 'memory' ? new LastingKeeper(group) : undefined;
+    this.persistent = storage.storage === 'memory' ? new PersistentKeeper(group) : undefined;
   }
 
   /** Handles a message about the transfer of a checkpoint. */
@@ -127,11 +127,11 @@ export class GroupCheckpoints implements Replayed {
   /** Restores the state from this node's own checkpoint. @throws {StorageError} STORAGE_CORRUPT if it is damaged */
   async restoreOwn(appliedIndex: LogIndex): Promise<void> {
     await this.#restore(appliedIndex);
-    this.lasting?.restored();
+    this.persistent?.restored();
   }
 
   /** The memory of a memory group was lost: restores the state from the pages that outlive it. */
-  async restoreLasting(appliedIndex: LogIndex): Promise<void> {
+  async restorePersistent(appliedIndex: LogIndex): Promise<void> {
     await this.restoreOwn(appliedIndex);
     this.checkpointer.replaced(appliedIndex);
   }
@@ -145,7 +145,7 @@ export class GroupCheckpoints implements Replayed {
       return;
     }
     yield { kind: 'turn' };
-    if (this.lasting !== undefined && !group.isReplacing) yield* this.lasting.keepPages(group);
+    if (this.persistent !== undefined && !group.isReplacing) yield* this.persistent.keepPages(group);
   }
 
   async #restore(appliedIndex: LogIndex): Promise<void> {

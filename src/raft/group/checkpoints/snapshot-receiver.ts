@@ -16,9 +16,9 @@ import type { Checkpointer } from './checkpointer.ts';
 import { decodeOffer, encodeAnswer } from './snapshot-offer.ts';
 
 /** A transfer is abandoned after this many election timeouts without a chunk. The leader will offer another one. */
-const PATIENCE_TIMEOUTS = 10;
+const SILENCE_TIMEOUTS = 10;
 /** The number while the sender is alive and still leads: on a slow link, its chunks take turns with other groups'. */
-const LEADER_PATIENCE_TIMEOUTS = 100;
+const LEADER_SILENCE_TIMEOUTS = 100;
 const NO_BODY: Buffer = Buffer.alloc(0);
 
 interface Reception {
@@ -156,8 +156,8 @@ export class SnapshotReceiver {
     const reception = this.#reception;
     if (reception === undefined || reception.complete) return;
     const leads = core.currentTerm === reception.term && this.#node.isAlive(reception.from);
-    const patience = this.#node.timing.electionTimeoutMinMs * (leads ? LEADER_PATIENCE_TIMEOUTS : PATIENCE_TIMEOUTS);
-    if (this.#node.runtime.monotonicMs() - reception.lastHeardMs > patience) this.giveUp();
+    const maxSilenceMs = this.#node.timing.electionTimeoutMinMs * (leads ? LEADER_SILENCE_TIMEOUTS : SILENCE_TIMEOUTS);
+    if (this.#node.runtime.monotonicMs() - reception.lastHeardMs > maxSilenceMs) this.giveUp();
   }
 
   /** Abandons the current reception. */

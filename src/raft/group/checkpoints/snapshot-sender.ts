@@ -26,9 +26,9 @@ const PAGES_AT_ONCE = 32;
 /** Sending pauses while this many bytes wait on the link. */
 const MAX_PENDING_BYTES = 4 * 1024 * 1024;
 /** A transfer is abandoned after this many election timeouts without a reply. */
-const PATIENCE_TIMEOUTS = 10;
+const SILENCE_TIMEOUTS = 10;
 /** On a slow link, it also waits this many times as long as the latest piece to that node took. */
-const PATIENCE_DELAYS = 4;
+const SILENCE_DELAYS = 4;
 
 interface Transfer {
   readonly to: NodeId;
@@ -295,9 +295,9 @@ export class SnapshotSender {
     const silentMs = runtime.monotonicMs() - transfer.lastHeardMs;
     // A receiver that has not opened the group yet must not keep the window from other groups.
     if (silentMs > timing.electionTimeoutMinMs) transfer.offered.cancel();
-    const patienceMs = timing.electionTimeoutMinMs * PATIENCE_TIMEOUTS + window.delayMs * PATIENCE_DELAYS;
+    const maxSilenceMs = timing.electionTimeoutMinMs * SILENCE_TIMEOUTS + window.delayMs * SILENCE_DELAYS;
     // While the next chunk is being read, the receiver has nothing to answer.
-    if (transfer.pumping || silentMs <= patienceMs) return this.#continue(transfer);
+    if (transfer.pumping || silentMs <= maxSilenceMs) return this.#continue(transfer);
     if (sent > 0 && this.#node.isAlive(to)) {
       window.timedOut(silentMs);
       logger.warn({ group: this.#parts.storage.group, to, sentBytes: transfer.bytes }, 'snapshot.timedOut');

@@ -11,7 +11,7 @@ import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
 import type { GroupStorage } from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
-import type { DigestNotice, LastingNotice, NothingLeft } from '../../wire/node-frame.ts';
+import type { DigestNotice, PersistentNotice, NothingLeft } from '../../wire/node-frame.ts';
 import { DigestVote } from './digest-vote.ts';
 import { MemoryLoss } from './memory-loss.ts';
 
@@ -39,12 +39,12 @@ export class GroupRepair {
     this.memoryLoss = new MemoryLoss(node, storage, logger);
   }
 
-  received(from: NodeId, frame: DigestNotice | LastingNotice | NothingLeft, group: GroupView): Actions {
+  received(from: NodeId, frame: DigestNotice | PersistentNotice | NothingLeft, group: GroupView): Actions {
     switch (frame.kind) {
       case 'digest':
         return this.#digestVote.received(from, frame, this.#group.applier.digestAt(frame.index), group);
-      case 'lasting':
-        return this.memoryLoss.lastingAt(from, frame, group);
+      case 'persistentPages':
+        return this.memoryLoss.persistentAt(from, frame, group);
       case 'nothingLeft':
         return this.memoryLoss.nothingLeftAt(from, group);
     }

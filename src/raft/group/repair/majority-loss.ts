@@ -7,7 +7,7 @@
  * rules in memory-loss.ts. Dropping is therefore as safe as a restart, even if the decision was wrong.
  *
  * The survivors' data can't simply be kept. The restarted members may have acknowledged later messages, whose sequences
- * would then be used twice, and may have later lasting pages on disk.
+ * would then be used twice, and may have later persistent pages on disk.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { GroupView } from '../group-view.ts';

@@ -5,8 +5,8 @@
  * healthy majority nothing can have been committed meanwhile, because any leader's quorum includes a voter that is not
  * repairing. Terms and votes are on disk, and survive.
  *
- * The state machine keeps some pages on disk for this case (lasting pages), which may differ in age between members. A
- * member starts only with the latest ones, and gets them from the member that has them. So pages that a leader had on
+ * The state machine keeps some pages on disk for this case (persistent pages), which may differ in age between members.
+ * A member starts only with the latest ones, and gets them from the member that has them. So pages that a leader had on
  * its own disk before it answered a client are never lost.
  */
 import type { NodeId } from '../../../base/brand.ts';
@@ -14,11 +14,11 @@ import type { Logger } from '../../../base/logger.ts';
 import { NO_ACTIONS, type Action, type Actions } from '../actions.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
-import { type GroupStorage, isLater, type LastingPoint } from '../../../storage/index.ts';
-import type { LastingNotice } from '../../wire/node-frame.ts';
+import { type GroupStorage, isLater, type PersistentPoint } from '../../../storage/index.ts';
+import type { PersistentNotice } from '../../wire/node-frame.ts';
 import { MajorityLoss } from './majority-loss.ts';
 
-/** A member that reports no lasting pages for this long runs a version without them. */
+/** A member that reports no persistent pages for this long runs a version without them. */
 const SILENCE_MS = 3_000;
 
 export class MemoryLoss {
@@ -31,8 +31,8 @@ export class MemoryLoss {
    * nothing.
    */
   #emptySinceMs: Map<NodeId, number> | undefined;
-  /** Positions of the members' lasting pages. Members of earlier versions have none, and report nothing. */
-  readonly #points = new Map<NodeId, LastingPoint>();
+  /** Positions of the members' persistent pages. Members of earlier versions have none, and report nothing. */
+  readonly #points = new Map<NodeId, PersistentPoint>();
   #begins = false;
   /** True while later pages from another member are being written to disk. */
   #takes = false;
@@ -50,13 +50,13 @@ export class MemoryLoss {
     this.#points.clear();
   }
 
-  /** `from` reports the position of its lasting pages, or sends the pages. */
-  lastingAt(from: NodeId, { point, pages }: LastingNotice, group: GroupView): Actions {
+  /** `from` reports the position of its persistent pages, or sends the pages. */
+  persistentAt(from: NodeId, { point, pages }: PersistentNotice, group: GroupView): Actions {
     if (this.#emptySinceMs === undefined || !group.hasNothing) return NO_ACTIONS;
     this.#points.set(from, point);
-    const { lasting } = this.#storage;
-    if (isLater(lasting.point, point)) return [{ kind: 'run', actions: this.#sendPages(from) }];
-    if (pages.length === 0 || !isLater(point, lasting.point) || !group.core.repairing || this.#begins)
+    const { persistent } = this.#storage;
+    if (isLater(persistent.point, point)) return [{ kind: 'run', actions: this.#sendPages(from) }];
+    if (pages.length === 0 || !isLater(point, persistent.point) || !group.core.repairing || this.#begins)
       return NO_ACTIONS;
     const copies = pages.map(([key, value]) => [Buffer.from(key), Buffer.from(value)] as const);
     this.#takes = true;
@@ -64,7 +64,7 @@ export class MemoryLoss {
       {
         kind: 'write',
         change: (batch) => {
-          lasting.put(batch, point, { isWhole: true, pages: copies });
+          persistent.put(batch, point, { isWhole: true, pages: copies });
         },
         durable: () => {
           this.#takes = false;
@@ -86,11 +86,11 @@ export class MemoryLoss {
     // An older report says nothing: a leader may have repaired that voter since.
     if (!others.every((voter) => empty.has(voter) && this.#majority.hasNothing(voter))) return NO_ACTIONS;
     const silent = others.filter((voter) => !this.#points.has(voter));
-    // The report about its lasting pages may still be on its way.
+    // The report about its persistent pages may still be on its way.
     if (silent.some((voter) => nowMs - empty.get(voter)! < SILENCE_MS)) return NO_ACTIONS;
     // A silent member runs an earlier version, which starts without data and may win the election.
     const withPages = silent.length === 0;
-    const own = this.#storage.lasting.point;
+    const own = this.#storage.persistent.point;
     if (withPages && others.some((voter) => isLater(this.#points.get(voter)!, own))) return NO_ACTIONS;
     return [this.#begin(withPages)];
   }
@@ -126,30 +126,30 @@ export class MemoryLoss {
   }
 
   #tell(group: GroupView): Action[] {
-    const { group: id, lasting } = this.#storage;
+    const { group: id, persistent } = this.#storage;
     const others = group.members.all.filter((node) => node !== this.#node.node);
     return others.flatMap((to): Action[] => [
       {
         kind: 'sendFrame',
         to,
-        frame: { kind: 'lasting', group: id, point: lasting.point, pages: [] },
+        frame: { kind: 'persistentPages', group: id, point: persistent.point, pages: [] },
         link: 'control',
       },
       { kind: 'sendFrame', to, frame: { kind: 'nothingLeft', group: id }, link: 'control' },
     ]);
   }
 
-  /** Sends the lasting pages to `to`. If they get lost, it asks again with its next beat. */
+  /** Sends the persistent pages to `to`. If they get lost, it asks again with its next beat. */
   async *#sendPages(to: NodeId): AsyncGenerator<Action> {
     // While newer pages are being written, those on disk don't match the position known in memory (found by a random
     // simulation run).
     if (this.#takes || this.#node.pendingBulkBytes(to) > 0) return;
-    const { group, lasting } = this.#storage;
-    const { point } = lasting;
+    const { group, persistent } = this.#storage;
+    const { point } = persistent;
     try {
-      const pages = await lasting.read();
-      if (lasting.point !== point) return;
-      yield { kind: 'sendFrame', to, frame: { kind: 'lasting', group, point, pages }, link: 'bulk' };
+      const pages = await persistent.read();
+      if (persistent.point !== point) return;
+      yield { kind: 'sendFrame', to, frame: { kind: 'persistentPages', group, point, pages }, link: 'bulk' };
     } catch (error) {
       yield { kind: 'reportRead', error };
     }

@@ -8,7 +8,7 @@ import type { Erasure } from '../../kept-records.ts';
 import { IndexRanges } from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
 import type { KeptGroup } from './kept-group.ts';
-import type { RecordTidier } from './record-tidier.ts';
+import type { RecordCompactor } from './record-compactor.ts';
 
 /** A round waits this long for further erasures. */
 const GATHERING_MS = 100;
@@ -20,12 +20,12 @@ export interface ErasingGroup extends KeptGroup {
   /** False if there is no other replica from which damage could be repaired. */
   readonly hasPeers: boolean;
   /** Resolves with true when a durable checkpoint covers the entry at `at`, and the log starts after `last`. */
-  cool(erasure: Pick<Erasure, 'at' | 'last'>): Promise<boolean>;
+  truncatePast(erasure: Pick<Erasure, 'at' | 'last'>): Promise<boolean>;
 }
 
 export class Eraser {
   readonly #group: ErasingGroup;
-  readonly #tidier: RecordTidier;
+  readonly #compactor: RecordCompactor;
   readonly #runtime: Runtime;
   /** All erasures up to this entry are finished; undefined until that was read. */
   #finishedThrough: LogIndex | undefined;
@@ -33,10 +33,10 @@ export class Eraser {
   /** Set while the erasures up to `at` wait for the repair of a record. */
   #repair: { readonly at: LogIndex; readonly pauseMs: number; readonly untilMs: number } | undefined;
 
-  constructor(group: ErasingGroup, tidier: RecordTidier, runtime: Runtime) {
+  constructor(group: ErasingGroup, compactor: RecordCompactor, runtime: Runtime) {
     this.#runtime = runtime;
     this.#group = group;
-    this.#tidier = tidier;
+    this.#compactor = compactor;
   }
 
   /** True if the state machine lists an erasure that may be unfinished. */
@@ -85,11 +85,13 @@ export class Eraser {
     if (at === undefined) return;
     const entries = IndexRanges.from(due.map(({ first, last }) => [first, last]));
     const last = Math.max(...due.map((erasure) => erasure.last)) as LogIndex;
-    const purity = (await group.cool({ at, last })) ? await this.#tidier.purify(entries) : 'interrupted';
-    if (purity === 'interrupted') return;
+    const cleanup = (await group.truncatePast({ at, last }))
+      ? await this.#compactor.removeGarbage(entries)
+      : 'interrupted';
+    if (cleanup === 'interrupted') return;
     await storage.scrub(entries);
     // The damaged record still has the erased message. Once a peer has repaired it, another round removes that.
-    if (purity === 'damaged' && group.hasPeers) {
+    if (cleanup === 'damaged' && group.hasPeers) {
       this.#awaitRepair(at);
       return;
     }

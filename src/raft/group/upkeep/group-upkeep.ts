@@ -1,5 +1,5 @@
 /**
- * Owns what keeps a group's use of disk and memory near its live data: the length of its log, the tidying of the
+ * Owns what keeps a group's use of disk and memory near its live data: the length of its log, the compaction of the
  * records that have left the log, and erasures.
  */
 import type { NodeId } from '../../../base/brand.ts';
@@ -15,7 +15,7 @@ import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
 import { Eraser, type ErasingGroup } from './eraser.ts';
 import { SMALL_LOG_BYTES, type HeldLog, type Release } from './log-budget.ts';
-import { RecordTidier } from './record-tidier.ts';
+import { RecordCompactor } from './record-compactor.ts';
 
 /** A group is quiet after this many reviews without an applied entry. */
 const QUIET_REVIEWS = 3;
@@ -40,7 +40,7 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
   readonly #group: UpkeptGroup;
   readonly #applier: Applier;
   readonly #checkpoints: GroupCheckpoints;
-  readonly #tidier: RecordTidier;
+  readonly #compactor: RecordCompactor;
   readonly #eraser: Eraser;
   /** Callers of `write` that wait for the disk. */
   readonly #writers = new Set<() => void>();
@@ -57,8 +57,8 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     this.#group = group;
     this.#applier = parts.applier;
     this.#checkpoints = parts.checkpoints;
-    this.#tidier = new RecordTidier(node, this);
-    this.#eraser = new Eraser(this, this.#tidier, node.runtime);
+    this.#compactor = new RecordCompactor(node, this);
+    this.#eraser = new Eraser(this, this.#compactor, node.runtime);
   }
 
   // --- Events ---
@@ -69,7 +69,7 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     this.#quietReviews = lastApplied === this.#reviewedIndex ? this.#quietReviews + 1 : 0;
     this.#reviewedIndex = lastApplied;
     if (this.storage.checkpoints.hasRetiredPages) this.release('gently');
-    this.#tidier.retry();
+    this.#compactor.retry();
     this.#eraser.review();
   }
 
@@ -101,15 +101,17 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     });
   }
 
-  /** A stored entry could not be read, or was repaired. A damaged pack is replaced when all its entries are repaired. */
+  /**
+   * A stored entry could not be read, or was repaired. A damaged pack is replaced when all its entries are repaired.
+   */
   recheck(index: LogIndex): void {
     const pack = this.storage.cold.packs.at(index);
-    if (pack !== undefined && !this.#group.members.isAlone) this.#tidier.recheck(pack.first, pack.last);
+    if (pack !== undefined && !this.#group.members.isAlone) this.#compactor.recheck(pack.first, pack.last);
   }
 
   /** The group's state is being replaced. */
   startAgain(): void {
-    this.#tidier.startAgain();
+    this.#compactor.startAgain();
     this.#eraser.startAgain();
   }
 
@@ -131,7 +133,7 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     return this.#quietReviews >= QUIET_REVIEWS;
   }
 
-  // --- For the tidier and the eraser ---
+  // --- For the compactor and the eraser ---
 
   get storage(): GroupStorage {
     return this.#group.storage;
@@ -153,21 +155,21 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     return !this.#group.members.isAlone;
   }
 
-  get cooled(): LogIndex {
+  get truncatedThrough(): LogIndex {
     return this.#group.core.snapshotIndex;
   }
 
-  get mayTidy(): boolean {
+  get mayCompact(): boolean {
     const { root, hasRetiredPages } = this.storage.checkpoints;
     if (root === undefined || hasRetiredPages || this.checkpointer.pinsOlderRoot) return false;
     return this.#group.takesInputs && !this.#group.isReplacing && !this.#checkpoints.receiver.isReceiving;
   }
 
-  async cool({ at, last }: Pick<Erasure, 'at' | 'last'>): Promise<boolean> {
+  async truncatePast({ at, last }: Pick<Erasure, 'at' | 'last'>): Promise<boolean> {
     if (this.#checkpointedIndex() < at) await this.#group.checkpoint();
     if (this.#checkpointedIndex() < at) return false;
     this.#cutLog(last);
-    return this.cooled >= last;
+    return this.truncatedThrough >= last;
   }
 
   write(change: BatchChange, durable?: () => void): Promise<void> {
@@ -205,10 +207,10 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
 
   #cutLog(start: number): void {
     const index = start as LogIndex;
-    if (index > this.cooled && !this.#group.isReplacing) {
+    if (index > this.truncatedThrough && !this.#group.isReplacing) {
       this.#group.perform({ kind: 'step', input: { kind: 'compact', index } });
       this.#applier.sizes.cut(index);
     }
-    this.#tidier.run();
+    this.#compactor.run();
   }
 }

@@ -10,10 +10,12 @@ export interface KeptGroup {
   readonly checkpointer: Checkpointer;
   readonly isInUse: boolean;
   /** The last entry that has left the log: no restart applies it again, and no follower gets it as an entry. */
-  readonly cooled: LogIndex;
+  readonly truncatedThrough: LogIndex;
   /** False while the state is being replaced, or while a transfer needs the records of an older checkpoint. */
-  readonly mayTidy: boolean;
-  /** Adds a change to the next batch. Resolves when it is durable, right after `durable`, or when the group is closed. */
+  readonly mayCompact: boolean;
+  /**
+   * Adds a change to the next batch. Resolves when it is durable, right after `durable`, or when the group is closed.
+   */
   write(change: BatchChange, durable?: () => void): Promise<void>;
   /** Asks the other replicas for entries that are missing or damaged here. */
   fetchRecords(indexes: readonly LogIndex[]): void;

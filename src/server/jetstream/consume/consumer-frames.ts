@@ -8,7 +8,7 @@
  * A message without a subject is a note about the next one, with the payload `u8 flags | f64 term`, and perhaps
  * `f64 seq | f64 consumerSeq | f64 timeUs`. Earlier versions ignore it, because it names no consumer.
  */
-import { enlarged, lastingCopy } from '../../../base/bytes/byte-writing.ts';
+import { enlarged, unpooledCopy } from '../../../base/bytes/byte-writing.ts';
 import type { ReceivedPosition } from '../../../consumer/index.ts';
 import type { Publisher } from '../../router/types.ts';
 
@@ -67,7 +67,7 @@ export function copyParts(
   return joinParts({ subject, reply, headers }, buffer.subarray(parts.payloadStart, parts.payloadEnd));
 }
 
-/** What the sending node says about a message. */
+/** Flags that the sending node sets on a message. */
 export interface MessageNote {
   /** The term whose leader the message is meant for. */
   readonly term: number;
@@ -136,7 +136,7 @@ export class ConsumerFrameWriter {
 
   /** Returns the frame, and starts an empty one. */
   take(): Buffer {
-    const frame = lastingCopy(this.#buffer, 0, this.#bytes);
+    const frame = unpooledCopy(this.#buffer, 0, this.#bytes);
     if (this.#buffer.length > MAX_KEPT_BYTES) this.#buffer = Buffer.alloc(0);
     this.#bytes = 0;
     return frame;

@@ -1,16 +1,17 @@
 /**
  * Owns which publishes may go to the next leader after one has failed without an answer, and what their publishers are
- * told. A silent leader swallows all publishes until its successor is elected, and each would cost its client a timeout.
+ * told. A silent leader swallows all publishes until its successor is elected, and each would cost its client a
+ * timeout.
  */
 import { headerValue } from '../../../base/headers/header-block.ts';
 import { emptyMessageView, readMessage, type SubmissionOutcome } from '../../../stream/index.ts';
-import { PATIENCE_MS } from '../leader-route.ts';
+import { LEADER_WAIT_MS } from '../leader-route.ts';
 import type { OpenSubmission } from './open-submission.ts';
 
 type Applied = Extract<SubmissionOutcome, { readonly kind: 'applied' }>;
 
 /** A stream must remember ids for much longer than a publish may wait. */
-export const MIN_WINDOW_TO_REPEAT_MS = 4 * PATIENCE_MS;
+export const MIN_WINDOW_TO_REPEAT_MS = 4 * LEADER_WAIT_MS;
 
 /** True if each message has an id, and belongs to no batch: a new leader does not know the start of a batch. */
 export function allHaveIds({ messages, count, batchReplies }: OpenSubmission): boolean {

@@ -82,14 +82,14 @@ export class StreamCaptures {
   }
 
   /**
-   * Waits for the publishes to one stream that arrived at this node, at most `patienceMs`. Undefined: there are none. See
-   * `StreamIngest.settled`.
+   * Waits for the publishes to one stream that arrived at this node, at most `maxWaitMs`. Undefined: there are none.
+   * See `StreamIngest.settled`.
    */
-  settled(account: string, stream: string, patienceMs?: number): Promise<void> | undefined {
+  settled(account: string, stream: string, maxWaitMs?: number): Promise<void> | undefined {
     const assignment = this.#cluster.catalogue.stream(account, stream);
     const ingest = assignment && this.#captures.get(assignment.group)?.ingest;
     if (ingest === undefined || ingest.isSettled) return undefined;
-    return patienceMs === undefined ? ingest.settled() : waitAtMost(this.#runtime, patienceMs, ingest.settled());
+    return maxWaitMs === undefined ? ingest.settled() : waitAtMost(this.#runtime, maxWaitMs, ingest.settled());
   }
 
   /** Waits for the publishes to all streams that arrived at this node. */

@@ -15,7 +15,7 @@ import { decodeApiResponse, encodeApiRequest } from './api-frames.ts';
 import type { ConsumerGateway } from '../consume/consumer-gateway.ts';
 import { WorkerNames } from '../consume/worker-names.ts';
 import { callLeader } from '../leader-call.ts';
-import { PATIENCE_MS, type LeaderRoute } from '../leader-route.ts';
+import { LEADER_WAIT_MS, type LeaderRoute } from '../leader-route.ts';
 import { DirectGetGateway } from './direct-get-gateway.ts';
 import type { NodeBackend } from './node-backend.ts';
 import { API_SERVICE } from './node-backend.ts';
@@ -28,7 +28,7 @@ const MAX_REQUESTS_UNDER_WAY = 10_000;
 /** Clients wait 5 s by default. An answer after this time would reach no one. */
 const ANSWER_TIMEOUT_MS = 10_000;
 /** How long a call waits for earlier publishes, which stay open while a stream has no quorum or no disk space. */
-const PUBLISH_PATIENCE_MS = 1_000;
+const PUBLISH_TIMEOUT_MS = 1_000;
 const NEXT_PREFIX = Buffer.from('$JS.API.CONSUMER.MSG.NEXT.');
 /** The reference server does not report this call in its audit advisories. */
 const RESET_PREFIX = '$JS.API.CONSUMER.RESET.';
@@ -148,7 +148,7 @@ export class ApiGateway implements ServiceHandler {
       bytes: body.length + headers.length,
       mayRepeat: this.#api.mayRepeat(subject),
       ask: (node) => this.#askInTurn(node, request, publisher),
-      patienceMs: Math.max(PATIENCE_MS - (this.#route.nowMs() - arrivedMs), PUBLISH_PATIENCE_MS),
+      maxWaitMs: Math.max(LEADER_WAIT_MS - (this.#route.nowMs() - arrivedMs), PUBLISH_TIMEOUT_MS),
     });
     return response ?? (await this.#answerWithoutLeader(request, publisher));
   }
@@ -162,8 +162,8 @@ export class ApiGateway implements ServiceHandler {
     if (stream === undefined) return [];
     // A client that aborts the upload of an object purges its chunks without waiting for their acknowledgements, and
     // none of them may stay.
-    const patienceMs = subject.startsWith(PURGE_PREFIX) ? undefined : PUBLISH_PATIENCE_MS;
-    return [this.#captures.settled(account, stream, patienceMs), this.#consumers.sent()].filter(
+    const maxWaitMs = subject.startsWith(PURGE_PREFIX) ? undefined : PUBLISH_TIMEOUT_MS;
+    return [this.#captures.settled(account, stream, maxWaitMs), this.#consumers.sent()].filter(
       (wait) => wait !== undefined,
     );
   }

@@ -29,7 +29,7 @@ import {
   type StreamAction,
   Api,
 } from '../../../api/index.ts';
-import { LEVEL_3 } from '../../../stream/index.ts';
+import { LEVEL_OF } from '../../../stream/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import type { ClusterUsage } from '../upkeep/cluster-usage.ts';
@@ -55,7 +55,7 @@ import { VisibleCatalogue } from './visible-catalogue.ts';
 /** Name of the request between nodes. */
 export const API_SERVICE = 'api';
 /** How long a node waits for a stream to become ready before it reports that it can't answer. */
-const READY_PATIENCE_MS = 1_000;
+const READY_TIMEOUT_MS = 1_000;
 
 const NO_ANSWER: ApiResponse = { kind: 'none' };
 
@@ -184,7 +184,7 @@ export class NodeBackend implements ApiBackend {
     return this.#redrives.streamsOf(account);
   }
 
-  knowsSettings(level = LEVEL_3): boolean {
+  knowsSettings(level = LEVEL_OF.settingsInMetadata): boolean {
     return !this.clustered || newestRulesAreKnown(this.catalogue.nodes(), this.#cluster.nodes(), level);
   }
 
@@ -238,12 +238,12 @@ export class NodeBackend implements ApiBackend {
       mayRepeat,
       ask: async (leader) => {
         const leftMs = Math.max(1, deadlineMs - this.runtime.monotonicMs());
-        const envelope = { group, revision, timeoutMs: Math.min(leftMs, READY_PATIENCE_MS) };
+        const envelope = { group, revision, timeoutMs: Math.min(leftMs, READY_TIMEOUT_MS) };
         const answer = await this.#askNode(leader, { request: { ...request, forwarded: true }, envelope }, leftMs);
         // A node of an earlier version also sends no answer if it is not ready yet.
         return answer?.kind === 'none' && mayRepeat ? undefined : answer;
       },
-      patienceMs: timeoutMs,
+      maxWaitMs: timeoutMs,
     });
     return response?.kind === 'json' ? response : undefined;
   }

@@ -14,7 +14,7 @@ import type { GroupId, LogIndex } from '../../../raft/index.ts';
 import type { StreamInstance } from '../../../stream/index.ts';
 import type { ReadOutcome } from '../../../api/index.ts';
 import { callLeader } from '../leader-call.ts';
-import { PATIENCE_MS, type LeaderRoute } from '../leader-route.ts';
+import { LEADER_WAIT_MS, type LeaderRoute } from '../leader-route.ts';
 
 /** Name of the request between nodes. Question: `u32 group`. Answer: `f64 index`. */
 export const READ_INDEX_SERVICE = 'readIndex';
@@ -30,7 +30,7 @@ const OVERHEAD_BYTES = 512;
 export interface WaitingRead {
   /** Memory that the request needs while it waits. */
   readonly bytes: number;
-  /** Called exactly once, within `PATIENCE_MS`. */
+  /** Called exactly once, within `LEADER_WAIT_MS`. */
   settle(outcome: ReadOutcome): void;
 }
 
@@ -146,9 +146,9 @@ export class ReadConfirmations {
       bytes: QUESTION_BYTES,
       mayRepeat: true,
       ask: (leader) => this.#readIndexAt(leader, group),
-      patienceMs: ASK_AGAIN_MS,
+      maxWaitMs: ASK_AGAIN_MS,
     });
-    return index !== undefined && (replica(group)?.whenApplied(index, PATIENCE_MS) ?? false);
+    return index !== undefined && (replica(group)?.whenApplied(index, LEADER_WAIT_MS) ?? false);
   }
 
   /** @throws {UnavailableError} */
@@ -156,7 +156,7 @@ export class ReadConfirmations {
     const question = Buffer.allocUnsafe(QUESTION_BYTES);
     question.writeUInt32BE(group);
     this.counts.questions++;
-    const answer = await this.#options.cluster.request(leader, READ_INDEX_SERVICE, question, PATIENCE_MS);
+    const answer = await this.#options.cluster.request(leader, READ_INDEX_SERVICE, question, LEADER_WAIT_MS);
     return answer.length === ANSWER_BYTES ? (answer.readDoubleBE() as LogIndex) : undefined;
   }
 
@@ -174,6 +174,6 @@ export class ReadConfirmations {
 
 /** Returns the number of reads whose time would be over before the next question. */
 function overdueCount({ arrivalsMs }: ReadQueue, nowMs: number): number {
-  const firstInTime = arrivalsMs.findIndex((arrivalMs) => nowMs + ASK_AGAIN_MS <= arrivalMs + PATIENCE_MS);
+  const firstInTime = arrivalsMs.findIndex((arrivalMs) => nowMs + ASK_AGAIN_MS <= arrivalMs + LEADER_WAIT_MS);
   return firstInTime < 0 ? arrivalsMs.length : firstInTime;
 }

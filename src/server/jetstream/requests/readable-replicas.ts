@@ -14,7 +14,7 @@ import type { SeenIndexes } from './seen-indexes.ts';
 /**
  * How long a read waits for a replica that is not up to date: longer than an election, and shorter than clients wait.
  */
-const CATCH_UP_PATIENCE_MS = 4_000;
+const CATCH_UP_TIMEOUT_MS = 4_000;
 
 export interface ReadableReplicasOptions {
   readonly cluster: ClusterNode;
@@ -97,7 +97,7 @@ export class ReadableReplicas implements ApiReplicas {
 
   caughtUp(account: string, name: string, index: LogIndex): Promise<boolean> {
     const replica = this.localStream(account, name)?.stream;
-    return replica?.whenApplied(index, CATCH_UP_PATIENCE_MS) ?? Promise.resolve(true);
+    return replica?.whenApplied(index, CATCH_UP_TIMEOUT_MS) ?? Promise.resolve(true);
   }
 
   seenIndex({ group }: StreamAssignment): LogIndex {

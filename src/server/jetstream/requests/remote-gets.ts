@@ -92,7 +92,7 @@ export class RemoteGets {
     const receiver = { key: SERVICE, mustWait: () => memoryBudget.outputMustWait(0) };
     // The normal path handles whatever failed.
     const answers = await turns.run(receiver, MAX_ANSWER_BYTES, () =>
-      callLeader(lane, { bytes: question.length, mayRepeat: false, ask, patienceMs: 0 }),
+      callLeader(lane, { bytes: question.length, mayRepeat: false, ask, maxWaitMs: 0 }),
     );
     this.#open -= gets.length;
     this.#publish(assignment.account, gets, answers ?? NO_ANSWERS);

@@ -7,7 +7,7 @@ import { ACCOUNT_RESOURCES_EXCEEDED, NO_LIMITS_FOR_TIER } from '../../../base/ap
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { Shortage } from '../../../stream/index.ts';
 import { type AccountLimits, type AccountUsage, NO_USAGE, tierName } from '../../../api/index.ts';
-import { ALL_STREAMS, type Storage, type StoreLedger } from './store-ledger.ts';
+import { ALL_STREAMS, type Storage, type StoreTotals } from './store-totals.ts';
 
 /** Interval for fetching the usage from other nodes, as in the reference server. */
 const REFRESH_MS = 1_500;
@@ -16,7 +16,7 @@ export interface AccountQuotaOptions {
   readonly runtime: Runtime;
   /** The current limits by account. Undefined: the account has no JetStream. */
   readonly limits: ReadonlyMap<string, AccountLimits | undefined>;
-  readonly ledger: StoreLedger;
+  readonly totals: StoreTotals;
   /** Fetches an account's usage on all other nodes together. */
   readonly usedElsewhere: (account: string) => Promise<AccountUsage>;
 }
@@ -86,7 +86,7 @@ export class AccountQuotas {
     if (quota === undefined) return { kind: 'refused', error: NO_LIMITS_FOR_TIER, roomBytes: 0 };
     const { limitBytes, elsewhere } = quota;
     if (limitBytes[storage] < 0) return undefined;
-    const usedBytes = this.#options.ledger.held(storage, account, tier) + elsewhere[storage];
+    const usedBytes = this.#options.totals.held(storage, account, tier) + elsewhere[storage];
     const roomBytes = (limitBytes[storage] - usedBytes) / replicas;
     elsewhere[storage] += Math.max(0, Math.min(bytes, roomBytes)) * (replicas - 1);
     return bytes <= roomBytes ? undefined : { kind: 'refused', error: ACCOUNT_RESOURCES_EXCEEDED, roomBytes };
@@ -101,7 +101,7 @@ export class AccountQuotas {
     for (const [account, quotas] of this.#bounded) {
       for (const storage of ['file', 'memory'] as const) {
         const tiers = Array.from(quotas, ([tier, { limitBytes, elsewhere }]) => {
-          const usedBytes = this.#options.ledger.held(storage, account, tier) + elsewhere[storage];
+          const usedBytes = this.#options.totals.held(storage, account, tier) + elsewhere[storage];
           return { account, storage, usedBytes, limitBytes: limitBytes[storage] };
         });
         const [fullest] = tiers.filter(({ limitBytes }) => limitBytes >= 0).sort((a, b) => fullness(b) - fullness(a));

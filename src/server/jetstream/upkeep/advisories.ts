@@ -95,18 +95,18 @@ export class Advisories {
   leaderElected({ account, name }: StreamAssignment, replicas: readonly object[]): void {
     const { node: leader, systemAccount } = this.#options;
     const subject = `${PREFIX}.STREAM.LEADER_ELECTED.${name}`;
-    const members = { stream: name, leader, replicas };
-    this.#publish(account, subject, 'stream_leader_elected', members);
-    this.#publish(systemAccount, subject, 'stream_leader_elected', { account, ...members });
+    const fields = { stream: name, leader, replicas };
+    this.#publish(account, subject, 'stream_leader_elected', fields);
+    this.#publish(systemAccount, subject, 'stream_leader_elected', { account, ...fields });
   }
 
   /** Reports a consumer's new leader, in the same way. */
   consumerLeaderElected({ account, name }: StreamAssignment, consumer: string, replicas: readonly object[]): void {
     const { node: leader, systemAccount } = this.#options;
     const subject = `${PREFIX}.CONSUMER.LEADER_ELECTED.${name}.${consumer}`;
-    const members = { stream: name, consumer, leader, replicas };
-    this.#publish(account, subject, 'consumer_leader_elected', members);
-    this.#publish(systemAccount, subject, 'consumer_leader_elected', { account, ...members });
+    const fields = { stream: name, consumer, leader, replicas };
+    this.#publish(account, subject, 'consumer_leader_elected', fields);
+    this.#publish(systemAccount, subject, 'consumer_leader_elected', { account, ...fields });
   }
 
   /**
@@ -116,18 +116,18 @@ export class Advisories {
   quorumLost({ account, name }: StreamAssignment, replicas: readonly object[]): void {
     if (!this.#mayTellLoss(`${name} ${account}`)) return;
     const subject = `${PREFIX}.STREAM.QUORUM_LOST.${name}`;
-    const members = { stream: name, replicas };
-    this.#publish(account, subject, 'stream_quorum_lost', members);
-    this.#publish(this.#options.systemAccount, subject, 'stream_quorum_lost', { account, ...members });
+    const fields = { stream: name, replicas };
+    this.#publish(account, subject, 'stream_quorum_lost', fields);
+    this.#publish(this.#options.systemAccount, subject, 'stream_quorum_lost', { account, ...fields });
   }
 
   /** Reports the same for a consumer. */
   consumerQuorumLost({ account, name }: StreamAssignment, consumer: string, replicas: readonly object[]): void {
     if (!this.#mayTellLoss(`${name} ${account} ${consumer}`)) return;
     const subject = `${PREFIX}.CONSUMER.QUORUM_LOST.${name}.${consumer}`;
-    const members = { stream: name, consumer, replicas };
-    this.#publish(account, subject, 'consumer_quorum_lost', members);
-    this.#publish(this.#options.systemAccount, subject, 'consumer_quorum_lost', { account, ...members });
+    const fields = { stream: name, consumer, replicas };
+    this.#publish(account, subject, 'consumer_quorum_lost', fields);
+    this.#publish(this.#options.systemAccount, subject, 'consumer_quorum_lost', { account, ...fields });
   }
 
   #mayTellLoss(key: string): boolean {
@@ -142,28 +142,28 @@ export class Advisories {
   /** Reports that this node leads the meta group. */
   domainLeaderElected(replicas: readonly object[]): void {
     const { node, clusterName: cluster, systemAccount } = this.#options;
-    const members = { leader: peerId(node), replicas, cluster };
-    this.#publish(systemAccount, `${PREFIX}.DOMAIN.LEADER_ELECTED`, 'domain_leader_elected', members);
+    const fields = { leader: peerId(node), replicas, cluster };
+    this.#publish(systemAccount, `${PREFIX}.DOMAIN.LEADER_ELECTED`, 'domain_leader_elected', fields);
   }
 
   /** Reports that this node's storage is almost full. */
   outOfStorage(): void {
     const { node: server, clusterName, systemAccount } = this.#options;
-    const members = { server, server_id: peerId(server), cluster: clusterName };
-    this.#publish(systemAccount, `${PREFIX}.SERVER.OUT_OF_STORAGE`, 'server_out_of_space', members);
+    const fields = { server, server_id: peerId(server), cluster: clusterName };
+    this.#publish(systemAccount, `${PREFIX}.SERVER.OUT_OF_STORAGE`, 'server_out_of_space', fields);
   }
 
   serverRemoved(server: NodeId): void {
-    const members = { server, server_id: peerId(server), cluster: this.#options.clusterName };
-    this.#publish(this.#options.systemAccount, `${PREFIX}.SERVER.REMOVED`, 'server_removed', members);
+    const fields = { server, server_id: peerId(server), cluster: this.#options.clusterName };
+    this.#publish(this.#options.systemAccount, `${PREFIX}.SERVER.REMOVED`, 'server_removed', fields);
   }
 
   /** Reports an abandoned batch, in the stream's account and to the operator. */
   batchAbandoned({ account, name }: StreamAssignment, batch: string, reason: AbandonReason): void {
     const subject = `${PREFIX}.STREAM.BATCH_ABANDONED.${name}`;
-    const members = { stream: name, batch, reason };
-    this.#publish(account, subject, 'stream_batch_abandoned', members);
-    this.#publish(this.#options.systemAccount, subject, 'stream_batch_abandoned', { account, ...members });
+    const fields = { stream: name, batch, reason };
+    this.#publish(account, subject, 'stream_batch_abandoned', fields);
+    this.#publish(this.#options.systemAccount, subject, 'stream_batch_abandoned', { account, ...fields });
   }
 
   /** Reports an API call and its response. */
@@ -205,13 +205,13 @@ export class Advisories {
     return route;
   }
 
-  #publish(account: string, subject: string, type: string, members: object): void {
+  #publish(account: string, subject: string, type: string, fields: object): void {
     const { router, runtime, domain } = this.#options;
     const body = {
       type: TYPE_PREFIX + type,
       id: this.newId(),
       timestamp: formatRfc3339(runtime.wallUs()),
-      ...members,
+      ...fields,
       domain: domain || undefined,
     };
     router.publish(account, { subject: byteString(subject), payload: Buffer.from(JSON.stringify(body)) });

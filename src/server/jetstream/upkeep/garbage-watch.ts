@@ -1,18 +1,20 @@
 /**
  * Owns the garbage collections that keep memory in line with the load. The launcher lets the heap grow far before V8
- * collects it, which suits a flood. A node with less to do would keep minutes of garbage, and a node that falls idle the
- * buffers of its last messages.
+ * collects it, which suits a flood. A node with less to do would keep minutes of garbage, and a node that falls idle
+ * the buffers of its last messages.
  */
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 
 /** Also the least time between two collections, which then take about a hundredth of a core. */
-const LOOK_MS = 5000;
+const POLL_MS = 5000;
 /** A node is idle while it uses less than this share of a core. */
 const IDLE_SHARE = 0.05;
 /** Less processor time than this leaves too little garbage. */
 const WORK_MS = 500;
-/** A node that works collects when it has grown by this much since the last time. Each collection delays some messages. */
+/**
+ * A node that works collects when it has grown by this much since the last time. Each collection delays some messages.
+ */
 const GROWTH_BYTES = 24 * 2 ** 20;
 /** A node that holds more is left to V8, whose own limit then follows the heap. Its collections take longer, too. */
 const MOST_HELD_BYTES = 128 * 2 ** 20;
@@ -42,7 +44,7 @@ export class GarbageWatch {
     const { runtime, usedMs } = this.#options;
     const beforeMs = usedMs();
     this.#noteBytes();
-    this.#timer = runtime.after(LOOK_MS, () => {
+    this.#timer = runtime.after(POLL_MS, () => {
       if (this.#fellIdle(usedMs() - beforeMs) || this.#hasGrown()) this.#collect();
       this.start();
     });
@@ -53,7 +55,7 @@ export class GarbageWatch {
   }
 
   #fellIdle(spentMs: number): boolean {
-    const isIdle = spentMs < LOOK_MS * IDLE_SHARE;
+    const isIdle = spentMs < POLL_MS * IDLE_SHARE;
     if (!isIdle) this.#workMs += spentMs;
     if (!isIdle || this.#workMs < WORK_MS) return false;
     this.#workMs = 0;

@@ -131,7 +131,7 @@ export class LeaderBalancer {
 
   async #review(): Promise<void> {
     const { streams, runtime, logger, isEnabled } = this.#options;
-    const ownLoad = [...this.#led.values()].reduce((sum, led) => sum + lastingLoad(led), 0);
+    const ownLoad = [...this.#led.values()].reduce((sum, led) => sum + sustainedLoad(led), 0);
     if (!isEnabled() || ownLoad < MIN_LOAD) return;
     const loads = await this.#askLoads(new Set(this.#movableStreams().flatMap(({ heirs }) => heirs)));
     for (const { group, to } of chooseMoves(ownLoad, this.#movableStreams(), loads)) {
@@ -161,18 +161,18 @@ export class LeaderBalancer {
     return [...this.#led].flatMap(([group, led]) => {
       const local = streams.get(group);
       const isHeld = this.#chosenTerms.get(group) === led.term || this.#movedMs.has(group);
-      if (local?.instance.status.term !== led.term || isHeld || lastingLoad(led) === 0 || !mayMove(local)) return [];
+      if (local?.instance.status.term !== led.term || isHeld || sustainedLoad(led) === 0 || !mayMove(local)) return [];
       const { peers, voters } = local.instance.status;
       const able = peers.filter(
         ({ node, keepsUp }) => keepsUp && voters.includes(node) && fits(nodes.get(node), local),
       );
-      return { group, load: lastingLoad(led), heirs: able.map(({ node }) => node) };
+      return { group, load: sustainedLoad(led), heirs: able.map(({ node }) => node) };
     });
   }
 }
 
 /** The lower of the latest two loads, so that a burst moves nothing. */
-function lastingLoad({ loads }: Led): number {
+function sustainedLoad({ loads }: Led): number {
   return loads.length < 2 ? 0 : Math.min(...loads);
 }
 

@@ -1,12 +1,12 @@
 /**
- * Owns deciding when this node is so close to a memory limit that it must refuse to grow. Below each limit lies a reserve
- * for reads, acks and purges, and for opening the store again. The pressure is high once the reserve is touched, and
- * critical once half of it is gone.
+ * Owns deciding when this node is so close to a memory limit that it must refuse to grow. Below each limit lies a
+ * reserve for reads, acks and purges, and for opening the store again. The pressure is high once the reserve is
+ * touched, and critical once half of it is gone.
  *
- * The guard measures, and so covers what the memory budget doesn't count: indexes, consumers, caches and garbage. It looks
- * regularly, and whenever the budget reports that much was allocated. Garbage must not count, so the pressure rises only
- * after a collection that the guard has asked for. The kernel doesn't wait for one, so a process that is far into its
- * reserve stops for a collection, and is critical at once if that doesn't help.
+ * The guard measures, and so covers what the memory budget doesn't count: indexes, consumers, caches and garbage. It
+ * looks regularly, and whenever the budget reports that much was allocated. Garbage must not count, so the pressure
+ * rises only after a collection that the guard has asked for. The kernel doesn't wait for one, so a process that is far
+ * into its reserve stops for a collection, and is critical at once if that doesn't help.
  */
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Logger } from '../../../base/logger.ts';
@@ -16,8 +16,8 @@ import type { MemoryAmounts, MemoryMeter } from './process-memory.ts';
 
 const MIB = 2 ** 20;
 /** Time between two readings, while less than `NEAR` reserves are free below the reserve, and otherwise. */
-const NEAR_LOOK_MS = 100;
-const FAR_LOOK_MS = 1000;
+const NEAR_POLL_MS = 100;
+const FAR_POLL_MS = 1000;
 const NEAR = 2;
 /** Shares of the reserve in use. */
 const STOP_FOR_COLLECTION_AT = 0.25;
@@ -30,7 +30,9 @@ const HEAP_RESERVE_SHARE = 0.3;
 const PAUSE = { rise: { ms: 200, times: 2 }, fall: { ms: 2000, times: 20 } };
 /** The process stops for another collection only when it has grown by this share of the reserve. */
 const GROWTH_WORTH_STOPPING = 0.15;
-/** Stopping for a larger heap would take so long that other nodes might replace this one. Its reserve is larger, too. */
+/**
+ * Stopping for a larger heap would take so long that other nodes might replace this one. Its reserve is larger, too.
+ */
 const LARGEST_HEAP_TO_STOP_FOR = 192 * MIB;
 /** From this depth on, a collection in steps begins whenever memory has grown by this share of the reserve. */
 const EARLY_COLLECTION = { from: -1, growth: 0.5 };
@@ -103,7 +105,7 @@ export class MemoryGuard {
 
   #lookRegularly(): void {
     const isNear = this.#look() > -NEAR;
-    this.#timer = this.#options.runtime.after(isNear ? NEAR_LOOK_MS : FAR_LOOK_MS, () => {
+    this.#timer = this.#options.runtime.after(isNear ? NEAR_POLL_MS : FAR_POLL_MS, () => {
       this.#lookRegularly();
     });
   }
@@ -149,7 +151,9 @@ export class MemoryGuard {
     return depth;
   }
 
-  /** Garbage that has once filled the allocator's heap stays resident, so it is collected before the reserve is reached. */
+  /**
+   * Garbage that has once filled the allocator's heap stays resident, so it is collected before the reserve is reached.
+   */
   #hasGrownMuch(depth: number): boolean {
     this.#lowestDepth = Math.min(this.#lowestDepth, depth);
     return depth > EARLY_COLLECTION.from && depth > this.#lowestDepth + EARLY_COLLECTION.growth;

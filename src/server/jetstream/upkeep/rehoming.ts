@@ -7,7 +7,7 @@ import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { Catalogue, StreamAssignment } from '../../../cluster/index.ts';
 import type { NodeId } from '../../../base/brand.ts';
 
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 /** How many streams are moved at the same time. */
 const MOVES_AT_ONCE = 4;
 
@@ -30,7 +30,7 @@ export class Rehoming {
 
   start(): void {
     this.review();
-    this.#timer = this.#options.runtime.after(LOOK_MS, () => {
+    this.#timer = this.#options.runtime.after(POLL_MS, () => {
       this.start();
     });
   }

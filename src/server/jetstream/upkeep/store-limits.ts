@@ -10,12 +10,12 @@ import type { GroupId } from '../../../raft/index.ts';
 import type { Shortage, StoreGate } from '../../../stream/index.ts';
 import type { ServerLimits } from '../../../api/index.ts';
 import type { AccountQuotas } from './account-quotas.ts';
-import type { Storage, StoreLedger } from './store-ledger.ts';
+import type { Storage, StoreTotals } from './store-totals.ts';
 
 const NO_MEMORY: Shortage = { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 };
 
 export interface StoreLimitsOptions {
-  readonly ledger: StoreLedger;
+  readonly totals: StoreTotals;
   readonly quotas: AccountQuotas;
   /** The current limits. A reload may raise them. */
   readonly serverLimits: Pick<ServerLimits, 'maxFileBytes' | 'maxMemoryBytes'>;
@@ -51,7 +51,7 @@ export class StoreLimits {
     const { account, group, storage } = stream;
     const { pressureOf } = this.#options;
     return {
-      holds: this.#options.ledger.stream(account, storage, stream.replicas),
+      holds: this.#options.totals.stream(account, storage, stream.replicas),
       isShortOfMemory: () => pressureOf(group) !== 'normal',
       shortage: (bytes) => {
         const pressure = pressureOf(group);
@@ -72,8 +72,8 @@ export class StoreLimits {
   }
 
   #roomBytes(storage: Storage): number {
-    const { ledger, serverLimits, hasFileLimit } = this.#options;
+    const { totals, serverLimits, hasFileLimit } = this.#options;
     const maxFileBytes = hasFileLimit ? serverLimits.maxFileBytes : Infinity;
-    return (storage === 'file' ? maxFileBytes : serverLimits.maxMemoryBytes) - ledger.held(storage);
+    return (storage === 'file' ? maxFileBytes : serverLimits.maxMemoryBytes) - totals.held(storage);
   }
 }

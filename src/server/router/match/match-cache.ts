@@ -5,13 +5,15 @@
  * Keys are whole subjects, or prefixes including the last dot. Replies go to inboxes whose last token is never used
  * again. If no subscription distinguishes such tokens, one entry serves all subjects with the prefix.
  */
-import { lastingCopy } from '../../../base/bytes/byte-writing.ts';
+import { unpooledCopy } from '../../../base/bytes/byte-writing.ts';
 import { equalBytes } from '../../../protocol/index.ts';
 import type { MatchResult } from './match-result.ts';
 
 const INITIAL_SLOTS = 256;
 const MAX_SLOTS = 16 * 1024;
-/** The table stays sparse while it can grow: two busy subjects in one slot would evict each other with every message. */
+/**
+ * The table stays sparse while it can grow: two busy subjects in one slot would evict each other with every message.
+ */
 const SLOTS_PER_ENTRY = 16;
 /**
  * Most references held by all cached results together. Without a limit, messages to many receivers under many subjects
@@ -77,7 +79,7 @@ export class MatchCache {
     this.#hash(buffer, start, end);
     if (this.#prefixEnd === end) return;
     const hash = entry.byPrefix ? this.#prefixHash : this.#subjectHash;
-    const key = lastingCopy(buffer, start, entry.byPrefix ? this.#prefixEnd : end);
+    const key = unpooledCopy(buffer, start, entry.byPrefix ? this.#prefixEnd : end);
     if (key.length > LONG_KEY_BYTES) this.#longKeyBytes += key.length;
     if (this.#targets + entry.result.targets > MAX_TARGETS || this.#longKeyBytes > MAX_LONG_KEY_BYTES) this.clear();
     this.#place({ hash, key, result: entry.result });

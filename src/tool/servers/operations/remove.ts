@@ -12,7 +12,7 @@ const POLL_MS = 500;
 /** Progress is printed as lines, because `kubectl exec` and scripts have no terminal for a bar. */
 const REPORT_MS = 5_000;
 /** How long no stream may be able to move before the command gives up. Longer than the restart of another server. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const MOST_NAMED = 5;
 
 export const PEER_REMOVE = command({
@@ -81,7 +81,7 @@ async function waitForMoves(node: string, context: Context): Promise<Look> {
         `${node} was removed, but it is offline and has the only replica of ${describe(stranded)}. Start it and repeat this command, or delete these streams and restore them from a backup`,
       );
     }
-    if (nowMs - movingMs > PATIENCE_MS) {
+    if (nowMs - movingMs > TIMEOUT_MS) {
       const what = streams.length > 0 ? `it still holds ${describe(streams)}` : 'the cluster has not confirmed that';
       throw new ToolError(`${node} is being removed, but ${what}. Keep its disk, and repeat this command later`);
     }

@@ -1,9 +1,11 @@
-/** Tests streams that get more, fewer or other replicas while messages are published: no acknowledged message is lost. */
+/**
+ * Tests streams that get more, fewer or other replicas while messages are published: no acknowledged message is lost.
+ */
 import assert from 'node:assert/strict';
 import { api, settledMembers, type StreamInfo, streamInfo } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
-import { Ledger } from '../workloads/ledger.ts';
+import { PublishHistory } from '../workloads/publish-history.ts';
 
 const IN_FLIGHT = 20;
 const BEAT_MS = 20;
@@ -13,20 +15,20 @@ class Load {
   /** The number of messages that were refused, or had to be repeated. */
   failures = 0;
   readonly #stage: Stage;
-  readonly #ledger: Ledger;
+  readonly #publishes: PublishHistory;
   readonly #running: Promise<unknown>;
   #isStopped = false;
 
   constructor(stage: Stage, stream: string) {
     this.#stage = stage;
-    this.#ledger = new Ledger(stage, stream);
+    this.#publishes = new PublishHistory(stage, stream);
     this.#running = this.#publish();
   }
 
   /** Waits for `count` more acknowledged messages. */
   async further(count: number): Promise<void> {
-    const goal = this.#ledger.lastSeq + count;
-    await this.#stage.eventually(`${goal} acknowledgements`, () => this.#ledger.lastSeq >= goal);
+    const goal = this.#publishes.lastSeq + count;
+    await this.#stage.eventually(`${goal} acknowledgements`, () => this.#publishes.lastSeq >= goal);
   }
 
   async stop(): Promise<void> {
@@ -35,25 +37,27 @@ class Load {
   }
 
   async assertAllThere(): Promise<void> {
-    const { stream } = this.#ledger;
+    const { stream } = this.#publishes;
     const { state } = await this.#stage.eventually(`the state of ${stream}`, () =>
       streamInfo(this.#stage.operator.admin, stream),
     );
-    const acked = this.#ledger.acknowledged().length;
+    const acked = this.#publishes.acknowledged().length;
     assert.deepEqual([state.messages, state.last_seq], [acked, acked]);
   }
 
   async #publish(): Promise<void> {
     const { world, operator } = this.#stage;
     const publish = async (): Promise<void> => {
-      const { state, attempts } = await this.#ledger.publish(operator.admin, this.#ledger.stream);
+      const { state, attempts } = await this.#publishes.publish(operator.admin, this.#publishes.stream);
       if (state !== 'acknowledged' || attempts > 1) this.failures++;
     };
     while (!this.#isStopped) await Promise.all([...Array.from({ length: IN_FLIGHT }, publish), world.sleep(BEAT_MS)]);
   }
 }
 
-/** Waits until the stream's replicas are up to date, and their nodes are as `isWanted` says. Returns the leader first. */
+/**
+ * Waits until the stream's replicas are up to date, and their nodes are as `isWanted` says. Returns the leader first.
+ */
 function settled(stage: Stage, stream: string, isWanted: (members: string[]) => boolean): Promise<string[]> {
   return stage.eventually(`${stream} has the wanted replicas`, async () => {
     const members = await settledMembers(stage.operator.admin, stream);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { DefaultConsume } from '../clients/default-consume.ts';
 import { fetch, settledMembers } from '../clients/jetstream.ts';
 import { createStream, publishAll, scenario } from '../scenario.ts';
-import { Ledger } from '../workloads/ledger.ts';
+import { PublishHistory } from '../workloads/publish-history.ts';
 
 scenario(
   'a waiting worker gets its next message although the leader returns at once with a new disk',
@@ -24,7 +24,7 @@ scenario(
     leader!.replaceDisk();
     leader!.start();
     await stage.healthy();
-    await publishAll(stage, new Ledger(stage, 'JOBS'), { messages: 1, inFlight: 1 });
+    await publishAll(stage, new PublishHistory(stage, 'JOBS'), { messages: 1, inFlight: 1 });
     await world.within(1000, 'the worker has the message', () => received === 1);
   },
 );
@@ -36,7 +36,7 @@ scenario(
     const { world } = stage;
     await createStream(stage, 'JOBS', { num_replicas: 3 });
     await stage.addConsumer('JOBS.work', {});
-    await publishAll(stage, new Ledger(stage, 'JOBS'), { messages: 1, inFlight: 1 });
+    await publishAll(stage, new PublishHistory(stage, 'JOBS'), { messages: 1, inFlight: 1 });
     const node = world.node('n3');
     node.kill();
     node.replaceDisk();

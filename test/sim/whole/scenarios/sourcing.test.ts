@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { streamInfo } from '../clients/jetstream.ts';
 import { contentOf, createStream, publishAll, restart, restartLeader, scenario } from '../scenario.ts';
-import { Ledger } from '../workloads/ledger.ts';
+import { PublishHistory } from '../workloads/publish-history.ts';
 
 const MESSAGES = 1500;
 const IN_FLIGHT = 50;
@@ -16,13 +16,13 @@ scenario(
     await createStream(stage, 'UP', { num_replicas: 3 });
     await createStream(stage, 'MIRROR', { mirror: { name: 'UP' }, num_replicas: 3 });
     await createStream(stage, 'INTO', { sources: [{ name: 'UP' }], num_replicas: 3 });
-    const ledger = new Ledger(stage, 'UP');
+    const publishes = new PublishHistory(stage, 'UP');
     for (const victim of ['UP', 'MIRROR', 'INTO']) {
       let killed = Promise.resolve();
       const onAck = (count: number): void => {
         if (count === IN_FLIGHT) killed = restartLeader(stage, victim);
       };
-      await publishAll(stage, ledger, { messages: MESSAGES / 3, inFlight: IN_FLIGHT, onAck });
+      await publishAll(stage, publishes, { messages: MESSAGES / 3, inFlight: IN_FLIGHT, onAck });
       await killed;
     }
     const expected = await contentOf(stage, 'UP', MESSAGES);
@@ -35,10 +35,10 @@ scenario('a mirror and a source catch up after all nodes were down', { nodes: 3 
   await createStream(stage, 'UP');
   await createStream(stage, 'MIRROR', { mirror: { name: 'UP' }, num_replicas: 3 });
   await createStream(stage, 'INTO', { sources: [{ name: 'UP' }] });
-  const ledger = new Ledger(stage, 'UP');
-  await publishAll(stage, ledger, { messages: 50, inFlight: 1 });
+  const publishes = new PublishHistory(stage, 'UP');
+  await publishAll(stage, publishes, { messages: 50, inFlight: 1 });
   await restart(stage, stage.world.nodes);
-  await publishAll(stage, ledger, { messages: 50, inFlight: 1 });
+  await publishAll(stage, publishes, { messages: 50, inFlight: 1 });
   const expected = await contentOf(stage, 'UP', 100);
   assert.deepEqual(await contentOf(stage, 'MIRROR', 100), expected);
   assert.deepEqual(await contentOf(stage, 'INTO', 100), expected);
@@ -50,14 +50,14 @@ scenario(
   async (stage) => {
     await createStream(stage, 'QUEUE', { retention: 'workqueue', num_replicas: 3 });
     await createStream(stage, 'INTO', { sources: [{ name: 'QUEUE' }], num_replicas: 3 });
-    const ledger = new Ledger(stage, 'QUEUE');
+    const publishes = new PublishHistory(stage, 'QUEUE');
     let killed = Promise.resolve();
     const onAck = (count: number): void => {
       if (count === MESSAGES / 3) killed = restartLeader(stage, 'INTO');
     };
-    await publishAll(stage, ledger, { messages: MESSAGES, inFlight: IN_FLIGHT, onAck });
+    await publishAll(stage, publishes, { messages: MESSAGES, inFlight: IN_FLIGHT, onAck });
     await killed;
-    const published = ledger.acknowledged().map(({ payload }) => payload);
+    const published = publishes.acknowledged().map(({ payload }) => payload);
     assert.deepEqual(payloadsOf(await contentOf(stage, 'INTO', MESSAGES)).sort(), published.sort());
     await stage.eventually('the queue is empty', async () => {
       return (await streamInfo(stage.operator.admin, 'QUEUE'))?.state.messages === 0;

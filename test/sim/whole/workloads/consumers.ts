@@ -12,19 +12,19 @@ import {
   streamInfo,
 } from '../clients/jetstream.ts';
 import type { Stage, Workload } from '../stage.ts';
-import { Ledger } from './ledger.ts';
+import { PublishHistory } from './publish-history.ts';
 
 const ACK_WAIT = { ack_wait: 1500 * NS_PER_MS };
 
 export const consumers: Workload = async (stage) => {
   const { random, history, operator } = stage;
-  const ledger = new Ledger(stage, 'EVENTS');
+  const publishes = new PublishHistory(stage, 'EVENTS');
   const retention = random.pick(['limits', 'interest']);
   await stage.addStream('EVENTS', { subjects: ['events.*'], retention });
-  const checks = [await pullWorkers(stage, ledger)];
-  checks.push(await random.pick([pushGroup, withoutAcks])(stage, ledger));
+  const checks = [await pullWorkers(stage, publishes)];
+  checks.push(await random.pick([pushGroup, withoutAcks])(stage, publishes));
   const client = stage.client('publisher');
-  const publish = () => ledger.publish(client, `events.${random.pick(['a', 'b'])}`);
+  const publish = () => publishes.publish(client, `events.${random.pick(['a', 'b'])}`);
   const published = stage.repeat(client.name, 300, () =>
     Promise.all(Array.from({ length: random.pick([1, 3]) }, publish)),
   );
@@ -43,7 +43,7 @@ export const consumers: Workload = async (stage) => {
 
 type Check = () => Promise<void>;
 
-async function pullWorkers(stage: Stage, ledger: Ledger): Promise<Check> {
+async function pullWorkers(stage: Stage, publishes: PublishHistory): Promise<Check> {
   const { world, history, random } = stage;
   const consumer = 'EVENTS.pulled';
   await stage.addConsumer(consumer, { ...ACK_WAIT, max_ack_pending: random.pick([5, 1000]) });
@@ -52,7 +52,7 @@ async function pullWorkers(stage: Stage, ledger: Ledger): Promise<Check> {
   const work = async (): Promise<never> => {
     const client = stage.client('worker');
     const handle = async (askedMs: number, delivery: Delivery): Promise<void> => {
-      const { id } = ledger.seen(delivery);
+      const { id } = publishes.seen(delivery);
       history.count('deliveries');
       // A delivery for an earlier pull may have been on its way when the ack was confirmed.
       const isFinal = (confirmedMs.get(delivery.seq) ?? Infinity) < askedMs;
@@ -71,10 +71,10 @@ async function pullWorkers(stage: Stage, ledger: Ledger): Promise<Check> {
   };
   void work();
   void work();
-  return () => checkAllAcked(stage, ledger, { consumer, acked, subject: undefined });
+  return () => checkAllAcked(stage, publishes, { consumer, acked, subject: undefined });
 }
 
-async function pushGroup(stage: Stage, ledger: Ledger): Promise<Check> {
+async function pushGroup(stage: Stage, publishes: PublishHistory): Promise<Check> {
   const consumer = 'EVENTS.pushed';
   const subject = 'events.a';
   await stage.addConsumer(consumer, {
@@ -90,7 +90,7 @@ async function pushGroup(stage: Stage, ledger: Ledger): Promise<Check> {
       (message) => {
         if (message.status !== 0) return;
         const delivery = deliveryOf(message);
-        const seen = ledger.seen(delivery);
+        const seen = publishes.seen(delivery);
         stage.history.check(seen.subject === subject, () => `${consumer} delivered ${seen.id} against its filter`);
         acked.add(delivery.seq);
         client.publish(delivery.reply, '+ACK');
@@ -98,16 +98,16 @@ async function pushGroup(stage: Stage, ledger: Ledger): Promise<Check> {
       'g',
     );
   }
-  return () => checkAllAcked(stage, ledger, { consumer, acked, subject });
+  return () => checkAllAcked(stage, publishes, { consumer, acked, subject });
 }
 
-async function withoutAcks(stage: Stage, ledger: Ledger): Promise<Check> {
+async function withoutAcks(stage: Stage, publishes: PublishHistory): Promise<Check> {
   const consumer = 'EVENTS.once';
   await stage.addConsumer(consumer, { ack_policy: 'none', deliver_subject: 'once' });
   const got = new Set<string>();
   stage.client('taker').subscribe('once', (message) => {
     if (message.status !== 0) return;
-    const { id } = ledger.seen(deliveryOf(message));
+    const { id } = publishes.seen(deliveryOf(message));
     stage.history.check(!got.has(id), () => `${consumer} has no acks, and delivered ${id} twice`);
     got.add(id);
   });
@@ -118,12 +118,12 @@ async function withoutAcks(stage: Stage, ledger: Ledger): Promise<Check> {
 
 async function checkAllAcked(
   stage: Stage,
-  ledger: Ledger,
+  publishes: PublishHistory,
   work: { readonly consumer: string; readonly acked: ReadonlySet<number>; readonly subject: string | undefined },
 ): Promise<void> {
   const { consumer, acked, subject } = work;
   await stage.eventually(`${consumer} is worked off`, () => isWorkedOff(stage.operator.admin, consumer));
-  for (const message of ledger.acknowledged()) {
+  for (const message of publishes.acknowledged()) {
     const isDone = acked.has(message.seq!) || (subject !== undefined && message.subject !== subject);
     stage.history.check(isDone, () => `${consumer} is done with ${message.id}, which no worker has acknowledged`);
   }

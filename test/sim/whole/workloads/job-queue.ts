@@ -4,7 +4,7 @@
  */
 import { ackConfirmed, type Delivery, fetch, NS_PER_MS, readStream, streamInfo } from '../clients/jetstream.ts';
 import type { Stage, Workload } from '../stage.ts';
-import { Ledger, type Published } from './ledger.ts';
+import { PublishHistory, type Published } from './publish-history.ts';
 
 const CONSUMER = 'JOBS.work';
 const MAX_DELIVER = 3;
@@ -13,7 +13,7 @@ const KEYS = 4;
 /** Workers fail at each job whose sequence is a multiple of this. */
 const POISON_EVERY = 7;
 
-/** What the workers did with one job. */
+/** The workers' attempts and answers for one job. */
 interface Handling {
   readonly firstSeenMs: number;
   readonly attempts: Set<number>;
@@ -23,7 +23,7 @@ interface Handling {
 
 export const jobQueue: Workload = async (stage) => {
   const { random, world, operator } = stage;
-  const ledger = new Ledger(stage, 'JOBS');
+  const publishes = new PublishHistory(stage, 'JOBS');
   await stage.addStream('JOBS', { subjects: ['jobs.*'], retention: 'workqueue' });
   const accepts = { 'millrace.accept_dead_letters': 'true' };
   await stage.addStream('DEAD', { subjects: ['dead.>'], discard: 'new', metadata: accepts });
@@ -35,9 +35,9 @@ export const jobQueue: Workload = async (stage) => {
   };
   await stage.addConsumer(CONSUMER, { ack_wait: ACK_WAIT_MS * NS_PER_MS, max_deliver: MAX_DELIVER, metadata });
   const handled = new Map<Published, Handling>();
-  for (let worker = 0; worker < 2; worker++) void work(stage, ledger, handled);
+  for (let worker = 0; worker < 2; worker++) void work(stage, publishes, handled);
   const client = stage.client('publisher');
-  const publish = () => ledger.publish(client, `jobs.${random.below(KEYS)}`);
+  const publish = () => publishes.publish(client, `jobs.${random.below(KEYS)}`);
   const published = stage.repeat(client.name, 400, () =>
     Promise.all(Array.from({ length: random.pick([1, 3]) }, publish)),
   );
@@ -50,18 +50,18 @@ export const jobQueue: Workload = async (stage) => {
       async () => (await streamInfo(operator.admin, 'JOBS'))?.state.messages === 0,
     );
     const letters = await stage.eventually('DEAD is read', () => readStream(world, operator.admin, 'DEAD'));
-    const dead = new Set(letters.map(({ payload }) => ledger.find(payload)));
+    const dead = new Set(letters.map(({ payload }) => publishes.find(payload)));
     stage.history.check(dead.size === letters.length, () => 'a job has two dead letters');
-    checkJobs(stage, ledger.acknowledged(), { handled, dead });
+    checkJobs(stage, publishes.acknowledged(), { handled, dead });
   };
 };
 
-async function work(stage: Stage, ledger: Ledger, handled: Map<Published, Handling>): Promise<never> {
+async function work(stage: Stage, publishes: PublishHistory, handled: Map<Published, Handling>): Promise<never> {
   const { world, history, random } = stage;
   const client = stage.client('worker');
   const handle = async (delivery: Delivery): Promise<void> => {
     const { attempt, seq, reply } = delivery;
-    const job = ledger.seen(delivery);
+    const job = publishes.seen(delivery);
     const handling = handled.get(job) ?? { firstSeenMs: world.nowMs, attempts: new Set() };
     handled.set(job, handling);
     history.count('jobs');

@@ -2,50 +2,55 @@
 import { api, readStream, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { OrderedConsumer } from '../clients/ordered-consumer.ts';
 import type { Stage, Workload } from '../stage.ts';
-import { Ledger, markOf, type Published } from './ledger.ts';
+import { PublishHistory, markOf, type Published } from './publish-history.ts';
 
 /** The longest time for an erasure that docs/guarantees.md allows. */
 const ERASURE_MS = 60_000;
 
 export const streams: Workload = async (stage) => {
   const { random, world, operator } = stage;
-  const ledger = new Ledger(stage, 'LOG');
+  const publishes = new PublishHistory(stage, 'LOG');
   await stage.addStream('LOG', { subjects: ['log.*'], num_replicas: random.pick([3, world.nodes.length]) });
   // An erasure doesn't reach the copies in a mirror.
   const extra = random.pick(['erasures', 'erasures', 'mirror', 'source'] as const);
   if (extra === 'mirror') await stage.addStream('COPY', { mirror: { name: 'LOG' }, duplicate_window: 0 });
   if (extra === 'source') await stage.addStream('COPY', { sources: [{ name: 'LOG' }] });
-  const writers = [publisher(stage, ledger), publisher(stage, ledger)];
-  if (extra === 'erasures') writers.push(eraser(stage, ledger));
-  const watcher = watch(stage, ledger);
+  const writers = [publisher(stage, publishes), publisher(stage, publishes)];
+  if (extra === 'erasures') writers.push(eraser(stage, publishes));
+  const watcher = watch(stage, publishes);
 
   return async () => {
     for (const done of writers) await done();
-    await stage.eventually('LOG stores a new message', async () => (await ledger.publish(operator.admin, 'log.0')).seq);
+    await stage.eventually(
+      'LOG stores a new message',
+      async () => (await publishes.publish(operator.admin, 'log.0')).seq,
+    );
     const content = await stage.eventually('LOG is read', () => readStream(world, operator.admin, 'LOG'));
-    ledger.checkContent(content);
-    await stage.eventually('the watcher of LOG has every message', () => watcher.lastSeq === ledger.lastSeq);
-    if (extra === 'erasures') await checkErased(stage, ledger);
-    else await checkCopy(stage, ledger);
+    publishes.checkContent(content);
+    await stage.eventually('the watcher of LOG has every message', () => watcher.lastSeq === publishes.lastSeq);
+    if (extra === 'erasures') await checkErased(stage, publishes);
+    else await checkCopy(stage, publishes);
   };
 };
 
-function publisher(stage: Stage, ledger: Ledger): () => Promise<unknown> {
+function publisher(stage: Stage, publishes: PublishHistory): () => Promise<unknown> {
   const { random } = stage;
   const client = stage.client('publisher');
-  const publish = () => ledger.publish(client, `log.${random.below(5)}`, random.pick([0, 0, 0, 200, 3000, 40_000]));
+  const publish = () => publishes.publish(client, `log.${random.below(5)}`, random.pick([0, 0, 0, 200, 3000, 40_000]));
   return stage.repeat(client.name, 400, () => Promise.all(Array.from({ length: random.pick([1, 1, 2, 6]) }, publish)));
 }
 
-/** Further copies of a publish are not erased. Its client may have repeated it, or its node, if the leader was replaced. */
+/**
+ * Further copies of a publish are not erased. Its client may have repeated it, or its node, if the leader was replaced.
+ */
 function wasSentOnce({ attempts, metElection }: Published): boolean {
   return attempts === 1 && metElection === false;
 }
 
-function eraser(stage: Stage, ledger: Ledger): () => Promise<unknown> {
+function eraser(stage: Stage, publishes: PublishHistory): () => Promise<unknown> {
   const client = stage.client('eraser');
   return stage.repeat(client.name, 2000, async () => {
-    const candidates = ledger.acknowledged().filter((message) => wasSentOnce(message) && !message.deletion);
+    const candidates = publishes.acknowledged().filter((message) => wasSentOnce(message) && !message.deletion);
     if (candidates.length === 0) return;
     const message = stage.random.pick(candidates);
     message.deletion = 'asked';
@@ -53,24 +58,24 @@ function eraser(stage: Stage, ledger: Ledger): () => Promise<unknown> {
   });
 }
 
-function watch(stage: Stage, ledger: Ledger): OrderedConsumer {
+function watch(stage: Stage, publishes: PublishHistory): OrderedConsumer {
   const { history } = stage;
   const watcher: OrderedConsumer = new OrderedConsumer(stage.world, stage.client('watcher'), 'LOG', (delivery) => {
     const { lastSeq } = watcher;
-    ledger.seen(delivery);
+    publishes.seen(delivery);
     history.check(delivery.seq > lastSeq, () => `the watcher got ${delivery.seq} after ${lastSeq}`);
     for (let seq = lastSeq + 1; seq < delivery.seq; seq++) {
-      history.check(ledger.bySeq.get(seq)?.deletion !== undefined, () => `the watcher missed ${seq}`);
+      history.check(publishes.bySeq.get(seq)?.deletion !== undefined, () => `the watcher missed ${seq}`);
     }
   });
   return watcher;
 }
 
 /** A node that has given up its replica learns of no later erasure, so only the stream's present nodes count. */
-async function checkErased(stage: Stage, ledger: Ledger): Promise<void> {
+async function checkErased(stage: Stage, publishes: PublishHistory): Promise<void> {
   const { world, history, operator } = stage;
   const members = await stage.eventually('LOG is settled', () => settledMembers(operator.admin, 'LOG'));
-  for (const { id } of ledger.acknowledged().filter(({ deletion }) => deletion === 'confirmed')) {
+  for (const { id } of publishes.acknowledged().filter(({ deletion }) => deletion === 'confirmed')) {
     const places = (): string[] => members.flatMap((name) => world.node(name).volume.root.search(markOf(id), name));
     await world.within(
       ERASURE_MS,
@@ -86,11 +91,11 @@ async function checkErased(stage: Stage, ledger: Ledger): Promise<void> {
   }
 }
 
-async function checkCopy(stage: Stage, ledger: Ledger): Promise<void> {
+async function checkCopy(stage: Stage, publishes: PublishHistory): Promise<void> {
   const { world, history, operator } = stage;
   const copied = async (): Promise<number> => (await streamInfo(operator.admin, 'COPY'))?.state.messages ?? 0;
-  await stage.eventually('COPY has every message of LOG', async () => (await copied()) >= ledger.lastSeq);
+  await stage.eventually('COPY has every message of LOG', async () => (await copied()) >= publishes.lastSeq);
   const content = await stage.eventually('COPY is read', () => readStream(world, operator.admin, 'COPY'));
-  const wrong = content.find(({ payload }, at) => payload !== ledger.bySeq.get(at + 1)?.payload);
+  const wrong = content.find(({ payload }, at) => payload !== publishes.bySeq.get(at + 1)?.payload);
   history.check(wrong === undefined, () => `COPY differs from LOG at sequence ${wrong?.seq}`);
 }

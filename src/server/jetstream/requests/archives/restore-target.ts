@@ -7,7 +7,7 @@ import { NoRoomError, UnavailableError } from '../../../../base/errors.ts';
 import { FrameReader, FrameWriter } from '../../../../base/bytes/frame-fields.ts';
 import type { ClusterNode, StreamAssignment } from '../../../../cluster/index.ts';
 import type { GroupId } from '../../../../raft/index.ts';
-import { LEVEL_5, type Lineage } from '../../../../stream/index.ts';
+import { LEVEL_OF, type Lineage } from '../../../../stream/index.ts';
 import { readArchivedConsumer, type ApiBackend } from '../../../../api/index.ts';
 import { callLeader } from '../../leader-call.ts';
 import type { LeaderRoute } from '../../leader-route.ts';
@@ -15,9 +15,9 @@ import type { LocalStreams } from '../../local-streams.ts';
 
 const SERVICE = 'restore';
 const REQUEST_TIMEOUT_MS = 5_000;
-const READY_PATIENCE_MS = 1_000;
+const READY_TIMEOUT_MS = 1_000;
 /** How long a stream may be without a leader before its restore fails. */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 
 const PART_MESSAGES = 1;
 const PART_CONSUMER = 2;
@@ -58,7 +58,7 @@ export class RestoreTarget {
 
   /** Like `send`. While a node of version 0.1 is in the cluster, the stream goes without its lineage. */
   async sendLineage({ group }: StreamAssignment, lineage: Lineage): Promise<string | undefined> {
-    if (!this.#backend.knowsSettings(LEVEL_5)) return undefined;
+    if (!this.#backend.knowsSettings(LEVEL_OF.lineage)) return undefined;
     return this.#send(
       group,
       encodePart(PART_LINEAGE, group, { consumer: '', body: Buffer.from(JSON.stringify(lineage)) }),
@@ -76,7 +76,7 @@ export class RestoreTarget {
           : this.#cluster.request(leader, SERVICE, frame, REQUEST_TIMEOUT_MS));
         return said.equals(RETRY) ? undefined : said;
       },
-      patienceMs: PATIENCE_MS,
+      maxWaitMs: TIMEOUT_MS,
     });
     if (answer === undefined) return 'the stream has no leader';
     return answer.equals(DONE) ? undefined : answer.toString();
@@ -84,7 +84,7 @@ export class RestoreTarget {
 
   async #store(frame: Buffer): Promise<Buffer> {
     const { kind, group, name, body } = decodePart(frame);
-    const local = await this.#streams.whenReady(group, 0, READY_PATIENCE_MS);
+    const local = await this.#streams.whenReady(group, 0, READY_TIMEOUT_MS);
     if (local === undefined) return RETRY;
     try {
       if (kind === PART_CONSUMER) return await this.#storeConsumer(local, name, body);

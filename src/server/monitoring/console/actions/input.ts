@@ -1,11 +1,11 @@
-/** Owns reading the members of an action's input. Each function throws a `ConsoleError` that names a bad member. */
+/** Owns reading the fields of an action's input. Each function throws a `ConsoleError` that names a bad field. */
 import { isObject } from '../../../../base/json-fields.ts';
 import { isValidSubject } from '../../../../base/subjects.ts';
 import { ConsoleError } from '../console-error.ts';
 
 export type ActionInput = Readonly<Record<string, unknown>>;
 
-/** Members that are parts of a message. */
+/** Fields that are parts of a message. */
 const CONTENT: ReadonlySet<string> = new Set(['data', 'headers']);
 
 /** Returns the input as the log may show it. */
@@ -33,7 +33,7 @@ export function filter(input: ActionInput, key: string): string {
   return value;
 }
 
-/** Returns 0 if the member is missing. */
+/** Returns 0 if the field is missing. */
 export function sequence(input: ActionInput, key: string): number {
   const value = input[key] ?? 0;
   if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) {

@@ -1,13 +1,13 @@
-/** Owns how many groups of a node tidy their records at the same time, which bounds the memory for that. */
+/** Owns how many groups of a node compact their records at the same time, which bounds the memory for that. */
 
-const LANES = 4;
+const SLOTS = 4;
 
-export class TidyLanes {
-  #free = LANES;
+export class CompactionSlots {
+  #free = SLOTS;
   /** Oldest first. */
   readonly #waiting = new Set<() => void>();
 
-  /** Runs `step` as soon as a lane is free. */
+  /** Runs `step` as soon as a slot is free. */
   async run<T>(step: () => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free--;
     else await new Promise<void>((resolve) => this.#waiting.add(resolve));

@@ -1,6 +1,6 @@
 /**
- * Owns one step of tidying a group's stored records: it reads what is needed and what is stored in a window of entries,
- * and prepares the replacement that tidy-plan.ts asks for. It writes nothing.
+ * Owns one step of compacting a group's stored records: it reads what is needed and what is stored in a window of
+ * entries, and prepares the replacement that compaction-plan.ts asks for. It writes nothing.
  */
 import { nothingNeeded, type KeptRecords, type NeededEntries, type NeededEntry } from '../../kept-records.ts';
 import {
@@ -13,7 +13,7 @@ import {
   type Replacement,
 } from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
-import { isTiny, JOINED_PACKS_PER_PLAN, planTidying, type Rewrite } from './tidy-plan.ts';
+import { isTiny, JOINED_PACKS_PER_PLAN, planCompaction, type Rewrite } from './compaction-plan.ts';
 
 /** A window ends after this many answers of the state machine, or needed entries: about 2 ms of work. */
 const MAX_ANSWERS = 32;
@@ -25,7 +25,7 @@ export interface StepRequest {
   readonly from: number;
   readonly through: number;
   /** The last entry that has left the log. */
-  readonly cooled: number;
+  readonly truncatedThrough: number;
   /** Entries in which no garbage may stay. */
   readonly strict: IndexRanges;
   readonly packBytes: number;
@@ -36,7 +36,7 @@ export interface StepResult extends Replacement {
   readonly unreadable: readonly LogIndex[];
   /** The step has covered the entries up to this index. */
   readonly through: number;
-  /** See `TidyPlan.waitingFrom`. */
+  /** See `CompactionPlan.waitingFrom`. */
   readonly waitingFrom: LogIndex | undefined;
 }
 
@@ -45,10 +45,10 @@ export async function prepareStep(request: StepRequest): Promise<StepResult> {
   const { cold, strict, packBytes } = request;
   const needs = new WindowNeeds(request);
   const listing = await cold.list(needs.from, needs.through);
-  const plan = planTidying({
+  const plan = planCompaction({
     ...listing,
     needed: needs.entries,
-    isTail: listing.through >= request.cooled,
+    isTail: listing.through >= request.truncatedThrough,
     isStrict: (first, last) => strict.overlaps(first, last),
     packBytes,
   });

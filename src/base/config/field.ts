@@ -1,5 +1,5 @@
 /**
- * Owns the rows of the tables that describe the configurations of streams and consumers. A row gives a member's name
+ * Owns the rows of the tables that describe the configurations of streams and consumers. A row gives a field's name
  * and type in the API's JSON, its value if the client leaves it out, and its form in answers. The configuration's type,
  * the schema of requests and both conversions follow from the table.
  */
@@ -10,38 +10,38 @@ import { msToNanos, nanosToMs } from '../time/go-duration.ts';
 import { formatAsSent } from '../time/go-time.ts';
 import { formatRfc3339 } from '../time/rfc3339.ts';
 
-/** A member that is a `Json` in requests, and a `Value` in this server's units. */
-export interface ConfigMember<Name extends string = string, Json = unknown, Value = unknown> {
+/** A field that is a `Json` in requests, and a `Value` in this server's units. */
+export interface ConfigField<Name extends string = string, Json = unknown, Value = unknown> {
   readonly name: Name;
   readonly shape: Shape<Json>;
   /** Only for an enumeration: its values. */
   readonly choices?: readonly string[];
-  /** `json` is undefined if the client left the member out. */
+  /** `json` is undefined if the client left the field out. */
   read(json: Json | undefined): Value;
-  /** Returns the value for answers; undefined leaves the member out. `sentTimes`: times as the client wrote them. */
+  /** Returns the value for answers; undefined leaves the field out. `sentTimes`: times as the client wrote them. */
   write(value: Value, sentTimes: readonly string[] | undefined): unknown;
 }
 
-/** Members by their names in the configuration, in the order in which the reference server writes them. */
-export type MemberTable = Readonly<Record<string, ConfigMember>>;
-export type ConfigOf<M extends MemberTable> = { readonly [K in keyof M]: ReturnType<M[K]['read']> };
-export type FieldsOf<M extends MemberTable> = { readonly [K in keyof M as M[K]['name']]: M[K]['shape'] };
+/** Fields by their names in the configuration, in the order in which the reference server writes them. */
+export type FieldTable = Readonly<Record<string, ConfigField>>;
+export type ConfigOf<M extends FieldTable> = { readonly [K in keyof M]: ReturnType<M[K]['read']> };
+export type ShapesOf<M extends FieldTable> = { readonly [K in keyof M as M[K]['name']]: M[K]['shape'] };
 
-/** `always`: answers show the member even with its zero value. */
+/** `always`: answers show the field even with its zero value. */
 type Shown = 'always' | 'unlessZero';
 
-export function member<Name extends string, Json, Value>(
+export function field<Name extends string, Json, Value>(
   name: Name,
   shape: Shape<Json>,
   read: (json: Json | undefined) => Value,
-  write: ConfigMember<Name, Json, Value>['write'],
-): ConfigMember<Name, Json, Value> {
+  write: ConfigField<Name, Json, Value>['write'],
+): ConfigField<Name, Json, Value> {
   return { name, shape, read, write };
 }
 
 function plain<T>(shape: Shape<T>, zero: T) {
   return <Name extends string>(name: Name, shown: Shown = 'unlessZero') =>
-    member(
+    field(
       name,
       shape,
       (json): T => json ?? zero,
@@ -61,12 +61,12 @@ export const largeUint64 = plain(shapes.largeUint64, 0);
 /** Nanoseconds in JSON, milliseconds in the configuration. */
 export function duration<Name extends string>(name: Name, shown: Shown = 'unlessZero') {
   const write = (ms: number): number | undefined => msToNanos(ms) || (shown === 'always' ? 0 : undefined);
-  return member(name, shapes.duration, (nanos) => nanosToMs(nanos ?? 0), write);
+  return field(name, shapes.duration, (nanos) => nanosToMs(nanos ?? 0), write);
 }
 
 /** A point in time, which answers show as the client wrote it. */
 export function time<Name extends string>(name: Name) {
-  return member(
+  return field(
     name,
     shapes.sentTime,
     (sent) => sent?.timeUs,
@@ -80,8 +80,8 @@ export function finerTimes(...times: readonly (SentTime | undefined)[]): string[
 }
 
 /** A list whose elements are read and written like `item`, whose name is the list's. Answers omit an empty list. */
-export function listOf<Name extends string, Json, Value>(item: ConfigMember<Name, Json, Value>) {
-  return member(
+export function listOf<Name extends string, Json, Value>(item: ConfigField<Name, Json, Value>) {
+  return field(
     item.name,
     shapes.list(item.shape),
     (json): readonly Value[] => (json ?? []).map((each) => item.read(each)),
@@ -111,24 +111,24 @@ export function choice<Name extends string, const T extends string>(
   choices: readonly T[],
   zero: NoInfer<T>,
   { shown = 'always', aliases, refusal, ignoreCase }: ChoiceRules<NoInfer<T>> = {},
-): ConfigMember<Name, T, T> {
+): ConfigField<Name, T, T> {
   const values = { ...Object.fromEntries(choices.map((each) => [each, each])), ...aliases };
   return { ...plain(shapes.choice<T>(values, refusal, ignoreCase), zero)(name, shown), choices };
 }
 
-/** An object with the given members. `typeName` is its name in the reference server's error texts. */
-export function struct<Name extends string, M extends MemberTable>(name: Name, typeName: string, members: M) {
-  return member(
+/** An object with the given fields. `typeName` is its name in the reference server's error texts. */
+export function struct<Name extends string, M extends FieldTable>(name: Name, typeName: string, fields: M) {
+  return field(
     name,
-    shapes.struct(typeName, fieldsOf(members)),
-    (json) => readMembers(members, json ?? {}),
-    (value, sentTimes) => writeMembers(members, value, sentTimes),
+    shapes.struct(typeName, fieldsOf(fields)),
+    (json) => readFields(fields, json ?? {}),
+    (value, sentTimes) => writeFields(fields, value, sentTimes),
   );
 }
 
-/** Makes a member undefined, instead of zero, if the client leaves it out. */
-export function optional<Name extends string, Json, Value>(given: ConfigMember<Name, Json, Value>) {
-  return member(
+/** Makes a field undefined, instead of zero, if the client leaves it out. */
+export function optional<Name extends string, Json, Value>(given: ConfigField<Name, Json, Value>) {
+  return field(
     given.name,
     given.shape,
     (json) => (json === undefined ? undefined : given.read(json)),
@@ -136,7 +136,7 @@ export function optional<Name extends string, Json, Value>(given: ConfigMember<N
   );
 }
 
-export const METADATA = member(
+export const METADATA = field(
   'metadata',
   shapes.textMap,
   (json): Readonly<Record<string, string>> => withoutActive(json ?? {}),
@@ -144,26 +144,26 @@ export const METADATA = member(
 );
 
 /** Returns the schema by which requests are decoded. */
-export function fieldsOf<M extends MemberTable>(members: M): FieldsOf<M> {
-  return Object.fromEntries(Object.values(members).map(({ name, shape }) => [name, shape])) as FieldsOf<M>;
+export function fieldsOf<M extends FieldTable>(fields: M): ShapesOf<M> {
+  return Object.fromEntries(Object.values(fields).map(({ name, shape }) => [name, shape])) as ShapesOf<M>;
 }
 
-/** Converts a decoded request. A member that the client left out gets its zero value. */
-export function readMembers<M extends MemberTable>(members: M, json: Decoded<FieldsOf<M>>): ConfigOf<M> {
+/** Converts a decoded request. A field that the client left out gets its zero value. */
+export function readFields<M extends FieldTable>(fields: M, json: Decoded<ShapesOf<M>>): ConfigOf<M> {
   const given: Readonly<Record<string, unknown>> = json;
-  const values = Object.entries(members).map(([key, row]) => [key, row.read(given[row.name])]);
+  const values = Object.entries(fields).map(([key, row]) => [key, row.read(given[row.name])]);
   return Object.fromEntries(values) as ConfigOf<M>;
 }
 
 /** Converts a configuration to the JSON of answers. */
-export function writeMembers<M extends MemberTable>(
-  members: M,
+export function writeFields<M extends FieldTable>(
+  fields: M,
   config: ConfigOf<M>,
   sentTimes?: readonly string[],
 ): Readonly<Record<string, unknown>> {
   const json: Record<string, unknown> = {};
-  for (const key in members) {
-    const row = members[key]!;
+  for (const key in fields) {
+    const row = fields[key]!;
     const value = row.write(config[key], sentTimes);
     if (value !== undefined) json[row.name] = value;
   }

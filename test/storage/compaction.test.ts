@@ -1,7 +1,7 @@
 /** Tests that the stored records of a stream follow its live messages, through power cuts, damage and absences. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { planTidying } from '../../src/raft/group/upkeep/tidy-plan.ts';
+import { planCompaction } from '../../src/raft/group/upkeep/compaction-plan.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import { findErased } from '../sim/erasure-checker.ts';
 import { GROUP, type TestNode } from './host-cluster.ts';
@@ -189,7 +189,7 @@ test('a pack that a replica has lost is found missing after a start, without a r
   await assertWhole(cluster, node);
 });
 
-test('on a single replica a damaged pack is reported, and its neighbours are still tidied', async () => {
+test('on a single replica a damaged pack is reported, and its neighbours are still compacted', async () => {
   const cluster = await started(1);
   const [node] = cluster.nodes as [TestNode];
   await cluster.fill(300);
@@ -212,7 +212,7 @@ test('joining small records is spread over many writes, while large rewrites tak
   const packBytes = 64 * 1024;
   const plan = (storedBytes: number, bytes: number) => {
     const indexes = Array.from({ length: 2000 }, (_, at) => (at + 1) as LogIndex);
-    return planTidying({
+    return planCompaction({
       cells: indexes.map((index) => ({
         first: index,
         last: index,

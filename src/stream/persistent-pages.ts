@@ -2,7 +2,7 @@
  * Owns the part of a memory stream that survives the loss of all memory: its configuration and the state that its
  * consumers keep, but no messages. It has the form of a checkpoint of an empty stream.
  */
-import type { LastingPages } from '../raft/index.ts';
+import type { PersistentPages } from '../raft/index.ts';
 import { CONFIG_PAGE, CONSUMER_PAGES, HEAD_PAGE, headOf } from './stream-pages.ts';
 import { ReplicatedState } from './replicated-state.ts';
 import { BlockCache } from './store/block-cache.ts';
@@ -15,7 +15,7 @@ const NO_EVENTS = {
   clock: { timeAfterUs: (sinceUs: number) => sinceUs },
 };
 
-export class LastingState {
+export class PersistentState {
   readonly #state: ReplicatedState;
   readonly #consumerMachine: () => ConsumerMachine;
   /** Revision of the configuration that was returned last. */
@@ -34,10 +34,10 @@ export class LastingState {
   }
 
   /** Returns the changes since the last call; undefined if there are none. */
-  take(): LastingPages | undefined {
+  take(): PersistentPages | undefined {
     const { config, configRevision, clockUs } = this.#state;
     const isDue = this.#isReplaced || configRevision !== this.#revision;
-    const consumers = this.#consumerMachine().takeLastingPages?.(isDue);
+    const consumers = this.#consumerMachine().takePersistentPages?.(isDue);
     if (consumers === undefined && !isDue) return undefined;
     const isWhole = this.#isReplaced;
     this.#revision = configRevision;

@@ -1,10 +1,10 @@
 /**
- * Owns which messages hold each key, and which wait for it. A key has a lane only while a message holds it or waits for
- * it. Every operation but `summary` and `blocked` takes constant time, however many messages wait.
+ * Owns which messages hold each key, and which wait for it. A key has a queue only while a message holds it or waits
+ * for it. Every operation but `summary` and `blocked` takes constant time, however many messages wait.
  */
 import { RedeliveryQueue } from '../delivery/redelivery.ts';
 
-interface Lane {
+interface KeyQueue {
   readonly key: string;
   /** Messages that are pending or dead. Above the limit only if they were delivered before it was set. */
   holders: number;
@@ -14,16 +14,16 @@ interface Lane {
   last: Place | undefined;
 }
 
-/** A message in a lane. Only waiting messages are linked. */
+/** A message in a queue. Only waiting messages are linked. */
 interface Place {
   readonly seq: number;
-  readonly lane: Lane;
+  readonly keyQueue: KeyQueue;
   holds: boolean;
   previous: Place | undefined;
   next: Place | undefined;
 }
 
-export interface LanesSummary {
+export interface KeyQueuesSummary {
   /** Number of deferred messages that wait only for a client. The other numbers leave them out. */
   readonly free: number;
   /** Number of keys for which messages wait. */
@@ -39,10 +39,10 @@ export interface BlockedKey {
   readonly holderSeq: number;
 }
 
-export class KeyLanes {
-  /** The first waiting message of each lane with room for another holder. Keys take turns in this queue. */
+export class KeyQueues {
+  /** The first waiting message of each queue with room for another holder. Keys take turns in this queue. */
   readonly free = new RedeliveryQueue();
-  readonly #lanes = new Map<string, Lane>();
+  readonly #keyQueues = new Map<string, KeyQueue>();
   readonly #places = new Map<number, Place>();
   readonly #maxHolders: number;
 
@@ -52,27 +52,27 @@ export class KeyLanes {
 
   /** True if a new message of `key` must wait. */
   isBusy(key: string): boolean {
-    const lane = this.#lanes.get(key);
-    return lane !== undefined && (lane.waiting > 0 || lane.holders >= this.#maxHolders);
+    const keyQueue = this.#keyQueues.get(key);
+    return keyQueue !== undefined && (keyQueue.waiting > 0 || keyQueue.holders >= this.#maxHolders);
   }
 
   /** Message `seq` holds `key`, for which no message waits yet. */
   hold(seq: number, key: string): void {
-    const lane = this.#laneOf(key);
-    lane.holders++;
-    this.#places.set(seq, { seq, lane, holds: true, previous: undefined, next: undefined });
+    const keyQueue = this.#queueOf(key);
+    keyQueue.holders++;
+    this.#places.set(seq, { seq, keyQueue, holds: true, previous: undefined, next: undefined });
   }
 
   /** Message `seq` waits for `key`, after all messages that wait for it already. */
   wait(seq: number, key: string): void {
-    const lane = this.#laneOf(key);
-    const place: Place = { seq, lane, holds: false, previous: lane.last, next: undefined };
-    if (lane.last === undefined) lane.first = place;
-    else lane.last.next = place;
-    lane.last = place;
-    lane.waiting++;
+    const keyQueue = this.#queueOf(key);
+    const place: Place = { seq, keyQueue, holds: false, previous: keyQueue.last, next: undefined };
+    if (keyQueue.last === undefined) keyQueue.first = place;
+    else keyQueue.last.next = place;
+    keyQueue.last = place;
+    keyQueue.waiting++;
     this.#places.set(seq, place);
-    if (lane.first === place) this.#offer(lane);
+    if (keyQueue.first === place) this.#offer(keyQueue);
   }
 
   /** Message `seq`, the next one of `free`, holds its key now. */
@@ -81,31 +81,31 @@ export class KeyLanes {
     this.free.take(seq);
     unlink(place);
     place.holds = true;
-    place.lane.holders++;
-    this.#offer(place.lane);
+    place.keyQueue.holders++;
+    this.#offer(place.keyQueue);
   }
 
   /** Message `seq` neither holds its key nor waits for it any more. Returns false if it did neither before. */
   leave(seq: number): boolean {
     const place = this.#places.get(seq);
     if (place === undefined) return false;
-    const { lane } = place;
+    const { keyQueue } = place;
     this.#places.delete(seq);
     if (place.holds) {
-      lane.holders--;
+      keyQueue.holders--;
     } else {
       unlink(place);
       this.free.delete(seq);
     }
-    if (lane.holders + lane.waiting === 0) this.#lanes.delete(lane.key);
-    else this.#offer(lane);
+    if (keyQueue.holders + keyQueue.waiting === 0) this.#keyQueues.delete(keyQueue.key);
+    else this.#offer(keyQueue);
     return true;
   }
 
-  summary(): LanesSummary {
+  summary(): KeyQueuesSummary {
     let blocked = 0;
-    let fullest: LanesSummary['fullest'];
-    for (const { key, holders, waiting } of this.#lanes.values()) {
+    let fullest: KeyQueuesSummary['fullest'];
+    for (const { key, holders, waiting } of this.#keyQueues.values()) {
       const count = holders < this.#maxHolders ? waiting - 1 : waiting;
       if (count > 0) blocked++;
       if (count > (fullest?.count ?? 0)) fullest = { key, count };
@@ -115,37 +115,38 @@ export class KeyLanes {
 
   /** Returns the `limit` keys for which most messages wait, fullest first. */
   blocked(limit: number): BlockedKey[] {
-    const fullest: Lane[] = [];
-    for (const lane of this.#lanes.values()) {
-      if (lane.waiting <= (fullest[limit - 1]?.waiting ?? 0)) continue;
-      fullest.splice(fullest.findLastIndex(({ waiting }) => waiting >= lane.waiting) + 1, 0, lane);
+    const fullest: KeyQueue[] = [];
+    for (const keyQueue of this.#keyQueues.values()) {
+      if (keyQueue.waiting <= (fullest[limit - 1]?.waiting ?? 0)) continue;
+      fullest.splice(fullest.findLastIndex(({ waiting }) => waiting >= keyQueue.waiting) + 1, 0, keyQueue);
       if (fullest.length > limit) fullest.pop();
     }
-    const holders = new Map(fullest.map((lane) => [lane, 0]));
-    for (const { seq, lane, holds } of this.#places.values()) if (holds && holders.has(lane)) holders.set(lane, seq);
+    const holders = new Map(fullest.map((keyQueue) => [keyQueue, 0]));
+    for (const { seq, keyQueue, holds } of this.#places.values())
+      if (holds && holders.has(keyQueue)) holders.set(keyQueue, seq);
     return Array.from(holders, ([{ key, waiting }, holderSeq]) => ({ key, waiting, holderSeq }));
   }
 
-  #offer({ holders, first }: Lane): void {
+  #offer({ holders, first }: KeyQueue): void {
     if (first !== undefined && holders < this.#maxHolders) this.free.push(first.seq);
   }
 
-  #laneOf(key: string): Lane {
-    let lane = this.#lanes.get(key);
-    if (lane === undefined) {
-      lane = { key, holders: 0, waiting: 0, first: undefined, last: undefined };
-      this.#lanes.set(key, lane);
+  #queueOf(key: string): KeyQueue {
+    let keyQueue = this.#keyQueues.get(key);
+    if (keyQueue === undefined) {
+      keyQueue = { key, holders: 0, waiting: 0, first: undefined, last: undefined };
+      this.#keyQueues.set(key, keyQueue);
     }
-    return lane;
+    return keyQueue;
   }
 }
 
 function unlink(place: Place): void {
-  const { lane, previous, next } = place;
-  if (previous === undefined) lane.first = next;
+  const { keyQueue, previous, next } = place;
+  if (previous === undefined) keyQueue.first = next;
   else previous.next = next;
-  if (next === undefined) lane.last = previous;
+  if (next === undefined) keyQueue.last = previous;
   else next.previous = previous;
   place.previous = place.next = undefined;
-  lane.waiting--;
+  keyQueue.waiting--;
 }

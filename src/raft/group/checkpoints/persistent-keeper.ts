@@ -1,6 +1,6 @@
 /**
- * Owns what a memory group keeps on disk besides its term and vote: its latest membership, and the lasting pages of its
- * state machine (see `StateMachine.takeLastingPages`).
+ * Owns what a memory group keeps on disk besides its term and vote: its latest membership, and the persistent pages of
+ * its state machine (see `StateMachine.takePersistentPages`).
  */
 import { NO_ACTIONS, type Actions } from '../actions.ts';
 import type { Applier } from '../applier.ts';
@@ -10,7 +10,7 @@ import type { GroupView } from '../group-view.ts';
 import type { GroupStorage } from '../../../storage/index.ts';
 import type { StateMachine } from '../../types.ts';
 
-export interface LastingGroup {
+export interface PersistentGroup {
   readonly name: string;
   readonly storage: GroupStorage;
   readonly machine: StateMachine;
@@ -19,17 +19,17 @@ export interface LastingGroup {
   readonly membership: Membership;
 }
 
-export class LastingKeeper {
-  readonly #group: LastingGroup;
+export class PersistentKeeper {
+  readonly #group: PersistentGroup;
   #membership: Membership;
   #written = Promise.resolve();
 
-  constructor(group: LastingGroup) {
+  constructor(group: PersistentGroup) {
     this.#group = group;
     this.#membership = group.membership;
   }
 
-  /** Resolves when the lasting pages of everything applied so far are on disk. */
+  /** Resolves when the persistent pages of everything applied so far are on disk. */
   get written(): Promise<void> {
     return this.#written;
   }
@@ -49,10 +49,10 @@ export class LastingKeeper {
     ];
   }
 
-  /** Writes the lasting pages that changed, as of the entry applied last. */
+  /** Writes the persistent pages that changed, as of the entry applied last. */
   keepPages(group: GroupView): Actions {
     const { storage, machine, applier } = this.#group;
-    const changes = machine.takeLastingPages?.();
+    const changes = machine.takePersistentPages?.();
     const point = changes && group.core.snapshotPoint(applier.lastApplied);
     if (changes === undefined || point === undefined) return NO_ACTIONS;
     const { index, term, checksum } = point;
@@ -64,7 +64,7 @@ export class LastingKeeper {
       {
         kind: 'write',
         change: (batch) => {
-          storage.lasting.put(batch, { index, term, checksum }, changes);
+          storage.persistent.put(batch, { index, term, checksum }, changes);
         },
         durable: () => {
           written();
@@ -76,6 +76,6 @@ export class LastingKeeper {
 
   /** The state machine was restored from the stored pages: they need not be written again. */
   restored(): void {
-    this.#group.machine.takeLastingPages?.();
+    this.#group.machine.takePersistentPages?.();
   }
 }

@@ -1,12 +1,12 @@
 /**
- * Owns electing the node that speaks for its cluster to a hub to which several nodes are connected. If two nodes spoke
- * at the same time, the hub would send each of them every message for a stream, which would be stored twice.
+ * Owns electing the delegate: the one node that subscribes for its cluster at a hub to which several are connected.
+ * With two delegates, the hub would send each of them every message for a stream, which would be stored twice.
  *
  * The nodes inform each other by subscribing to subjects on which nothing is ever published: "I am connected", "I claim
- * to speak", and "I speak". A node that sees no other claim or speaker claims, and asks all other nodes for an answer.
- * Their answers arrive after everything that they announced before, so of two nodes that claimed at the same time, each
- * sees the claim of the other one, and the one with the smaller name becomes the speaker. It continues until its
- * connection ends.
+ * the role", and "I am elected". A node that sees no other claim or delegate claims, and asks all other nodes for an
+ * answer. Their answers arrive after everything that they announced before, so of two nodes that claimed at the same
+ * time, each sees the claim of the other one, and the one with the smaller name becomes the delegate. It continues
+ * until its connection ends.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -18,12 +18,12 @@ import type { AccountSubjects, Interest, InterestWatcher, SubjectRouter } from '
 export const INTERNAL_SUBJECTS = '$MILLRACE.>';
 const LINKED = '$MILLRACE.LEAF.LINKED.';
 const CLAIMS = '$MILLRACE.LEAF.CLAIMS.';
-const SPEAKS = '$MILLRACE.LEAF.SPEAKS.';
+const ELECTED = '$MILLRACE.LEAF.SPEAKS.';
 /** Nodes need no handler for it: a refusal is an answer, too. */
 const SERVICE = 'leaf-speaker';
 const ANSWER_TIMEOUT_MS = 2_000;
 /** Nodes of a cluster often start together. For this long, a node claims nothing while it can't reach a known one. */
-const START_PATIENCE_MS = 5_000;
+const START_TIMEOUT_MS = 5_000;
 const NO_BODY = Buffer.alloc(0);
 
 interface Hub {
@@ -33,11 +33,11 @@ interface Hub {
   readonly unlink: () => void;
   /** Ends this node's claim. Undefined if it has none. */
   withdraw: (() => void) | undefined;
-  /** Ends this node's role as speaker. Undefined if it is not the speaker. */
+  /** Ends this node's role as delegate. Undefined if it is not the delegate. */
   cease: (() => void) | undefined;
 }
 
-export interface SpeakersOptions {
+export interface DelegatesOptions {
   readonly router: SubjectRouter;
   readonly account: AccountSubjects;
   readonly runtime: Runtime;
@@ -45,14 +45,14 @@ export interface SpeakersOptions {
   readonly cluster: Pick<ClusterNode, 'node' | 'nodes' | 'onNodesChange' | 'request'> | undefined;
 }
 
-export class Speakers implements InterestWatcher {
-  readonly #options: SpeakersOptions;
+export class Delegates implements InterestWatcher {
+  readonly #options: DelegatesOptions;
   readonly #sinceMs: number;
   /** Hubs to which this node is connected, by cluster name. */
   readonly #hubs = new Map<string, Hub>();
   readonly #listeners: (() => void)[] = [];
 
-  constructor(options: SpeakersOptions) {
+  constructor(options: DelegatesOptions) {
     this.#options = options;
     const { account, cluster, runtime } = options;
     this.#sinceMs = runtime.monotonicMs();
@@ -62,14 +62,14 @@ export class Speakers implements InterestWatcher {
       for (const hub of this.#hubs.values()) this.#review(hub);
     };
     cluster.onNodesChange(reviewAll);
-    runtime.after(START_PATIENCE_MS, reviewAll);
+    runtime.after(START_TIMEOUT_MS, reviewAll);
   }
 
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
 
-  isSpeaker({ cluster }: { readonly cluster: string }): boolean {
+  isDelegate({ cluster }: { readonly cluster: string }): boolean {
     return this.#hubs.get(cluster)?.cease !== undefined;
   }
 
@@ -96,25 +96,25 @@ export class Speakers implements InterestWatcher {
   }
 
   interestChanged({ filter }: Interest): void {
-    if (![LINKED, CLAIMS, SPEAKS].some((prefix) => filter.startsWith(prefix))) return;
+    if (![LINKED, CLAIMS, ELECTED].some((prefix) => filter.startsWith(prefix))) return;
     for (const hub of this.#hubs.values()) if (filter.endsWith(hub.hash)) this.#review(hub);
   }
 
   #review(hub: Hub): void {
     if (hub.cease !== undefined) {
-      // Two speakers exist after a failure of the links between nodes. The one with the smaller name continues.
-      if (!this.#hasSmaller(SPEAKS, hub)) return;
+      // Two delegates exist after a failure of the links between nodes. The one with the smaller name continues.
+      if (!this.#hasSmaller(ELECTED, hub)) return;
       hub.cease();
       hub.cease = undefined;
       this.#changed();
       return;
     }
     if (hub.withdraw !== undefined) return;
-    const isTaken = this.#others(SPEAKS, hub).length > 0 || this.#others(CLAIMS, hub).length > 0;
+    const isTaken = this.#others(ELECTED, hub).length > 0 || this.#others(CLAIMS, hub).length > 0;
     if (isTaken || this.#hasSmaller(LINKED, hub) || this.#awaitsNodes()) return;
     const { cluster } = this.#options;
     if (cluster === undefined) {
-      this.#speak(hub);
+      this.#becomeDelegate(hub);
       return;
     }
     hub.withdraw = this.#mark(CLAIMS + hub.hash);
@@ -122,19 +122,19 @@ export class Speakers implements InterestWatcher {
   }
 
   /** Waits until every other node has seen this node's claim, and this node all earlier ones. */
-  async #decide(hub: Hub, cluster: NonNullable<SpeakersOptions['cluster']>): Promise<void> {
+  async #decide(hub: Hub, cluster: NonNullable<DelegatesOptions['cluster']>): Promise<void> {
     const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node);
     await Promise.allSettled(others.map(({ node }) => cluster.request(node, SERVICE, NO_BODY, ANSWER_TIMEOUT_MS)));
     const { withdraw } = hub;
     // The connection to the hub has ended.
     if (withdraw === undefined) return;
     hub.withdraw = undefined;
-    if (this.#others(SPEAKS, hub).length === 0 && !this.#hasSmaller(CLAIMS, hub)) this.#speak(hub);
+    if (this.#others(ELECTED, hub).length === 0 && !this.#hasSmaller(CLAIMS, hub)) this.#becomeDelegate(hub);
     withdraw();
   }
 
-  #speak(hub: Hub): void {
-    hub.cease = this.#mark(SPEAKS + hub.hash);
+  #becomeDelegate(hub: Hub): void {
+    hub.cease = this.#mark(ELECTED + hub.hash);
     this.#changed();
   }
 
@@ -144,7 +144,7 @@ export class Speakers implements InterestWatcher {
 
   #awaitsNodes(): boolean {
     const { cluster, runtime } = this.#options;
-    if (cluster === undefined || runtime.monotonicMs() - this.#sinceMs >= START_PATIENCE_MS) return false;
+    if (cluster === undefined || runtime.monotonicMs() - this.#sinceMs >= START_TIMEOUT_MS) return false;
     return cluster.nodes().some(({ node, up }) => !up && node !== cluster.node);
   }
 

@@ -13,9 +13,9 @@ import {
   texts,
   time,
   uint64,
-} from './member.ts';
+} from './field.ts';
 
-export const CONSUMER_MEMBERS = {
+export const CONSUMER_FIELDS = {
   durableName: text('durable_name'),
   name: text('name'),
   description: text('description'),

@@ -4,29 +4,29 @@
  * the latest ones.
  */
 import type { GroupId, LogIndex, Term } from './format/entry.ts';
-import type { LastingPages } from './format/pages.ts';
+import type { PersistentPages } from './format/pages.ts';
 import type { SnapshotPoint } from './format/stored-state.ts';
-import { lastingPageKey, lastingPagesRange, lastingPointKey, pageOfLastingKey } from './keys.ts';
+import { persistentPageKey, persistentPagesRange, persistentPointKey, pageOfPersistentKey } from './keys.ts';
 import type { DiskBatch, KeyValueDisk } from './key-value-disk.ts';
 import { openJson, openValue, sealJson, sealValue } from './sealed-value.ts';
 
-export type LastingPoint = Omit<SnapshotPoint, 'membership'>;
+export type PersistentPoint = Omit<SnapshotPoint, 'membership'>;
 
-/** Position of a group that has no lasting pages. */
-export const NO_POINT: LastingPoint = { index: 0 as LogIndex, term: 0 as Term, checksum: 0 };
+/** Position of a group that has no persistent pages. */
+export const NO_POINT: PersistentPoint = { index: 0 as LogIndex, term: 0 as Term, checksum: 0 };
 
 /**
  * True if `a` is the position of a later state. Terms never decrease along a log, and they survive a loss of memory.
  */
-export function isLater(a: LastingPoint, b: LastingPoint): boolean {
+export function isLater(a: PersistentPoint, b: PersistentPoint): boolean {
   return a.term > b.term || (a.term === b.term && a.index > b.index);
 }
 
-interface StoredPoint extends LastingPoint {
+interface StoredPoint extends PersistentPoint {
   readonly pages: number;
 }
 
-export class LastingStore {
+export class PersistentStore {
   readonly #group: GroupId;
   readonly #disk: KeyValueDisk;
   /** Keys of the pages, as latin1. */
@@ -40,13 +40,13 @@ export class LastingStore {
     this.#disk = disk;
   }
 
-  get point(): LastingPoint {
+  get point(): PersistentPoint {
     return this.#point;
   }
 
   /** Loads the pages of an earlier process. Resolves with false if they are damaged; they are then ignored. */
   async load(): Promise<boolean> {
-    const key = lastingPointKey(this.#group);
+    const key = persistentPointKey(this.#group);
     const value = await this.#disk.get(key);
     const pages = await this.#readPages();
     if (value === undefined) return true;
@@ -67,8 +67,8 @@ export class LastingStore {
   async #readPages(): Promise<(readonly [Buffer, Buffer])[] | undefined> {
     const pages: (readonly [Buffer, Buffer])[] = [];
     let areWhole = true;
-    for await (const [key, value] of this.#disk.entries(lastingPagesRange(this.#group))) {
-      const page = pageOfLastingKey(key);
+    for await (const [key, value] of this.#disk.entries(persistentPagesRange(this.#group))) {
+      const page = pageOfPersistentKey(key);
       const content = openValue(key, value);
       this.#keys.add(page.toString('latin1'));
       if (content === undefined) areWhole = false;
@@ -78,7 +78,7 @@ export class LastingStore {
   }
 
   /** Stores the pages of the state at `point` with `batch`, unless later ones are already stored. */
-  put(batch: DiskBatch, point: LastingPoint, { isWhole, pages }: LastingPages): void {
+  put(batch: DiskBatch, point: PersistentPoint, { isWhole, pages }: PersistentPages): void {
     if (!isLater(point, this.#point)) return;
     const replacesAll = isWhole || this.#isDamaged;
     const before = replacesAll ? this.#keys : new Set<string>();
@@ -86,7 +86,7 @@ export class LastingStore {
     this.#isDamaged = false;
     for (const [page, value] of pages) {
       const name = page.toString('latin1');
-      const key = lastingPageKey(this.#group, page);
+      const key = persistentPageKey(this.#group, page);
       before.delete(name);
       if (value === undefined) {
         this.#keys.delete(name);
@@ -96,9 +96,9 @@ export class LastingStore {
         batch.put(key, sealValue(key, value));
       }
     }
-    for (const name of before) batch.delete(lastingPageKey(this.#group, Buffer.from(name, 'latin1')));
+    for (const name of before) batch.delete(persistentPageKey(this.#group, Buffer.from(name, 'latin1')));
     this.#point = point;
-    const key = lastingPointKey(this.#group);
+    const key = persistentPointKey(this.#group);
     batch.put(key, sealJson(key, { ...point, pages: this.#keys.size }));
   }
 }

@@ -8,7 +8,7 @@ import {
   int32,
   int64,
   listOf,
-  member,
+  field,
   METADATA,
   optional,
   struct,
@@ -19,13 +19,13 @@ import {
   time,
   uint64,
   type ConfigOf,
-} from './member.ts';
+} from './field.ts';
 
 const MAPPING = { src: subject('src', 'always'), dest: subject('dest', 'always') };
 /** A subject mapping: a subject that matches `src` becomes `dest`. */
 export type SubjectMapping = ConfigOf<typeof MAPPING>;
 
-/** Updates compare mirrors as JSON, also with stored ones, so the order of these members must stay. */
+/** Updates compare mirrors as JSON, also with stored ones, so the order of these fields must stay. */
 export const SOURCE = {
   name: text('name', 'always'),
   optStartSeq: uint64('opt_start_seq'),
@@ -45,11 +45,11 @@ export const SOURCE = {
   ),
 };
 
-/** Origin of a mirror's or source's messages. A member that the client left out has its zero value. */
+/** Origin of a mirror's or source's messages. A field that the client left out has its zero value. */
 export interface StreamSource extends ConfigOf<typeof SOURCE> {
   /**
    * The start time as the client wrote it, but only if microseconds in UTC can't represent it: older nodes in the
-   * cluster may not know this member.
+   * cluster may not know this field.
    */
   readonly sentTimes?: readonly string[];
 }
@@ -61,12 +61,12 @@ function source<Name extends string>(name: Name) {
     const sentTimes = finerTimes(json?.opt_start_time);
     return { name: origin, optStartSeq, optStartTimeUs, ...(sentTimes.length > 0 && { sentTimes }), ...rest };
   };
-  return member(name, row.shape, read, (value) => row.write(value, value.sentTimes));
+  return field(name, row.shape, read, (value) => row.write(value, value.sentTimes));
 }
 
 export const PLACEMENT = { cluster: text('cluster'), tags: texts('tags') };
 
-export const STREAM_MEMBERS = {
+export const STREAM_FIELDS = {
   name: text('name', 'always'),
   description: text('description'),
   subjects: subjects('subjects'),
@@ -119,7 +119,7 @@ export const STREAM_MEMBERS = {
 };
 
 /** A request may also name a preferred server, which the checks then refuse. */
-export const STREAM_REQUEST_MEMBERS = {
-  ...STREAM_MEMBERS,
+export const STREAM_REQUEST_FIELDS = {
+  ...STREAM_FIELDS,
   placement: optional(struct('placement', 'Placement', { ...PLACEMENT, preferred: text('preferred') })),
 };

@@ -10,7 +10,7 @@ export const ALL_STREAMS = 0;
 
 type Sums = Record<Storage, number>;
 
-export class StoreLedger {
+export class StoreTotals {
   readonly #total: Sums = { file: 0, memory: 0 };
   /** Sums by account and number of replicas. `ALL_STREAMS` has those of the whole account. */
   readonly #accounts = new Map<string, Map<number, Sums>>();

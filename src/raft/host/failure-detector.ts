@@ -13,17 +13,17 @@ const DEVIATIONS = 4;
 /** Factor by which the estimate shrinks with each punctual beat: half of it is left after about 5 s. */
 const KEPT_PER_BEAT = 0.986;
 /**
- * Longest patience, as a multiple of the shortest: a node that fails on an overloaded machine must be replaced, too.
+ * Longest timeout, as a multiple of the shortest: a node that fails on an overloaded machine must be replaced, too.
  */
 const LONGEST = 10;
 
-export class Patience {
+export class FailureDetector {
   readonly #shortestMs: number;
   #meanMs: number;
   #deviationMs = 0;
   #ms: number;
 
-  /** `shortestMs`: patience with beats that arrive regularly, every `beatMs`. */
+  /** `shortestMs`: timeout for beats that arrive regularly, every `beatMs`. */
   constructor(shortestMs: number, beatMs: number) {
     this.#shortestMs = shortestMs;
     this.#ms = shortestMs;

@@ -1,6 +1,7 @@
 /**
  * Owns the messages that a work queue's consumer skipped, and that match after its filter was changed. No other
- * consumer may deliver them, so the consumer is rewound to the first of them, in the same entry that changes the filter.
+ * consumer may deliver them, so the consumer is rewound to the first of them, in the same entry that changes the
+ * filter.
  *
  * That is impossible while a replica runs version 0.1, or a sourcing consumer keeps finished messages in the stream.
  * Then the consumer restarts instead. A restart forgets which messages clients are working on, so deliveries stop first
@@ -16,13 +17,13 @@ import type { ConsumerConfig } from '../types.ts';
 import type { Consumer } from './consumer.ts';
 
 const PAUSE_MS = 20;
-const MAX_PATIENCE_MS = 10_000;
+const MAX_TIMEOUT_MS = 10_000;
 const CHECKED_PER_TURN = 1024;
 const NONE = 0 as Seq;
 const NOTHING = new SubjectMatcher([]);
 const EVERYTHING = new SubjectMatcher(['>']);
 
-export interface PassedOverOptions {
+export interface SkippedMessagesOptions {
   readonly host: ConsumerHost;
   readonly runtime: Runtime;
   readonly canRewind: () => boolean;
@@ -36,16 +37,16 @@ export interface PassedOverOptions {
   readonly reset: (name: string, seq: Seq) => Promise<unknown>;
 }
 
-export class PassedOver {
-  readonly #options: PassedOverOptions;
+export class SkippedMessages {
+  readonly #options: SkippedMessagesOptions;
 
-  constructor(options: PassedOverOptions) {
+  constructor(options: SkippedMessagesOptions) {
     this.#options = options;
   }
 
   /**
-   * Runs `change`, which sets the filter of `config`, while deliveries are stopped: every replica must know exactly which
-   * messages the former filter had skipped. `rewindTo`: see `ConsumerOperation`.
+   * Runs `change`, which sets the filter of `config`, while deliveries are stopped: every replica must know exactly
+   * which messages the former filter had skipped. `rewindTo`: see `ConsumerOperation`.
    */
   async atRest<T>(config: ConsumerConfig, change: (rewindTo?: number) => Promise<T>): Promise<T> {
     const { name } = config;
@@ -88,12 +89,12 @@ export class PassedOver {
     const config = replicated?.config;
     if (replicated?.formerFilters === undefined || consumer(name)?.draining !== false) return;
     if (host.config.retention !== 'workqueue' || config?.deliverPolicy !== 'all' || config.sourcing) return;
-    await this.#deliverSkippedBy(name, runtime.monotonicMs() + Math.min(config.ackWaitMs, MAX_PATIENCE_MS));
+    await this.#deliverSkippedBy(name, runtime.monotonicMs() + Math.min(config.ackWaitMs, MAX_TIMEOUT_MS));
   }
 
   async #deliverSkippedBy(name: string, deadlineMs: number): Promise<void> {
     const { runtime, reset } = this.#options;
-    const skipped = await this.#firstPassedOver(name);
+    const skipped = await this.#firstSkipped(name);
     const first = Math.min(skipped, this.#firstOrdered(name)) as Seq;
     const isHeld = first !== NONE && (await this.#isHeldForOthers(name, first));
     const consumer = this.#options.consumer(name);
@@ -127,7 +128,7 @@ export class PassedOver {
   }
 
   /** First message before the consumer's position that matches the new filter but not the former one; 0 if none. */
-  async #firstPassedOver(name: string): Promise<Seq> {
+  async #firstSkipped(name: string): Promise<Seq> {
     const { host } = this.#options;
     for (let from = 1 as Seq; ; from = (from + 1) as Seq) {
       const former = this.#formerFilter(name);
@@ -157,7 +158,7 @@ export class PassedOver {
       if (before === undefined || consumer(name) === undefined) return NONE;
       from = await host.nextSeqOf(filterOf(before) ?? EVERYTHING, from);
       const replicated = member(name)?.replicated;
-      if (replicated === undefined || from === NONE || from >= replicated.passedOverBelow) return NONE;
+      if (replicated === undefined || from === NONE || from >= replicated.skippedBelow) return NONE;
       if (!replicated.tracks(from)) return from;
     }
   }

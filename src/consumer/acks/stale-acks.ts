@@ -21,7 +21,7 @@ const ROUNDING_US = 1;
 const FIRST_PLAUSIBLE_US = 1e13;
 
 /** True if the ack is for another message than the one that has its sequence now. False if that can't be told. */
-export function isOfFormerLife(
+export function isStaleAck(
   { seq, timeUs }: AckTokens,
   pending: AckPending,
   stream: Pick<StreamReader, 'timeOf'>,

@@ -3,7 +3,7 @@
  * their memory, each consumer restarts at the first message that the new stream can hold, whatever its deliver policy:
  * every message is newer than the consumer.
  */
-import type { LastingPages } from '../../raft/index.ts';
+import type { PersistentPages } from '../../raft/index.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
 import type { Member } from '../member.ts';
 import { GLOBALS_KEY, consumerKey } from './checkpoint-pages.ts';
@@ -11,7 +11,7 @@ import { encodeConsumer } from './consumer-page.ts';
 import { encodeGlobals } from './globals-page.ts';
 import { ReplicatedConsumer } from './replicated-state.ts';
 
-export class LastingConsumers {
+export class PersistentConsumers {
   readonly #host: ConsumerHost;
   /** Changes since the last call of `take`, by consumer id; undefined for a deleted consumer. */
   readonly #changes = new Map<number, ReplicatedConsumer | undefined>();
@@ -43,7 +43,7 @@ export class LastingConsumers {
     readonly isDue: boolean;
     readonly lastId: number;
     readonly members: () => Iterable<Member>;
-  }): LastingPages | undefined {
+  }): PersistentPages | undefined {
     const { isDue, lastId, members } = options;
     const isWhole = this.#isReplaced;
     if (isWhole) for (const { replicated } of members()) this.changed(replicated);

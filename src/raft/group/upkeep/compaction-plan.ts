@@ -1,7 +1,7 @@
 /**
- * Owns the decision what to do with stored records that have left the log. Records that nothing needs are deleted. Small
- * neighbours are joined into packs, which saves their headers and keys, and makes reading in order fast. A record or
- * pack is rewritten if a fifth of it is garbage, or if it should be compressed. Large records stay as they are, so a
+ * Owns the decision what to do with stored records that have left the log. Records that nothing needs are deleted.
+ * Small neighbours are joined into packs, which saves their headers and keys, and makes reading in order fast. A record
+ * or pack is rewritten if a fifth of it is garbage, or if it should be compressed. Large records stay as they are, so a
  * flood is written once.
  */
 import type { NeededEntry } from '../../kept-records.ts';
@@ -29,7 +29,7 @@ export interface Rewrite {
   readonly needed: NeededEntry[];
 }
 
-export interface TidyPlan {
+export interface CompactionPlan {
   readonly dropped: readonly Cell[];
   readonly rewrites: readonly Rewrite[];
   /** Needed entries that are not stored. */
@@ -40,7 +40,7 @@ export interface TidyPlan {
   readonly waitingFrom: LogIndex | undefined;
 }
 
-export interface TidyWindow {
+export interface CompactionWindow {
   readonly cells: readonly Cell[];
   /** The needed entries from the start of the first cell on, ascending. */
   readonly needed: readonly NeededEntry[];
@@ -74,7 +74,7 @@ class Run implements Rewrite {
   }
 }
 
-export function planTidying(window: TidyWindow): TidyPlan {
+export function planCompaction(window: CompactionWindow): CompactionPlan {
   const { packBytes } = window;
   const dropped: Cell[] = [];
   const rewrites: Rewrite[] = [];
@@ -112,7 +112,12 @@ export function planTidying(window: TidyWindow): TidyPlan {
 }
 
 /** Adds a cell to the run, unless it is good as it is. */
-function join(run: Run, cell: Cell, needed: readonly NeededEntry[], { packBytes, isStrict }: TidyWindow): boolean {
+function join(
+  run: Run,
+  cell: Cell,
+  needed: readonly NeededEntry[],
+  { packBytes, isStrict }: CompactionWindow,
+): boolean {
   const { pack, loose } = cell;
   const neededBytes = needed.reduce((sum, { bytes }) => sum + bytes, 0);
   const storedBytes = loose.reduce((sum, { bytes }) => sum + bytes, pack?.bytes ?? 0);

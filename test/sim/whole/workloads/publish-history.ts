@@ -38,7 +38,7 @@ export function markOf(id: string): string {
   return `<${id}>`;
 }
 
-export class Ledger {
+export class PublishHistory {
   readonly stream: string;
   readonly bySeq = new Map<number, Published>();
   /** The highest sequence that a client has seen. */

@@ -1,5 +1,5 @@
 /**
- * Owns which of a group's stored records wait to be tidied, and works through them in the background, step by step.
+ * Owns which of a group's stored records wait to be compacted, and works through them in the background, step by step.
  * Every record is looked at when it leaves the log, and again when the state machine releases a part of it. Nothing of
  * this is stored: after a start or a received checkpoint, all records are looked at once.
  */
@@ -7,21 +7,24 @@ import { yieldToEventLoop } from '../../../base/runtime.ts';
 import { IndexRanges, type KeyRange, packsRange, type Replacement } from '../../../storage/index.ts';
 import type { NodeView } from '../node-view.ts';
 import type { KeptGroup } from './kept-group.ts';
-import { prepareStep, type StepResult } from './tidy-step.ts';
+import { prepareStep, type StepResult } from './compaction-step.ts';
 
 const DELETES_PER_BATCH = 256;
-/** After asking other replicas for records, the tidier gives them this long to answer. */
+/** After asking other replicas for records, the compactor gives them this long to answer. */
 const REPAIR_PAUSE_MS = 1000;
 /**
- * After packing small records, the tidier pauses this long unless it is this many entries behind. Each checkpoint brings a
- * few seconds of records, and packing them in one go would delay clients.
+ * After packing small records, the compactor pauses this long unless it is this many entries behind. Each checkpoint
+ * brings a few seconds of records, and packing them in one go would delay clients.
  */
 const PACING = { pauseMs: 40, maxBacklog: 4096 };
 
-/** `damaged`: a record or pack can't be rewritten before it is repaired. `interrupted`: the group allows no tidying now. */
-export type Purity = 'pure' | 'damaged' | 'interrupted';
+/**
+ * `damaged`: a record or pack can't be rewritten before it is repaired. `interrupted`: the group allows no compaction
+ * now.
+ */
+export type CleanupResult = 'clean' | 'damaged' | 'interrupted';
 
-export class RecordTidier {
+export class RecordCompactor {
   readonly #node: NodeView;
   readonly #group: KeptGroup;
   /** Entries to look at in this pass, and in the next one. */
@@ -34,12 +37,12 @@ export class RecordTidier {
   /** The first of the last few small records, which wait for later ones. */
   #waitingFrom = Infinity;
   /** Increases when the group's state is replaced, which makes the step in progress void. */
-  #life = 0;
+  #generation = 0;
   /** Listings are complete for the entries up to this index; 0 if the last writes may be missing in them. */
   #listableThrough = 0;
   #isRunning = false;
   #isInStep = false;
-  /** True if the latest `purify` has left a record as it was, because it is damaged. */
+  /** True if the latest `removeGarbage` has left a record as it was, because it is damaged. */
   #metDamage = false;
   #hasFailed = false;
   readonly #afterStep: (() => void)[] = [];
@@ -51,7 +54,7 @@ export class RecordTidier {
 
   /** The group's state is being replaced. */
   startAgain(): void {
-    this.#life++;
+    this.#generation++;
     this.#current = new IndexRanges();
     this.#queuedThrough = 0;
     this.#listableThrough = 0;
@@ -64,21 +67,21 @@ export class RecordTidier {
   }
 
   /** Removes all garbage from the given entries, as far as that is possible now. */
-  async purify(entries: IndexRanges): Promise<Purity> {
-    const life = this.#life;
+  async removeGarbage(entries: IndexRanges): Promise<CleanupResult> {
+    const generation = this.#generation;
     this.#metDamage = false;
     this.#strict.addAll(entries);
     const isDone = (): boolean => this.#strict.isEmpty && !this.#isInStep;
-    while (!isDone() && this.#mayWork() && life === this.#life) {
+    while (!isDone() && this.#mayWork() && generation === this.#generation) {
       this.run();
       await new Promise<void>((resolve) => this.#afterStep.push(resolve));
     }
-    if (!isDone() || life !== this.#life) return 'interrupted';
-    return this.#purity();
+    if (!isDone() || generation !== this.#generation) return 'interrupted';
+    return this.#cleanup();
   }
 
-  #purity(): Purity {
-    return this.#metDamage ? 'damaged' : 'pure';
+  #cleanup(): CleanupResult {
+    return this.#metDamage ? 'damaged' : 'clean';
   }
 
   /** Starts to work, if there is anything to do and the group allows it. */
@@ -95,7 +98,7 @@ export class RecordTidier {
   }
 
   #mayWork(): boolean {
-    return !this.#hasFailed && this.#group.mayTidy;
+    return !this.#hasFailed && this.#group.mayCompact;
   }
 
   /** Like `run`, also after a read has failed. */
@@ -105,14 +108,14 @@ export class RecordTidier {
   }
 
   #collect(): void {
-    const { cooled, machine } = this.#group;
+    const { truncatedThrough, machine } = this.#group;
     const released = machine.records?.takeReleased();
     if (released !== undefined) this.#later.addAll(released);
     // Entries that are still in the log are queued when they leave it.
-    this.#later.remove(cooled + 1, Infinity);
-    if (cooled <= this.#queuedThrough) return;
-    this.#later.addRange(Math.min(this.#waitingFrom, this.#queuedThrough + 1), cooled);
-    this.#queuedThrough = cooled;
+    this.#later.remove(truncatedThrough + 1, Infinity);
+    if (truncatedThrough <= this.#queuedThrough) return;
+    this.#later.addRange(Math.min(this.#waitingFrom, this.#queuedThrough + 1), truncatedThrough);
+    this.#queuedThrough = truncatedThrough;
     this.#waitingFrom = Infinity;
   }
 
@@ -129,11 +132,11 @@ export class RecordTidier {
           this.#listableThrough = 0;
         }
         if (isStrict || this.#listableThrough === 0) {
-          const [{ cooled }, life] = [this.#group, this.#life];
+          const [{ truncatedThrough }, generation] = [this.#group, this.#generation];
           await cold.listable();
-          if (life === this.#life) this.#listableThrough = cooled;
+          if (generation === this.#generation) this.#listableThrough = truncatedThrough;
         }
-        const pauseMs = await this.#node.tidyLanes.run(() => this.#step(isStrict ? this.#strict : this.#current));
+        const pauseMs = await this.#node.compactionSlots.run(() => this.#step(isStrict ? this.#strict : this.#current));
         if (isStrict) this.#listableThrough = 0;
         this.#stepEnded();
         await (pauseMs > 0 ? this.#pause(pauseMs) : yieldToEventLoop(this.#node.runtime));
@@ -144,21 +147,21 @@ export class RecordTidier {
     }
   }
 
-  /** Tidies the start of `queue`. Resolves with the time to wait before the next step. */
+  /** Compacts the start of `queue`. Resolves with the time to wait before the next step. */
   async #step(queue: IndexRanges): Promise<number> {
     const group = this.#group;
-    const life = this.#life;
+    const generation = this.#generation;
     while (group.checkpointer.isRootInFlight) await group.checkpointer.rootIsReadable();
     const [from, last] = queue.first ?? [];
-    if (from === undefined || last === undefined || !this.#mayWork() || life !== this.#life) return 0;
-    const cooled = this.#listableThrough;
-    if (from > cooled) {
-      queue.remove(group.cooled + 1, Infinity);
+    if (from === undefined || last === undefined || !this.#mayWork() || generation !== this.#generation) return 0;
+    const truncatedThrough = this.#listableThrough;
+    if (from > truncatedThrough) {
+      queue.remove(group.truncatedThrough + 1, Infinity);
       this.#listableThrough = 0;
       return 0;
     }
     const strict = IndexRanges.from(this.#strict.ranges());
-    const through = Math.min(last, cooled);
+    const through = Math.min(last, truncatedThrough);
     // Taken off first: entries that are queued again meanwhile need another look.
     queue.remove(from, through);
     let next = from;
@@ -166,9 +169,17 @@ export class RecordTidier {
     try {
       const { packBytes } = this.#node.checkpointPolicy;
       const { records } = group.machine;
-      const result = await prepareStep({ cold: group.storage.cold, records, from, through, cooled, strict, packBytes });
-      await this.#replace(result, life);
-      if (life !== this.#life) return 0;
+      const result = await prepareStep({
+        cold: group.storage.cold,
+        records,
+        from,
+        through,
+        truncatedThrough,
+        strict,
+        packBytes,
+      });
+      await this.#replace(result, generation);
+      if (generation !== this.#generation) return 0;
       next = Math.max(from, result.through) + 1;
       this.#waitingFrom = Math.min(this.#waitingFrom, result.waitingFrom ?? Infinity);
       if (result.unreadable.length === 0) return this.#mayPause(result) ? PACING.pauseMs : 0;
@@ -183,15 +194,15 @@ export class RecordTidier {
 
   #mayPause({ removed, added, through }: StepResult): boolean {
     const hasPacked = added.length > 0 && removed.length > added.length * 4;
-    return hasPacked && this.#strict.isEmpty && this.#group.cooled - through < PACING.maxBacklog;
+    return hasPacked && this.#strict.isEmpty && this.#group.truncatedThrough - through < PACING.maxBacklog;
   }
 
-  async #replace(replacement: Replacement, life: number): Promise<void> {
+  async #replace(replacement: Replacement, generation: number): Promise<void> {
     if (replacement.removed.length === 0) return;
     let replaced: (() => void) | undefined;
     await this.#group.write(
       (batch) => {
-        if (life === this.#life) replaced = this.#group.storage.replace(batch, replacement);
+        if (generation === this.#generation) replaced = this.#group.storage.replace(batch, replacement);
       },
       () => replaced?.(),
     );
@@ -200,11 +211,11 @@ export class RecordTidier {
   /** Deletes the packs of a state that was given up, and the pages of a former format. */
   async #deleteLeftovers(): Promise<void> {
     const { storage } = this.#group;
-    const life = this.#life;
+    const generation = this.#generation;
     await storage.cold.listable();
     if (storage.cold.packs.hasVoidPacks) {
       await this.#deleteKeys(packsRange(storage.group), () => true);
-      if (life === this.#life) storage.cold.packs.hasVoidPacks = false;
+      if (generation === this.#generation) storage.cold.packs.hasVoidPacks = false;
     }
     await this.#group.checkpointer.rootIsReadable();
     const retired = storage.checkpoints.takeRetiredGarbage();
@@ -213,7 +224,7 @@ export class RecordTidier {
 
   async #deleteKeys(range: KeyRange, isGarbage: (key: Buffer) => boolean): Promise<void> {
     for (let { from } = range; this.#group.isInUse;) {
-      const last = await this.#node.tidyLanes.run(() => this.#deleteSomeKeys({ from, to: range.to }, isGarbage));
+      const last = await this.#node.compactionSlots.run(() => this.#deleteSomeKeys({ from, to: range.to }, isGarbage));
       if (last === undefined) return;
       from = Buffer.concat([last, Buffer.of(0)]);
     }
