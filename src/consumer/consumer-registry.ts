@@ -30,7 +30,7 @@ import { LIST_PAGE_SEQS, decodeConsumer, decodeList } from './state/consumer-pag
 import { decodeGlobals, encodeGlobals } from './state/globals-page.ts';
 import { PersistentConsumers } from './state/persistent-consumers.ts';
 import { InterestSweep } from './interest-sweep.ts';
-import { MemberIndex, type Member } from './member.ts';
+import { RegistrationIndex, type Registration } from './registration.ts';
 import {
   decodeOperation,
   type ConsumerAction,
@@ -55,7 +55,7 @@ import {
 /** Effect of an operation on a consumer. `restarted`: its state was replaced by one with another start position. */
 export interface RegistryChange {
   readonly kind: 'added' | 'configured' | 'restarted' | 'deleted';
-  readonly member: Member;
+  readonly registration: Registration;
   /** With `configured`: the position was moved back to before this sequence. */
   readonly rewoundTo?: number;
 }
@@ -74,12 +74,12 @@ export class ConsumerRegistry {
   readonly #sweep: InterestSweep;
   readonly #replica: Replica;
   /** Consumers by name, in order of creation, which is the same on every replica. */
-  readonly #members = new Map<string, Member>();
-  readonly #byId = new Map<number, Member>();
-  readonly index = new MemberIndex();
+  readonly #registrations = new Map<string, Registration>();
+  readonly #byId = new Map<number, Registration>();
+  readonly index = new RegistrationIndex();
   readonly redrives = new RedriveRecord();
   /** Contains all consumers that track messages, such as pending ones. Removals concern no others. */
-  readonly #tracking = new Set<Member>();
+  readonly #tracking = new Set<Registration>();
   /** Undefined after a consumer was added or deleted. */
   #sortedNames: readonly string[] | undefined;
   readonly #persistent: PersistentConsumers;
@@ -103,7 +103,7 @@ export class ConsumerRegistry {
   }
 
   get size(): number {
-    return this.#members.size;
+    return this.#registrations.size;
   }
 
   get digest(): number {
@@ -127,25 +127,25 @@ export class ConsumerRegistry {
     return this.#sourcing > 0;
   }
 
-  get(name: string): Member | undefined {
-    return this.#members.get(name);
+  get(name: string): Registration | undefined {
+    return this.#registrations.get(name);
   }
 
   /** Sorted by their bytes. */
   names(): readonly string[] {
-    this.#sortedNames ??= Array.from(this.#members.keys(), byteString).sort().map(fromByteString);
+    this.#sortedNames ??= Array.from(this.#registrations.keys(), byteString).sort().map(fromByteString);
     return this.#sortedNames;
   }
 
-  members(): IterableIterator<Member> {
-    return this.#members.values();
+  registrations(): IterableIterator<Registration> {
+    return this.#registrations.values();
   }
 
   othersThan(name: string): OtherConsumers {
-    const isCounted = this.#members.get(name)?.replicated.config.sourcing === false;
-    const isRival = ({ replicated }: Member): boolean => replicated.name !== name && !replicated.config.sourcing;
+    const isCounted = this.#registrations.get(name)?.replicated.config.sourcing === false;
+    const isRival = ({ replicated }: Registration): boolean => replicated.name !== name && !replicated.config.sourcing;
     return {
-      count: this.#members.size - this.#sourcing - (isCounted ? 1 : 0),
+      count: this.#registrations.size - this.#sourcing - (isCounted ? 1 : 0),
       overlap: (filters) => this.index.someOverlapping(filters, isRival),
     };
   }
@@ -158,10 +158,10 @@ export class ConsumerRegistry {
   /** Changes the `num_replicas` of consumers for which the stream's configuration no longer allows it. */
   fitReplicas(stream: StreamConfig): RegistryChange[] {
     const changes: RegistryChange[] = [];
-    for (const member of this.#members.values()) {
-      const { config } = member.replicated;
+    for (const registration of this.#registrations.values()) {
+      const { config } = registration.replicated;
       const numReplicas = allowedReplicas(config.numReplicas, stream);
-      if (numReplicas !== config.numReplicas) changes.push(this.#update(member, { ...config, numReplicas }));
+      if (numReplicas !== config.numReplicas) changes.push(this.#update(registration, { ...config, numReplicas }));
     }
     return changes;
   }
@@ -192,7 +192,7 @@ export class ConsumerRegistry {
     { config: wanted, action, sentTimes, rewindTo }: Extract<ConsumerOperation, { op: 'create' }>,
     timestampUs: TimestampUs,
   ): Applied {
-    const existing = this.#members.get(wanted.name);
+    const existing = this.#registrations.get(wanted.name);
     // An update keeps the pause, which has its own operation.
     const config = existing === undefined ? wanted : withPause(wanted, existing.replicated.config.pauseUntilUs);
     const error = this.#refusal(config, action, existing);
@@ -205,7 +205,7 @@ export class ConsumerRegistry {
 
   /** Afterwards no message before the consumer's position has been skipped that its new filter matches. */
   #rewind(change: RegistryChange, seq: number): RegistryChange {
-    const { replicated } = change.member;
+    const { replicated } = change.registration;
     replicated.formerFilters = undefined;
     if (seq === 0) return change;
     replicated.rewind(seq);
@@ -213,13 +213,13 @@ export class ConsumerRegistry {
     return { ...change, rewoundTo: seq };
   }
 
-  #refusal(config: ConsumerConfig, action: ConsumerAction, existing: Member | undefined): ApiError | undefined {
+  #refusal(config: ConsumerConfig, action: ConsumerAction, existing: Registration | undefined): ApiError | undefined {
     if (existing === undefined) {
       if (action === 'update') return CONSUMER_DOES_NOT_EXIST;
       const conflict = this.#workQueueConflict(config);
       if (conflict !== undefined) return conflict;
       const limit = this.#host.config.maxConsumers;
-      const full = limit > 0 && this.#members.size - this.#sourcing >= limit;
+      const full = limit > 0 && this.#registrations.size - this.#sourcing >= limit;
       return full && !config.sourcing ? MAX_CONSUMERS_REACHED : undefined;
     }
     const current = existing.replicated.config;
@@ -247,33 +247,33 @@ export class ConsumerRegistry {
   }
 
   #add(replicated: ReplicatedConsumer): RegistryChange {
-    const member: Member = { replicated, filter: subjectFilter(replicated.config.filterSubjects) };
-    this.#register(member);
+    const registration: Registration = { replicated, filter: subjectFilter(replicated.config.filterSubjects) };
+    this.#register(registration);
     this.#pages.created(replicated);
     this.#persistent.changed(replicated);
     this.#digest.mix(replicated.id);
-    return { kind: 'added', member };
+    return { kind: 'added', registration };
   }
 
-  #update(member: Member, config: ConsumerConfig): RegistryChange {
-    const { replicated } = member;
+  #update(registration: Registration, config: ConsumerConfig): RegistryChange {
+    const { replicated } = registration;
     this.#pages.willChange(replicated);
-    this.index.remove(member);
+    this.index.remove(registration);
     if (replicated.config.filterSubjects.join(' ') !== config.filterSubjects.join(' ')) {
       replicated.leaveFilter();
     }
     replicated.config = config;
-    member.filter = subjectFilter(config.filterSubjects);
-    this.index.add(member);
+    registration.filter = subjectFilter(config.filterSubjects);
+    this.index.add(registration);
     this.#persistent.changed(replicated);
     this.#digest.mix(replicated.id);
     this.#releaseAfter(replicated);
-    return { kind: 'configured', member };
+    return { kind: 'configured', registration };
   }
 
   #applyRestore(operation: RestoreOperation, timestampUs: TimestampUs): Applied {
     const { config } = operation;
-    const existing = this.#members.get(config.name);
+    const existing = this.#registrations.get(config.name);
     if (existing !== undefined) return refused(CONSUMER_EXISTS);
     const error = this.#refusal(config, 'create', undefined);
     if (error !== undefined) return refused(error);
@@ -285,10 +285,10 @@ export class ConsumerRegistry {
   }
 
   #applyPause({ name, untilUs, sentTimes = [] }: Extract<ConsumerOperation, { op: 'pause' }>): Applied {
-    const member = this.#members.get(name);
-    if (member === undefined) return refused(CONSUMER_NOT_FOUND);
-    const change = this.#update(member, withPause(member.replicated.config, untilUs));
-    member.replicated.noteSentTimes(sentTimes);
+    const registration = this.#registrations.get(name);
+    if (registration === undefined) return refused(CONSUMER_NOT_FOUND);
+    const change = this.#update(registration, withPause(registration.replicated.config, untilUs));
+    registration.replicated.noteSentTimes(sentTimes);
     return done(undefined, change);
   }
 
@@ -297,20 +297,20 @@ export class ConsumerRegistry {
    * apply.
    */
   #applyReset(name: string, seq: number): Applied {
-    const member = this.#members.get(name);
-    if (member === undefined) return refused(CONSUMER_NOT_FOUND);
-    const before = member.replicated;
+    const registration = this.#registrations.get(name);
+    if (registration === undefined) return refused(CONSUMER_NOT_FOUND);
+    const before = registration.replicated;
     const error = seq === 0 ? undefined : this.#resetRefusal(before.config, seq);
     if (error !== undefined) return refused(error);
     const reservedSeq = Math.min(before.reservedThrough, this.#host.state().lastSeq);
     const startSeq = seq === 0 ? Math.max(before.floorStreamSeq, reservedSeq) + 1 : seq;
-    this.#restartAt(member, { seq: startSeq, initial: before.initial });
+    this.#restartAt(registration, { seq: startSeq, initial: before.initial });
     this.#releaseAfter(before);
-    return done(startSeq, { kind: 'restarted', member });
+    return done(startSeq, { kind: 'restarted', registration });
   }
 
-  #restartAt(member: Member, { seq, initial }: StartPosition): void {
-    const before = member.replicated;
+  #restartAt(registration: Registration, { seq, initial }: StartPosition): void {
+    const before = registration.replicated;
     const identity = { id: ++this.#lastId, name: before.name, createdUs: before.createdUs };
     const after = new ReplicatedConsumer(identity, before.config, seq);
     after.initial = initial;
@@ -320,12 +320,12 @@ export class ConsumerRegistry {
     // Dead messages before the new start are not delivered again, so they still need their dead letters.
     for (const message of before.jobs?.dead.through(seq - 1) ?? []) after.withJobs().dead.add(message);
     this.#byId.delete(before.id);
-    this.#byId.set(after.id, member);
+    this.#byId.set(after.id, registration);
     this.#pages.deleted(before);
     this.#pages.created(after);
     this.#persistent.deleted(before);
     this.#persistent.changed(after);
-    member.replicated = after;
+    registration.replicated = after;
     this.#digest.mix(after.id);
     this.#digest.mix(seq);
   }
@@ -334,7 +334,8 @@ export class ConsumerRegistry {
   startAgain(): void {
     this.#sweep.next = 0;
     this.#sweep.through = 0;
-    for (const member of this.#members.values()) this.#restartAt(member, { seq: 1, initial: NO_LIST });
+    for (const registration of this.#registrations.values())
+      this.#restartAt(registration, { seq: 1, initial: NO_LIST });
   }
 
   /** Refuses a start position that the deliver policy wouldn't allow for a new consumer either. */
@@ -354,22 +355,22 @@ export class ConsumerRegistry {
   }
 
   #applyDelete({ name, id }: Extract<ConsumerOperation, { op: 'delete' }>, level: number): Applied {
-    const member = this.#members.get(name);
-    if (member === undefined || (id !== undefined && id !== member.replicated.id)) {
+    const registration = this.#registrations.get(name);
+    if (registration === undefined || (id !== undefined && id !== registration.replicated.id)) {
       return refused(CONSUMER_NOT_FOUND);
     }
-    this.index.remove(member);
-    if (member.replicated.config.sourcing) this.#sourcing--;
-    this.#members.delete(name);
-    this.#tracking.delete(member);
+    this.index.remove(registration);
+    if (registration.replicated.config.sourcing) this.#sourcing--;
+    this.#registrations.delete(name);
+    this.#tracking.delete(registration);
     this.#sortedNames = undefined;
-    this.#byId.delete(member.replicated.id);
-    this.#pages.deleted(member.replicated);
-    this.#persistent.deleted(member.replicated);
-    this.#digest.mix(member.replicated.id);
-    this.#releaseAfter(member.replicated);
-    if (level >= LEVEL_OF.releaseBeforeStart) this.#releaseBeforeStart(member.replicated);
-    return done(undefined, { kind: 'deleted', member });
+    this.#byId.delete(registration.replicated.id);
+    this.#pages.deleted(registration.replicated);
+    this.#persistent.deleted(registration.replicated);
+    this.#digest.mix(registration.replicated.id);
+    this.#releaseAfter(registration.replicated);
+    if (level >= LEVEL_OF.releaseBeforeStart) this.#releaseBeforeStart(registration.replicated);
+    return done(undefined, { kind: 'deleted', registration });
   }
 
   /**
@@ -393,13 +394,13 @@ export class ConsumerRegistry {
     this.#sweep.extend(Math.min(consumer.floorStreamSeq + 1, consumer.lowestSetAside));
   }
 
-  #register(member: Member): void {
-    this.#members.set(member.replicated.name, member);
-    this.#byId.set(member.replicated.id, member);
-    this.index.add(member);
+  #register(registration: Registration): void {
+    this.#registrations.set(registration.replicated.name, registration);
+    this.#byId.set(registration.replicated.id, registration);
+    this.index.add(registration);
     this.#sortedNames = undefined;
-    if (member.replicated.tracksAny) this.#tracking.add(member);
-    if (member.replicated.config.sourcing) this.#sourcing++;
+    if (registration.replicated.tracksAny) this.#tracking.add(registration);
+    if (registration.replicated.config.sourcing) this.#sourcing++;
   }
 
   /** See `ConsumerMachine.redriveArrived`. */
@@ -421,15 +422,15 @@ export class ConsumerRegistry {
         continue;
       }
       const steps = reader.bytes();
-      const member = this.#byId.get(id);
+      const registration = this.#byId.get(id);
       // The consumer was deleted between proposal and commit.
-      if (member === undefined) continue;
-      this.#pages.willChange(member.replicated);
-      this.#tracking.add(member);
-      replaySteps(new ByteReader(steps), stepsOf(member.replicated, timestampUs, this.#replica));
-      this.#mixState(member.replicated);
-      if (!member.replicated.tracksAny) this.#tracking.delete(member);
-      this.#dropListIfDone(member.replicated);
+      if (registration === undefined) continue;
+      this.#pages.willChange(registration.replicated);
+      this.#tracking.add(registration);
+      replaySteps(new ByteReader(steps), stepsOf(registration.replicated, timestampUs, this.#replica));
+      this.#mixState(registration.replicated);
+      if (!registration.replicated.tracksAny) this.#tracking.delete(registration);
+      this.#dropListIfDone(registration.replicated);
     }
   }
 
@@ -480,7 +481,7 @@ export class ConsumerRegistry {
   }
 
   removedBelow(seq: Seq, purge: boolean): void {
-    for (const { replicated } of purge ? this.#members.values() : this.#tracking) {
+    for (const { replicated } of purge ? this.#registrations.values() : this.#tracking) {
       if (!replicated.tracksBelow(seq) && (!purge || replicated.floorStreamSeq >= seq - 1)) continue;
       this.#pages.willChange(replicated);
       replicated.removeBelow(seq);
@@ -501,13 +502,13 @@ export class ConsumerRegistry {
   // ---- checkpoints ---------------------------------------------------------------------------------------------
 
   takePersistentPages(isDue: boolean): PersistentPages | undefined {
-    return this.#persistent.take({ isDue, lastId: this.#lastId, members: () => this.#byId.values() });
+    return this.#persistent.take({ isDue, lastId: this.#lastId, registrations: () => this.#byId.values() });
   }
 
   /** Replaces the state by that in `pages`. No pages: the state before the first log entry. */
   restore(pages: readonly (readonly [Buffer, Buffer])[]): void {
-    for (const member of this.#members.values()) this.index.remove(member);
-    this.#members.clear();
+    for (const registration of this.#registrations.values()) this.index.remove(registration);
+    this.#registrations.clear();
     this.#tracking.clear();
     this.#sortedNames = undefined;
     this.#sourcing = 0;

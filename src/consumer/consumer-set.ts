@@ -18,7 +18,7 @@ import { consumerInfo } from './consumer-info.ts';
 import { ConsumerRegistry } from './consumer-registry.ts';
 import { MessageSource } from './delivery/message-source.ts';
 import { LeaderTerm, type TermServices } from './leader/leader-term.ts';
-import type { Member } from './member.ts';
+import type { Registration } from './registration.ts';
 import { archiveConsumer, restoreOperation, withoutMissing } from './state/archived-state.ts';
 import { encodeOperation, type ConsumerAction, type ConsumerOperation } from './state/operations.ts';
 import type { RedriveState } from './state/redrive-record.ts';
@@ -190,16 +190,16 @@ class StreamConsumers implements ConsumerSet {
   }
 
   info(name: string): ConsumerInfo | undefined {
-    const member = this.#registry.get(name);
+    const registration = this.#registry.get(name);
     const consumer = this.#term?.find(name);
-    if (consumer !== undefined) return { ...consumer.info(), sentTimes: member?.replicated.sentTimes ?? [] };
-    if (member === undefined) return undefined;
-    const state = member.replicated;
+    if (consumer !== undefined) return { ...consumer.info(), sentTimes: registration?.replicated.sentTimes ?? [] };
+    if (registration === undefined) return undefined;
+    const state = registration.replicated;
     const source = new MessageSource(this.#host, {
       position: state.deliveredStreamSeq + 1,
       leftOut: state.trackedAhead(),
       initial: state.initial,
-      filter: member.filter,
+      filter: registration.filter,
       onReady: () => undefined,
     });
     const numPending = source.numPending();
@@ -289,7 +289,7 @@ class StreamConsumers implements ConsumerSet {
   applyOperation(body: Buffer, context: ApplyContext): ConsumerResult<string | number | undefined> {
     const { result, change } = this.#registry.applyOperation(body, context);
     if (change !== undefined) this.#term?.follow(change, context.ownProposal);
-    if (change?.kind === 'added') this.#tellElected([change.member]);
+    if (change?.kind === 'added') this.#tellElected([change.registration]);
     this.#term?.continueSweep();
     return result;
   }
@@ -340,7 +340,7 @@ class StreamConsumers implements ConsumerSet {
     if (number === undefined) return;
     this.#term = new LeaderTerm(number, this.#termServices);
     this.#term.begin();
-    this.#tellElected([...this.#registry.members()]);
+    this.#tellElected([...this.#registry.registrations()]);
   }
 
   beforeHandover(): Promise<void> {
@@ -354,27 +354,28 @@ class StreamConsumers implements ConsumerSet {
   quorumLost(): void {
     // The caller may learn of the lost quorum before `statusChanged` does.
     this.#options.runtime.defer(() => {
-      this.#tellOf([...this.#registry.members()], this.#options.lost, () => this.#term === undefined);
+      this.#tellOf([...this.#registry.registrations()], this.#options.lost, () => this.#term === undefined);
     });
   }
 
-  #tellElected(members: readonly Member[]): void {
+  #tellElected(registrations: readonly Registration[]): void {
     const term = this.#term;
-    if (term !== undefined) this.#tellOf(members, this.#options.elected, () => term === this.#term);
+    if (term !== undefined) this.#tellOf(registrations, this.#options.elected, () => term === this.#term);
   }
 
   /**
-   * Notifies `tell` of `members`, `TOLD_PER_TURN` of them per turn of the event loop, as long as `holds` returns true.
+   * Notifies `tell` of `registrations`, `TOLD_PER_TURN` of them per turn of the event loop, as long as `holds` returns
+   * true.
    */
-  #tellOf(members: readonly Member[], tell: ConsumerSetOptions['elected'], holds: () => boolean): void {
+  #tellOf(registrations: readonly Registration[], tell: ConsumerSetOptions['elected'], holds: () => boolean): void {
     if (tell === undefined || !holds()) return;
-    for (const { replicated } of members.slice(0, TOLD_PER_TURN)) {
+    for (const { replicated } of registrations.slice(0, TOLD_PER_TURN)) {
       const replicas = consumerReplicas(replicated.config, this.#host.config);
       if (replicas > 1) tell(replicated.name, replicas);
     }
-    if (members.length <= TOLD_PER_TURN) return;
+    if (registrations.length <= TOLD_PER_TURN) return;
     this.#options.runtime.defer(() => {
-      this.#tellOf(members.slice(TOLD_PER_TURN), tell, holds);
+      this.#tellOf(registrations.slice(TOLD_PER_TURN), tell, holds);
     });
   }
 

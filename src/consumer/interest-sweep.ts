@@ -5,16 +5,16 @@
  */
 import type { Seq } from '../base/brand.ts';
 import type { ConsumerHost } from '../stream/index.ts';
-import type { Member, MemberIndex } from './member.ts';
+import type { Registration, RegistrationIndex } from './registration.ts';
 
 /** Number of sequences checked per step. */
 const STEP_SEQS = 2048;
 const NO_SUBJECT = Buffer.alloc(0);
 
 interface Consumers {
-  readonly index: MemberIndex;
+  readonly index: RegistrationIndex;
   /** Contains all consumers that track messages, such as pending ones. */
-  readonly tracking: ReadonlySet<Member>;
+  readonly tracking: ReadonlySet<Registration>;
 }
 
 export class InterestSweep {
@@ -70,7 +70,7 @@ export class InterestSweep {
   }
 
   /** True if `test` is true for a consumer whose filter matches the live message `seq`. */
-  #anyMatching(seq: number, test: (member: Member) => boolean): boolean {
+  #anyMatching(seq: number, test: (registration: Registration) => boolean): boolean {
     const { index } = this.#consumers;
     const subject = index.hasFilters ? this.#stream.subjectOf(seq as Seq)! : NO_SUBJECT;
     return index.some(subject, 0, subject.length, test);

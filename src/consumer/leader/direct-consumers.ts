@@ -5,7 +5,7 @@
 import type { TimestampUs } from '../../base/brand.ts';
 import { subjectFilter, type StreamReader } from '../../stream/index.ts';
 import { startPosition } from '../delivery/start-position.ts';
-import { MemberIndex, type Member } from '../member.ts';
+import { RegistrationIndex, type Registration } from '../registration.ts';
 import { ReplicatedConsumer } from '../state/replicated-state.ts';
 import type { ConsumerConfig } from '../types.ts';
 
@@ -13,37 +13,37 @@ import type { ConsumerConfig } from '../types.ts';
 const NO_ID = 0;
 
 export class DirectConsumers {
-  readonly index = new MemberIndex();
-  readonly #members = new Map<string, Member>();
+  readonly index = new RegistrationIndex();
+  readonly #registrations = new Map<string, Registration>();
 
-  get(name: string): Member | undefined {
-    return this.#members.get(name);
+  get(name: string): Registration | undefined {
+    return this.#registrations.get(name);
   }
 
-  members(): IterableIterator<Member> {
-    return this.#members.values();
+  registrations(): IterableIterator<Registration> {
+    return this.#registrations.values();
   }
 
-  add(stream: StreamReader, config: ConsumerConfig, createdUs: TimestampUs): Member {
+  add(stream: StreamReader, config: ConsumerConfig, createdUs: TimestampUs): Registration {
     const filter = subjectFilter(config.filterSubjects);
     const start = startPosition(stream, config, filter);
     const replicated = new ReplicatedConsumer({ id: NO_ID, name: config.name, createdUs }, config, start.seq);
     replicated.initial = start.initial;
-    const member: Member = { replicated, filter };
-    this.#members.set(config.name, member);
-    this.index.add(member);
-    return member;
+    const registration: Registration = { replicated, filter };
+    this.#registrations.set(config.name, registration);
+    this.index.add(registration);
+    return registration;
   }
 
-  configure(member: Member, config: ConsumerConfig): void {
-    this.index.remove(member);
-    member.replicated.config = config;
-    member.filter = subjectFilter(config.filterSubjects);
-    this.index.add(member);
+  configure(registration: Registration, config: ConsumerConfig): void {
+    this.index.remove(registration);
+    registration.replicated.config = config;
+    registration.filter = subjectFilter(config.filterSubjects);
+    this.index.add(registration);
   }
 
-  delete(member: Member): void {
-    this.#members.delete(member.replicated.name);
-    this.index.remove(member);
+  delete(registration: Registration): void {
+    this.#registrations.delete(registration.replicated.name);
+    this.index.remove(registration);
   }
 }

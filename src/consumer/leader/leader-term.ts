@@ -15,7 +15,7 @@ import type { ConsumerAdvisories } from '../advisories.ts';
 import { provesLevel5 } from '../config/job-settings.ts';
 import type { RegistryChange, ConsumerRegistry } from '../consumer-registry.ts';
 import { DeadLetterSender } from '../dead/dead-letter-sender.ts';
-import { FEW_MEMBERS, type Member } from '../member.ts';
+import { FEW_CONSUMERS, type Registration } from '../registration.ts';
 import { encodeOperation } from '../state/operations.ts';
 import type { ConsumerConfig, ConsumerInfo, ConsumerWork, DeadLetterPort, Outlet } from '../types.ts';
 import { Consumer, type ConsumerServices } from './consumer.ts';
@@ -50,9 +50,9 @@ export interface TermServices {
 export class LeaderTerm {
   readonly number: Term;
   readonly #services: TermServices;
-  readonly #consumers = new Map<Member, Consumer>();
+  readonly #consumers = new Map<Registration, Consumer>();
   /** Contains all consumers that may wait for acks of messages which their filter no longer matches. */
-  readonly #refiltered = new Set<Member>();
+  readonly #refiltered = new Set<Registration>();
   readonly #direct = new DirectConsumers();
   readonly recorder: ProgressRecorder;
   readonly #deadlines: DeadlineQueue;
@@ -81,7 +81,7 @@ export class LeaderTerm {
     this.skippedMessages = new SkippedMessages({
       host,
       runtime,
-      member: (name) => registry.get(name),
+      registration: (name) => registry.get(name),
       canRewind: () => !registry.hasSourcing && host.rulesAreKnown(LEVEL_OF.rewindOnWiderFilter),
       consumer: (name) => this.find(name),
       reset: (name, seq) => this.reset(name, seq),
@@ -124,9 +124,9 @@ export class LeaderTerm {
 
   /** Starts deliveries, and continues what the previous leader had not finished. */
   begin(): void {
-    for (const member of this.#services.registry.members()) this.#lead(member, true);
+    for (const registration of this.#services.registry.registrations()) this.#lead(registration, true);
     // Resume the filter changes for which the previous leader was still waiting for acks.
-    for (const { replicated } of this.#services.registry.members()) {
+    for (const { replicated } of this.#services.registry.registrations()) {
       if (replicated.formerFilters === undefined) continue;
       this.skippedMessages.deliverSkipped(replicated.name).catch(ignoreLostLeadership);
     }
@@ -193,8 +193,8 @@ export class LeaderTerm {
 
   /** Finds replicated and direct consumers. */
   find(name: string): Consumer | undefined {
-    const member = this.#services.registry.get(name) ?? this.#direct.get(name);
-    return member && this.#consumers.get(member);
+    const registration = this.#services.registry.get(name) ?? this.#direct.get(name);
+    return registration && this.#consumers.get(registration);
   }
 
   /** All consumers except direct ones. */
@@ -205,12 +205,12 @@ export class LeaderTerm {
   // ---- changes of consumers -------------------------------------------------------------------------------------
 
   /** Follows a change of the replicated state. `isOwn`: this node proposed it, and sends the advisory. */
-  follow({ kind, member, rewoundTo }: RegistryChange, isOwn: boolean): void {
+  follow({ kind, registration, rewoundTo }: RegistryChange, isOwn: boolean): void {
     const { advisories } = this.#services;
-    const { name, config } = member.replicated;
+    const { name, config } = registration.replicated;
     switch (kind) {
       case 'added': {
-        const consumer = this.#lead(member);
+        const consumer = this.#lead(registration);
         if (!isOwn) return;
         advisories.publish(name, { kind: 'created' });
         if (!consumer.paused) return;
@@ -219,24 +219,25 @@ export class LeaderTerm {
       }
       case 'configured':
         this.#knowsJobSteps ||= provesLevel5(config);
-        this.#refiltered.add(member);
-        this.#consumers.get(member)?.configure(config, rewoundTo);
+        this.#refiltered.add(registration);
+        this.#consumers.get(registration)?.configure(config, rewoundTo);
         return;
       case 'restarted':
-        this.#consumers.get(member)?.restart(member.replicated);
+        this.#consumers.get(registration)?.restart(registration.replicated);
         return;
       case 'deleted':
-        this.#consumers.get(member)?.deleted();
-        this.#consumers.delete(member);
-        this.#refiltered.delete(member);
+        this.#consumers.get(registration)?.deleted();
+        this.#consumers.delete(registration);
+        this.#refiltered.delete(registration);
         if (isOwn) advisories.publish(name, { kind: 'deleted' });
     }
   }
 
   /** The stream's sequences start again. Direct consumers end: their mirrors and sources create new ones. */
   startAgain(): void {
-    for (const member of this.#services.registry.members()) this.#consumers.get(member)?.restart(member.replicated);
-    for (const { replicated } of [...this.#direct.members()]) this.deleteDirect(replicated.name);
+    for (const registration of this.#services.registry.registrations())
+      this.#consumers.get(registration)?.restart(registration.replicated);
+    for (const { replicated } of [...this.#direct.registrations()]) this.deleteDirect(replicated.name);
   }
 
   createDirect(config: ConsumerConfig): ConsumerInfo {
@@ -249,9 +250,9 @@ export class LeaderTerm {
       return consumer.info();
     }
     const { host, runtime, advisories } = this.#services;
-    const member = this.#direct.add(host, config, runtime.wallUs());
-    const consumer = new Consumer(member.replicated, this.#directServices);
-    this.#consumers.set(member, consumer);
+    const registration = this.#direct.add(host, config, runtime.wallUs());
+    const consumer = new Consumer(registration.replicated, this.#directServices);
+    this.#consumers.set(registration, consumer);
     const info = consumer.info();
     consumer.start();
     advisories.publish(config.name, { kind: 'created' });
@@ -260,12 +261,12 @@ export class LeaderTerm {
 
   /** Returns false if there is no such direct consumer. */
   deleteDirect(name: string): boolean {
-    const member = this.#direct.get(name);
-    if (member === undefined) return false;
-    const consumer = this.#consumers.get(member);
-    this.#direct.delete(member);
-    this.#refiltered.delete(member);
-    this.#consumers.delete(member);
+    const registration = this.#direct.get(name);
+    if (registration === undefined) return false;
+    const consumer = this.#consumers.get(registration);
+    this.#direct.delete(registration);
+    this.#refiltered.delete(registration);
+    this.#consumers.delete(registration);
     consumer?.deleted();
     this.#services.advisories.publish(name, { kind: 'deleted' });
     return true;
@@ -279,11 +280,11 @@ export class LeaderTerm {
     return this.#services.host.proposeOperation(encodeOperation({ op: 'reset', name, seq }));
   }
 
-  #lead(member: Member, isInherited = false): Consumer {
-    this.#knowsJobSteps ||= provesLevel5(member.replicated.config);
-    const consumer = new Consumer(member.replicated, this.#consumerServices);
-    if (consumer.tracksAny) this.#refiltered.add(member);
-    this.#consumers.set(member, consumer);
+  #lead(registration: Registration, isInherited = false): Consumer {
+    this.#knowsJobSteps ||= provesLevel5(registration.replicated.config);
+    const consumer = new Consumer(registration.replicated, this.#consumerServices);
+    if (consumer.tracksAny) this.#refiltered.add(registration);
+    this.#consumers.set(registration, consumer);
     consumer.start(isInherited);
     return consumer;
   }
@@ -301,10 +302,10 @@ export class LeaderTerm {
     } catch {
       return; // Leadership was lost. The next leader continues from the same record.
     }
-    const member = this.#services.registry.get(consumer.name);
+    const registration = this.#services.registry.get(consumer.name);
     // The consumer may have been deleted or restarted during the wait.
-    const isWaiting = member !== undefined && this.#consumers.get(member) === consumer && consumer.draining;
-    if (isWaiting) consumer.restart(member.replicated);
+    const isWaiting = registration !== undefined && this.#consumers.get(registration) === consumer && consumer.draining;
+    if (isWaiting) consumer.restart(registration.replicated);
   }
 
   // ---- calls from the stream ------------------------------------------------------------------------------------
@@ -314,13 +315,13 @@ export class LeaderTerm {
     const consumers = this.#consumers;
     const indexes = [this.#services.registry.index, this.#direct.index];
     for (const { unfiltered } of indexes) {
-      for (const member of unfiltered) consumers.get(member)?.stored(first, last, last - first + 1);
+      for (const registration of unfiltered) consumers.get(registration)?.stored(first, last, last - first + 1);
     }
     const filtered = indexes.filter(({ hasFilters }) => hasFilters);
     if (filtered.length === 0) return;
     const view = this.#view;
     // Counts per filter, then notifies the consumers of that filter once: there may be thousands.
-    const counts = new Map<readonly Member[], number>();
+    const counts = new Map<readonly Registration[], number>();
     for (let seq = first; seq <= last; seq++) {
       if (this.#services.host.read(seq, view, () => undefined) !== 'message') {
         this.#recountPending();
@@ -332,7 +333,7 @@ export class LeaderTerm {
       }
     }
     for (const [wanting, count] of counts) {
-      for (const member of wanting) consumers.get(member)?.stored(first, last, count);
+      for (const registration of wanting) consumers.get(registration)?.stored(first, last, count);
     }
   }
 
@@ -343,18 +344,18 @@ export class LeaderTerm {
 
   /** See `ConsumerMachine.messageRemoved`. */
   messageRemoved(seq: Seq, subject: Buffer | undefined, start: number, end: number): void {
-    if (subject === undefined || this.#consumers.size <= FEW_MEMBERS) {
+    if (subject === undefined || this.#consumers.size <= FEW_CONSUMERS) {
       for (const consumer of this.#consumers.values()) consumer.removed(seq, subject, start, end);
       return;
     }
-    const notify = (member: Member): boolean => {
-      this.#consumers.get(member)?.removed(seq, subject, start, end);
+    const notify = (registration: Registration): boolean => {
+      this.#consumers.get(registration)?.removed(seq, subject, start, end);
       return false;
     };
     for (const { index } of [this.#services.registry, this.#direct]) index.some(subject, start, end, notify);
-    for (const member of this.#refiltered) {
-      if (this.#consumers.get(member)?.tracksAny !== true) this.#refiltered.delete(member);
-      else if (member.filter?.matches(subject, start, end) === false) notify(member);
+    for (const registration of this.#refiltered) {
+      if (this.#consumers.get(registration)?.tracksAny !== true) this.#refiltered.delete(registration);
+      else if (registration.filter?.matches(subject, start, end) === false) notify(registration);
     }
   }
 

@@ -12,7 +12,7 @@ import { UnavailableError } from '../../base/errors.ts';
 import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
 import { SubjectMatcher } from '../../base/subjects.ts';
 import { subjectFilter, type ConsumerHost, type SubjectFilter } from '../../stream/index.ts';
-import type { Member } from '../member.ts';
+import type { Registration } from '../registration.ts';
 import type { ConsumerConfig } from '../types.ts';
 import type { Consumer } from './consumer.ts';
 
@@ -28,7 +28,7 @@ export interface SkippedMessagesOptions {
   readonly runtime: Runtime;
   readonly canRewind: () => boolean;
   /** Returns undefined if the consumer was deleted. */
-  readonly member: (name: string) => Member | undefined;
+  readonly registration: (name: string) => Registration | undefined;
   /** Returns undefined if the consumer was deleted, or this node no longer leads. */
   readonly consumer: (name: string) => Consumer | undefined;
   /** Resolves when all deliveries and acks of the consumer are recorded. */
@@ -64,12 +64,12 @@ export class SkippedMessages {
 
   /** First undelivered message before the consumer's position that only the filter of `config` matches; 0 if none. */
   async #firstSkippedFor({ name, filterSubjects }: ConsumerConfig): Promise<Seq> {
-    const { host, runtime, member } = this.#options;
+    const { host, runtime, registration } = this.#options;
     const wanted = subjectFilter(filterSubjects) ?? EVERYTHING;
     for (let from = 1 as Seq, checked = 1; ; from = (from + 1) as Seq, checked++) {
       if (checked % CHECKED_PER_TURN === 0) await yieldToEventLoop(runtime);
       from = await host.nextSeqOf(wanted, from);
-      const { replicated, filter } = member(name) ?? {};
+      const { replicated, filter } = registration(name) ?? {};
       if (replicated === undefined || filter === undefined || from === NONE || from > replicated.deliveredStreamSeq)
         return NONE;
       const subject = host.subjectOf(from);
@@ -84,8 +84,8 @@ export class SkippedMessages {
    * leader. Resolves when delivery has restarted, or waits for acks.
    */
   async deliverSkipped(name: string): Promise<void> {
-    const { host, runtime, member, consumer } = this.#options;
-    const replicated = member(name)?.replicated;
+    const { host, runtime, registration, consumer } = this.#options;
+    const replicated = registration(name)?.replicated;
     const config = replicated?.config;
     if (replicated?.formerFilters === undefined || consumer(name)?.draining !== false) return;
     if (host.config.retention !== 'workqueue' || config?.deliverPolicy !== 'all' || config.sourcing) return;
@@ -122,7 +122,7 @@ export class SkippedMessages {
 
   /** First message that a consumer with order by key has yet to finish, which a restart must not leave behind. */
   #firstOrdered(name: string): number {
-    const state = this.#options.member(name)?.replicated;
+    const state = this.#options.registration(name)?.replicated;
     if (state?.jobs === undefined) return Infinity;
     return Math.min(state.jobs.deferred.lowest, state.pending.lowest || Infinity);
   }
@@ -132,7 +132,7 @@ export class SkippedMessages {
     const { host } = this.#options;
     for (let from = 1 as Seq; ; from = (from + 1) as Seq) {
       const former = this.#formerFilter(name);
-      from = await this.#nextUntracked(name, from, (member) => member.filter);
+      from = await this.#nextUntracked(name, from, (registration) => registration.filter);
       if (from === NONE || former === undefined) return NONE;
       if ((await host.nextSeqOf(former, from)) !== from) return from;
     }
@@ -150,14 +150,14 @@ export class SkippedMessages {
   async #nextUntracked(
     name: string,
     start: Seq,
-    filterOf: (member: Member) => SubjectFilter | undefined,
+    filterOf: (registration: Registration) => SubjectFilter | undefined,
   ): Promise<Seq> {
-    const { host, member, consumer } = this.#options;
+    const { host, registration, consumer } = this.#options;
     for (let from = start; ; from = (from + 1) as Seq) {
-      const before = member(name);
+      const before = registration(name);
       if (before === undefined || consumer(name) === undefined) return NONE;
       from = await host.nextSeqOf(filterOf(before) ?? EVERYTHING, from);
-      const replicated = member(name)?.replicated;
+      const replicated = registration(name)?.replicated;
       if (replicated === undefined || from === NONE || from >= replicated.skippedBelow) return NONE;
       if (!replicated.tracks(from)) return from;
     }
@@ -165,7 +165,7 @@ export class SkippedMessages {
 
   /** Returns the subjects that all earlier filters share. Undefined if they matched everything, or there were none. */
   #formerFilter(name: string): SubjectFilter | undefined {
-    const subjects = this.#options.member(name)?.replicated.formerFilters;
+    const subjects = this.#options.registration(name)?.replicated.formerFilters;
     return subjects?.length === 0 ? NOTHING : subjectFilter(subjects ?? []);
   }
 }

@@ -5,7 +5,7 @@
  */
 import type { PersistentPages } from '../../raft/index.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
-import type { Member } from '../member.ts';
+import type { Registration } from '../registration.ts';
 import { GLOBALS_KEY, consumerKey } from './checkpoint-pages.ts';
 import { encodeConsumer } from './consumer-page.ts';
 import { encodeGlobals } from './globals-page.ts';
@@ -42,11 +42,11 @@ export class PersistentConsumers {
   take(options: {
     readonly isDue: boolean;
     readonly lastId: number;
-    readonly members: () => Iterable<Member>;
+    readonly registrations: () => Iterable<Registration>;
   }): PersistentPages | undefined {
-    const { isDue, lastId, members } = options;
+    const { isDue, lastId, registrations } = options;
     const isWhole = this.#isReplaced;
-    if (isWhole) for (const { replicated } of members()) this.changed(replicated);
+    if (isWhole) for (const { replicated } of registrations()) this.changed(replicated);
     if (!isWhole && !isDue && this.#changes.size === 0) return undefined;
     const sweep = { next: 0, through: 0 };
     const globals = encodeGlobals({ lastId, clockMs: 0, digest: 0, sweep, writtenUs: undefined });
