@@ -132,7 +132,7 @@ export class Directory {
 export class Volume {
   readonly root = new Directory();
   /** So small that the log's segments are small too, and are cleaned within a run. */
-  readonly totalBytes = 96 * 1024 * 1024;
+  totalBytes = 96 * 1024 * 1024;
   /** Space that other programs have taken. */
   foreignBytes = 0;
   /** Mean duration of a sync. */
