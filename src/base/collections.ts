@@ -5,6 +5,12 @@ export function clearArray(array: unknown[]): void {
   while (array.length > 0) array.pop();
 }
 
+/** Removes the first `count` items. `splice` would make an array of them, and release the memory of an emptied one. */
+export function dropFirst(array: unknown[], count: number): void {
+  for (let at = count; at < array.length; at++) array[at - count] = array[at];
+  for (let left = count; left > 0; left--) array.pop();
+}
+
 /**
  * Returns a new set for an empty one. Use it for sets that fill and empty with each batch. V8 then replaces a set's
  * table each time, in the generation of the previous table, so an old set leaves garbage until a full collection.

@@ -5,8 +5,9 @@
  * gRPC writes one packet after the other, and each takes a turn of the event loop. So while a packet is being written,
  * frames gather for the next one: a busy node that made a packet of each would queue them faster than they leave.
  */
+import { dropFirst } from '../base/collections.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { encodePacket } from './wire.ts';
+import { encodePacket } from './packet.ts';
 
 /** A packet is complete at this size. A single larger frame still forms one packet. */
 const PACKET_BYTES = 1024 * 1024;
@@ -117,8 +118,8 @@ export class Outbox {
 
   #compact(): void {
     if (this.#head < this.#bodies.length && this.#head < COMPACT_SLOTS) return;
-    this.#kinds.splice(0, this.#head);
-    this.#bodies.splice(0, this.#head);
+    dropFirst(this.#kinds, this.#head);
+    dropFirst(this.#bodies, this.#head);
     this.#head = 0;
   }
 }

@@ -7,7 +7,6 @@ import './protobuf-setup.ts';
 import { millrace } from './generated/cluster.js';
 import type { NodeId } from '../base/brand.ts';
 import { MEMORY_PRESSURES } from '../base/memory-pressure.ts';
-import { copyBytes, writeVarint } from '../base/bytes/byte-writing.ts';
 import type { GroupId, Term } from '../raft/index.ts';
 import type { Ballot, FormationReply, FormationRequest, MetaGroup } from './meta/formation-protocol.ts';
 import type { Description } from './links.ts';
@@ -94,49 +93,6 @@ function nodeNames(values: readonly string[]): NodeId[] {
 function texts(values: readonly string[]): string[] {
   check(values.length <= MAX_LIST, 'length of a list');
   return values.map((value) => text(value, MAX_TEXT_CHARS));
-}
-
-// --- frames ---
-
-/** Protobuf tags of `Packet.frames`, `Frame.kind` and `Frame.body`. */
-const FRAMES_TAG = 0x0a;
-const KIND_TAG = 0x08;
-const BODY_TAG = 0x12;
-/** Three tags, each with a number of five bytes at most. */
-const MAX_FRAME_PREFIX_BYTES = 18;
-const frameFields = Buffer.alloc(MAX_FRAME_PREFIX_BYTES);
-
-/**
- * Encodes the frames `[from, to)`, given as two arrays, as one gRPC message. All replicated bytes pass here, and the
- * generated encoder would copy them four times.
- */
-export function encodePacket(kinds: readonly number[], bodies: readonly Buffer[], from: number, to: number): Buffer {
-  let bytes = 0;
-  for (let i = from; i < to; i++) bytes += MAX_FRAME_PREFIX_BYTES + bodies[i]!.length;
-  const packet = Buffer.allocUnsafe(bytes);
-  let at = 0;
-  for (let i = from; i < to; i++) {
-    const body = bodies[i]!;
-    const fieldBytes = writeField(frameFields, writeField(frameFields, 0, KIND_TAG, kinds[i]!), BODY_TAG, body.length);
-    at = writeField(packet, at, FRAMES_TAG, fieldBytes + body.length);
-    at = copyBytes(packet, at, frameFields, 0, fieldBytes);
-    at = copyBytes(packet, at, body, 0, body.length);
-  }
-  return packet.subarray(0, at);
-}
-
-function writeField(target: Buffer, at: number, tag: number, value: number): number {
-  target[at] = tag;
-  return writeVarint(target, at + 1, value);
-}
-
-/**
- * Passes each frame to `each`, in order; bodies are views of `packet`. Returns false if the packet is malformed, before
- * any frame was passed on; or if `each` returned false for a frame, in which case the later ones are skipped.
- */
-export function decodePacket(packet: Buffer, each: (kind: number, body: Buffer) => boolean): boolean {
-  const decoded = decoding(() => millrace.Packet.decode(packet));
-  return decoded?.frames.every((frame) => each(frame.kind ?? 0, (frame.body ?? EMPTY) as Buffer)) ?? false;
 }
 
 const EMPTY = Buffer.alloc(0);

@@ -64,5 +64,6 @@ export function isServerReply(buffer: Buffer, start: number, end: number): boole
 function startsWithAny(buffer: Buffer, start: number, end: number, prefixes: readonly Buffer[]): boolean {
   const first = buffer[start];
   if (first !== DOLLAR && first !== UNDERSCORE) return false;
-  return prefixes.some((prefix) => startsWith(buffer, start, end, prefix));
+  for (const prefix of prefixes) if (startsWith(buffer, start, end, prefix)) return true;
+  return false;
 }

@@ -165,14 +165,10 @@ export class ProtocolWriter {
     this.#writingSinceMs = this.#nowMs();
     const last = leaving.length - 1;
     if (last > 0) this.#transport.cork();
-    leaving.forEach(({ chunk, bytes }, i) => {
-      const view = chunk.subarray(0, bytes);
-      if (i < last) this.#transport.write(view);
-      else
-        this.#transport.write(view, () => {
-          this.#written();
-        });
-    });
+    for (let at = 0; at <= last; at++) {
+      const { chunk, bytes } = leaving[at]!;
+      this.#transport.write(chunk.subarray(0, bytes), at === last ? this.#written : undefined);
+    }
     if (last > 0) this.#transport.uncork();
   }
 
@@ -204,7 +200,7 @@ export class ProtocolWriter {
     }
   }
 
-  #written(): void {
+  readonly #written = (): void => {
     this.#giveBack(this.#leaving, true);
     this.#leaving = NO_CHUNKS;
     this.#bytesUnderWay = 0;
@@ -216,7 +212,7 @@ export class ProtocolWriter {
     const task = this.#onDrained;
     this.#onDrained = undefined;
     task?.();
-  }
+  };
 
   #takeChunks(): FilledChunk[] {
     let count = 0;

@@ -7,8 +7,8 @@
 import { BLOCK_BYTES } from './log/batch-record.ts';
 import { counterOfJournalKey, JOURNAL_BASE_KEY, JOURNAL_RANGE, journalKey } from './keys.ts';
 import type { DiskBatch, KeyValueDisk } from './key-value-disk.ts';
-import { readSafeInteger, writeSafeInteger } from '../base/bytes/safe-integer.ts';
-import { checksumOfValue, openValue, sealValue } from './sealed-value.ts';
+import { readSafeInteger } from '../base/bytes/safe-integer.ts';
+import { checksumOfValue, openValue, sealNumber, sealValue } from './sealed-value.ts';
 
 /**
  * Records are kept for twice as many bytes of batches as the batch log may contain that are not in LevelDB's tables
@@ -37,6 +37,7 @@ export class Journal {
   #trimmed: number;
   #mark: number;
   #bytesSinceMark = 0;
+  readonly #record = Buffer.alloc(8);
 
   private constructor(state: { counter: number; checksum: number; base: number; oldest: number }) {
     this.#counter = state.counter;
@@ -81,7 +82,7 @@ export class Journal {
     this.#trim(batch, content.bytes);
     this.#counter++;
     const key = journalKey(this.#counter);
-    const record = Buffer.allocUnsafe(8);
+    const record = this.#record;
     record.writeUInt32BE(this.#checksum, 0);
     record.writeUInt32BE(content.checksum, 4);
     const value = sealValue(key, record);
@@ -111,9 +112,7 @@ export class Journal {
 
   #moveBase(batch: DiskBatch, base: number): void {
     this.#base = base;
-    const content = Buffer.allocUnsafe(8);
-    writeSafeInteger(content, base, 0);
-    batch.put(JOURNAL_BASE_KEY, sealValue(JOURNAL_BASE_KEY, content));
+    batch.put(JOURNAL_BASE_KEY, sealNumber(JOURNAL_BASE_KEY, base));
   }
 }
 

@@ -8,7 +8,7 @@ import { StorageError } from '../base/errors.ts';
 import type { VolumeSpace } from '../base/file-system.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { readSafeInteger, writeSafeInteger } from '../base/bytes/safe-integer.ts';
+import { readSafeInteger } from '../base/bytes/safe-integer.ts';
 import type { GroupId } from './format/entry.ts';
 import { openHardState, putHardState } from './hard-state.ts';
 import { Journal, type JournalGap } from './journal.ts';
@@ -25,7 +25,7 @@ import {
 } from './keys.ts';
 import type { KeyRange, KeyValueDisk } from './key-value-disk.ts';
 import { LostGroups } from './lost-groups.ts';
-import { openValue, sealValue } from './sealed-value.ts';
+import { openValue, sealNumber, sealValue } from './sealed-value.ts';
 import { WriteBatch } from './write-batch.ts';
 
 /**
@@ -76,7 +76,9 @@ export class NodeStorage {
   readonly #journal: Journal;
   readonly #groups: Set<GroupId>;
   readonly #peerCounters: Map<NodeId, number>;
-  #changedPeerCounters = new Set<NodeId>();
+  /** The peers whose counters have changed since the last batch. */
+  readonly #changedPeers: NodeId[] = [];
+  readonly #peerKeys = new Map<NodeId, Buffer>();
   #durableCounter: number;
   #lastSyncMs: number;
   #unsynced = false;
@@ -196,8 +198,7 @@ export class NodeStorage {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#writesInFlight > 0 && this.overlapBytes === Infinity) throw this.#fail(new Error('two batches at once'));
     this.#writesInFlight++;
-    for (const node of this.#changedPeerCounters) putPeerCounter(batch, node, this.#peerCounters.get(node)!);
-    if (this.#changedPeerCounters.size > 0) this.#changedPeerCounters = new Set();
+    while (this.#changedPeers.length > 0) this.#putPeerCounter(batch, this.#changedPeers.pop()!);
     this.lostGroups.put(batch);
     const counter = this.#journal.seal(batch.disk, batch);
     const sync = force || this.#syncIsDue();
@@ -231,7 +232,13 @@ export class NodeStorage {
   notePeerCounter(node: NodeId, counter: number): void {
     if (node === this.node || counter <= this.peerCounter(node)) return;
     this.#peerCounters.set(node, counter);
-    this.#changedPeerCounters.add(node);
+    if (!this.#changedPeers.includes(node)) this.#changedPeers.push(node);
+  }
+
+  #putPeerCounter(batch: WriteBatch, node: NodeId): void {
+    let key = this.#peerKeys.get(node);
+    if (key === undefined) this.#peerKeys.set(node, (key = peerCounterKey(node)));
+    batch.put(key, sealNumber(key, this.peerCounter(node)));
   }
 
   /**
@@ -332,11 +339,4 @@ async function readPeerCounters(disk: KeyValueDisk): Promise<Map<NodeId, number>
     if (content !== undefined) counters.set(nodeOfPeerCounterKey(key), readSafeInteger(content, 0));
   }
   return counters;
-}
-
-function putPeerCounter(batch: WriteBatch, node: NodeId, counter: number): void {
-  const key = peerCounterKey(node);
-  const content = Buffer.allocUnsafe(8);
-  writeSafeInteger(content, counter, 0);
-  batch.put(key, sealValue(key, content));
 }

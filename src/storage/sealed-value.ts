@@ -3,14 +3,22 @@
  * includes the key, so that a value stored under a wrong key is detected.
  */
 import { crc32c } from '../base/bytes/checksum.ts';
+import { writeSafeInteger } from '../base/bytes/safe-integer.ts';
 
 const CHECKSUM_BYTES = 4;
+const NUMBER = Buffer.alloc(8);
 
 export function sealValue(key: Buffer, content: Buffer): Buffer {
   const value = Buffer.allocUnsafe(CHECKSUM_BYTES + content.length);
-  content.copy(value, CHECKSUM_BYTES);
+  value.set(content, CHECKSUM_BYTES);
   value.writeUInt32BE(crc32c(content, crc32c(key)), 0);
   return value;
+}
+
+/** The content is the number as a u64. */
+export function sealNumber(key: Buffer, number: number): Buffer {
+  writeSafeInteger(NUMBER, number, 0);
+  return sealValue(key, NUMBER);
 }
 
 /** Returns the content as a view of `value`; undefined if the checksum is wrong. */

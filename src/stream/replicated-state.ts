@@ -3,6 +3,7 @@
  * log's clock.
  */
 import type { Seq, TimestampUs } from '../base/brand.ts';
+import { copyBytes } from '../base/bytes/byte-writing.ts';
 import type { LogIndex } from '../raft/index.ts';
 import { LEVEL_OF } from './apply-level.ts';
 import type { Ancestor } from './lineage.ts';
@@ -97,7 +98,7 @@ export class ReplicatedState {
   setLastMsgId(source: Buffer, start: number, end: number): void {
     this.lastMsgIdBytes = end - start;
     if (this.lastMsgIdBytes > this.lastMsgId.length) this.lastMsgId = Buffer.alloc(this.lastMsgIdBytes);
-    source.copy(this.lastMsgId, 0, start, end);
+    copyBytes(this.lastMsgId, 0, source, start, end);
   }
 
   /** Advances the log's clock to an entry's time. Returns the time that applies to the entry. */

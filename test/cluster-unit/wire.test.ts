@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { decodePacket, encodePacket } from '../../src/cluster/packet.ts';
 import fc from '../harness/properties.ts';
 import type { GroupId, Term } from '../../src/raft/index.ts';
 import * as wire from '../../src/cluster/wire.ts';
@@ -16,9 +17,9 @@ test('decoding a packet returns its frames in order, without copying them', () =
     fc.property(fc.array(fc.tuple(fc.integer({ min: 1, max: 200 }), body)), (frames) => {
       const kinds = frames.map(([kind]) => kind);
       const bodies = frames.map(([, bytes]) => bytes);
-      const packet = wire.encodePacket(kinds, bodies, 0, frames.length);
+      const packet = encodePacket(kinds, bodies, 0, frames.length);
       const decoded: [number, Buffer][] = [];
-      assert.ok(wire.decodePacket(packet, (kind, bytes) => decoded.push([kind, bytes]) > 0));
+      assert.ok(decodePacket(packet, (kind, bytes) => decoded.push([kind, bytes]) > 0));
       assert.deepEqual(decoded, frames);
       for (const [, bytes] of decoded) assert.ok(bytes.length === 0 || bytes.buffer === packet.buffer);
     }),
@@ -26,9 +27,9 @@ test('decoding a packet returns its frames in order, without copying them', () =
 });
 
 test('a packet contains only the selected frames', () => {
-  const packet = wire.encodePacket([1, 2, 3], [Buffer.from('a'), Buffer.from('b'), Buffer.from('c')], 1, 2);
+  const packet = encodePacket([1, 2, 3], [Buffer.from('a'), Buffer.from('b'), Buffer.from('c')], 1, 2);
   const kinds: number[] = [];
-  wire.decodePacket(packet, (kind) => kinds.push(kind) > 0);
+  decodePacket(packet, (kind) => kinds.push(kind) > 0);
   assert.deepEqual(kinds, [2]);
 });
 
@@ -100,7 +101,7 @@ const DECODERS: readonly ((bytes: Buffer) => unknown)[] = [
   wire.decodeFormationReply,
   wire.decodeNodeState,
   wire.decodeJoinReply,
-  (bytes) => wire.decodePacket(bytes, () => true),
+  (bytes) => decodePacket(bytes, () => true),
 ];
 
 test('arbitrary bytes are refused without an exception', () => {
@@ -112,7 +113,7 @@ test('arbitrary bytes are refused without an exception', () => {
   const whole = wire.encodeNodes([describe('n1', 'host:1')]);
   for (let cut = 1; cut < whole.length; cut++) wire.decodeNodes(whole.subarray(0, cut));
   assert.equal(
-    wire.decodePacket(Buffer.from([0x0a, 0xff, 0xff, 0xff, 0xff, 0x0f]), () => assert.fail()),
+    decodePacket(Buffer.from([0x0a, 0xff, 0xff, 0xff, 0xff, 0x0f]), () => assert.fail()),
     false,
   );
 });

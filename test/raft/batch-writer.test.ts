@@ -15,10 +15,12 @@ function writingGroup(events: string[]): Group {
   const group = {
     isInUse: true,
     needsDisk: true,
+    queues: 0,
     collect: () => {
       events.push(`begin ${++batches}`);
       return batches;
     },
+    written: (batch: number) => events.push(`written ${batch}`),
   };
   return group as unknown as Group;
 }
@@ -41,9 +43,7 @@ test('a group learns that its batch is on disk before its next batch is begun', 
   const writer = new BatchWriter(fakeStorage(), {
     runtime,
     metrics: NO_METRICS,
-    written: (writes) => {
-      for (const [, write] of writes) events.push(`written ${Number(write)}`);
-    },
+    failed: () => assert.fail(),
     // Starts the next batch as early as a host could, in a microtask.
     free: () => {
       runtime.soon(() => {
@@ -63,11 +63,11 @@ test('a batch that lets frames go first is begun after the tasks of this turn, w
   const events: string[] = [];
   const runtime = new SystemRuntime();
   const ignore = (): void => undefined;
-  const writer = new BatchWriter(fakeStorage(), { runtime, metrics: NO_METRICS, written: ignore, free: ignore });
+  const writer = new BatchWriter(fakeStorage(), { runtime, metrics: NO_METRICS, failed: ignore, free: ignore });
   runtime.defer(() => events.push('frames'));
   writer.add(writingGroup(events));
   writer.letFramesGoFirst();
   writer.write();
   await new Promise(setImmediate);
-  assert.deepEqual(events, ['frames', 'begin 1']);
+  assert.deepEqual(events, ['frames', 'begin 1', 'written 1']);
 });

@@ -5,8 +5,9 @@
 const HALF = 0x1_0000_0000;
 
 export function writeSafeInteger(target: Buffer, value: number, offset: number): void {
-  target.writeUInt32BE(Math.floor(value / HALF), offset);
-  target.writeUInt32BE(value % HALF, offset + 4);
+  const high = Math.floor(value / HALF);
+  target.writeUInt32BE(high, offset);
+  target.writeUInt32BE(value - high * HALF, offset + 4);
 }
 
 /** Returns -1 if the number is above `Number.MAX_SAFE_INTEGER`, which no correct writer produces. */

@@ -14,7 +14,8 @@ import { Refusal, type Intake, type Outlet } from './endpoint.ts';
 import { LinkSilence } from './link-silence.ts';
 import { LinkStall } from './link-stall.ts';
 import { FRAME, LINKS, type Description, type LinkName } from '../links.ts';
-import { decodePacket, type Hello } from '../wire.ts';
+import { decodePacket } from '../packet.ts';
+import type { Hello } from '../wire.ts';
 
 /** Most bytes in a link's queue; further frames are refused. A single frame of any size always fits. */
 const QUEUE_BYTES: { readonly [link in LinkName]: number } = {

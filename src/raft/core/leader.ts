@@ -149,8 +149,8 @@ export class Leader {
     const { node, now, membership } = this.#member;
     return reachedByQuorum(membership, (voter) => {
       if (voter === node) return now;
-      const progress = this.#peers.get(voter);
-      if (progress === undefined || progress.repair !== undefined) return Number.NEGATIVE_INFINITY;
+      const progress = this.#counted(voter);
+      if (progress === undefined) return Number.NEGATIVE_INFINITY;
       return Math.max(progress.lastContact, nodeContact?.(voter) ?? Number.NEGATIVE_INFINITY);
     });
   }
@@ -171,7 +171,7 @@ export class Leader {
     if (this.#replicator.hibernating && !this.#isUpToDate(progress)) this.wake(effects);
     this.#vouch(progress);
     this.#advanceCommit(effects);
-    this.#replicator.replied(reply.from, progress, effects);
+    this.#replicator.replied(progress, effects);
     this.#settleRounds(effects);
     this.#continueTransfer(effects);
     this.#advanceMembership(effects);
@@ -226,13 +226,21 @@ export class Leader {
     if (this.ready && this.#rounds.confirmed >= repair.sinceRound) repair.throughIndex = this.#member.commitIndex;
   }
 
+  /** Undefined if the voter must not count towards a quorum. */
+  #counted(voter: NodeId): Progress | undefined {
+    const progress = this.#peers.get(voter);
+    return progress?.repair === undefined ? progress : undefined;
+  }
+
+  readonly #durableIndexOf = (voter: NodeId): number =>
+    voter === this.#member.node ? this.#member.log.durableIndex : (this.#counted(voter)?.matchIndex ?? 0);
+
+  readonly #answeredRoundOf = (voter: NodeId): number =>
+    voter === this.#member.node ? this.#rounds.latest : (this.#counted(voter)?.ackedRound ?? 0);
+
   #advanceCommit(effects: Effects): void {
-    const { node, log, membership, commitIndex, currentTerm, commitRule } = this.#member;
-    const index = reachedByQuorum(membership, (voter) => {
-      if (voter === node) return log.durableIndex;
-      const progress = this.#peers.get(voter);
-      return progress === undefined || progress.repair !== undefined ? 0 : progress.matchIndex;
-    }) as LogIndex;
+    const { log, membership, commitIndex, currentTerm, commitRule } = this.#member;
+    const index = reachedByQuorum(membership, this.#durableIndexOf) as LogIndex;
     if (index <= commitIndex || !commitRule(log.termAt(index) ?? (0 as Term), currentTerm)) return;
     this.#member.commitTo(index, effects);
     if (commitIndex < this.#firstIndex && index >= this.#firstIndex) this.#becameReady(effects);
@@ -270,13 +278,9 @@ export class Leader {
 
   /** Determines which rounds a quorum has answered, and answers the reads that waited for them. */
   #settleRounds(effects: Effects): void {
-    const { node, membership, now } = this.#member;
-    const settled = reachedByQuorum(membership, (voter) => {
-      if (voter === node) return this.#rounds.latest;
-      const progress = this.#peers.get(voter);
-      return progress === undefined || progress.repair !== undefined ? 0 : progress.ackedRound;
-    });
-    this.#rounds.confirm(settled);
+    const { membership, now } = this.#member;
+    this.#rounds.confirm(reachedByQuorum(membership, this.#answeredRoundOf));
+    if (this.#rounds.waitingReads === 0) return;
     for (const { context, index } of this.#rounds.takeConfirmed()) effects.reads.push({ context, index });
     if (!this.#rounds.needsRound) return;
     this.#rounds.begin(now);
@@ -311,13 +315,13 @@ export class Leader {
     const nodes = members(this.#member.membership).filter((node) => node !== this.#member.node);
     const previous = new Map(this.#peers);
     this.#peers.clear();
-    for (const node of nodes) this.#peers.set(node, previous.get(node) ?? this.#newProgress());
+    for (const node of nodes) this.#peers.set(node, previous.get(node) ?? this.#newProgress(node));
   }
 
   /** Starts at the end of the leader's log, because most members have all or nearly all of it. */
-  #newProgress(): Progress {
+  #newProgress(node: NodeId): Progress {
     const { limits, log, now } = this.#member;
-    return new Progress(limits, (log.lastIndex + 1) as LogIndex, now);
+    return new Progress(node, limits, (log.lastIndex + 1) as LogIndex, now);
   }
 
   /** True if the current membership is committed and this node is no voter in it: another member must lead (§6). */
@@ -343,7 +347,7 @@ export class Leader {
     this.#replicator.transfersOver = false;
     effects.statusChanged = true;
     progress.resume(this.#member.log.snapshotIndex);
-    this.#replicator.replicate(target, progress, effects);
+    this.#replicator.replicate(progress, effects);
     this.#continueTransfer(effects);
   }
 

@@ -8,6 +8,8 @@
  * - `snapshot`: the member needs entries that the log no longer holds; nothing is sent until it has received a
  *   checkpoint.
  */
+import type { NodeId } from '../../base/brand.ts';
+import { dropFirst } from '../../base/collections.ts';
 import { invariant } from '../../base/errors.ts';
 import type { LogIndex } from '../types.ts';
 import type { CoreLimits } from './input.ts';
@@ -31,6 +33,7 @@ export interface Repair {
 }
 
 export class Progress {
+  readonly node: NodeId;
   readonly #limits: CoreLimits;
   /** Invariant: matchIndex < nextIndex. Between them lie the entries in flight. */
   #matchIndex = 0 as LogIndex;
@@ -64,7 +67,8 @@ export class Progress {
   /** True if the entries of a probe count as in flight, and no later message has tested whether they were lost. */
   assumesProbe = false;
 
-  constructor(limits: CoreLimits, nextIndex: LogIndex, now: number) {
+  constructor(node: NodeId, limits: CoreLimits, nextIndex: LogIndex, now: number) {
+    this.node = node;
     this.#limits = limits;
     this.#nextIndex = nextIndex;
     this.lastContact = now;
@@ -148,8 +152,8 @@ export class Progress {
       count++;
     }
     if (count === 0) return;
-    this.#inflightEnds.splice(0, count);
-    this.#inflightBytes.splice(0, count);
+    dropFirst(this.#inflightEnds, count);
+    dropFirst(this.#inflightBytes, count);
   }
 
   /**

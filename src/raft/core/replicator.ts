@@ -35,15 +35,15 @@ export class Replicator {
 
   /** Sends a heartbeat to every member, with entries if there are any to send. */
   broadcast(effects: Effects): void {
-    for (const [node, progress] of this.#peers) this.#sendHeartbeat(node, progress, effects);
+    for (const progress of this.#peers.values()) this.#sendHeartbeat(progress, effects);
   }
 
-  #sendHeartbeat(node: NodeId, progress: Progress, effects: Effects): void {
-    if (!this.replicate(node, progress, effects)) this.#sendAppend(node, progress, NO_ENTRIES, effects);
+  #sendHeartbeat(progress: Progress, effects: Effects): void {
+    if (!this.replicate(progress, effects)) this.#sendAppend(progress, NO_ENTRIES, effects);
   }
 
   replicateAll(effects: Effects): void {
-    for (const [node, progress] of this.#peers) this.replicate(node, progress, effects);
+    for (const progress of this.#peers.values()) this.replicate(progress, effects);
   }
 
   /** Sends the entries that were just appended for `records`, or holds them back from spare members. */
@@ -51,45 +51,45 @@ export class Replicator {
     const { log, limits } = this.#member;
     let bytes = 0;
     for (const record of records) bytes += record.length;
-    for (const [node, progress] of this.#peers) {
+    for (const progress of this.#peers.values()) {
       const lacksNoOthers = progress.heldBytes > 0 || progress.nextIndex + records.length > log.lastIndex;
       const isWorthHolding = progress.heldBytes + bytes <= limits.maxHeldBytes;
       if (progress.isSpare && progress.state.kind === 'replicate' && lacksNoOthers && isWorthHolding) {
         progress.heldBytes += bytes;
       } else {
-        this.replicate(node, progress, effects);
+        this.replicate(progress, effects);
       }
     }
   }
 
   /** Sends all entries that are held back. */
   holdTimeout(effects: Effects): void {
-    for (const [node, progress] of this.#peers) if (progress.heldBytes > 0) this.replicate(node, progress, effects);
+    for (const progress of this.#peers.values()) if (progress.heldBytes > 0) this.replicate(progress, effects);
   }
 
   /** The commit index has advanced. */
   committed(effects: Effects): void {
     const { log, commitIndex } = this.#member;
-    for (const [node, progress] of this.#peers) {
+    for (const progress of this.#peers.values()) {
       progress.isSpare = progress.matchIndex < commitIndex;
       // Later entries carry the new commit index. After the last entry nothing else would.
-      if (commitIndex === log.lastIndex && progress.heldBytes === 0) this.#sendHeartbeat(node, progress, effects);
+      if (commitIndex === log.lastIndex && progress.heldBytes === 0) this.#sendHeartbeat(progress, effects);
     }
   }
 
   /** A member has replied: sends what had to wait for that. */
-  replied(node: NodeId, progress: Progress, effects: Effects): void {
+  replied(progress: Progress, effects: Effects): void {
     if (progress.assumesProbe) {
       progress.assumesProbe = false;
-      this.#sendHeartbeat(node, progress, effects);
+      this.#sendHeartbeat(progress, effects);
       return;
     }
     if (progress.heldBytes > 0 && progress.isSpare) return;
-    if (!this.replicate(node, progress, effects)) this.#tellCommit(node, progress, effects);
+    if (!this.replicate(progress, effects)) this.#tellCommit(progress, effects);
   }
 
   /** Sends entries that the member lacks, as far as its limits allow. Returns true if anything was sent. */
-  replicate(node: NodeId, progress: Progress, effects: Effects): boolean {
+  replicate(progress: Progress, effects: Effects): boolean {
     const { log, limits } = this.#member;
     progress.heldBytes = 0;
     // A term that is not on disk must not be used in messages: after a crash this node might lead it again, with
@@ -99,30 +99,30 @@ export class Replicator {
     while (!progress.paused && progress.nextIndex <= log.lastIndex) {
       if (progress.nextIndex <= log.snapshotIndex) {
         progress.needsSnapshot(log.snapshotIndex);
-        effects.snapshots.push({ to: node, index: log.snapshotIndex });
+        effects.snapshots.push({ to: progress.node, index: log.snapshotIndex });
         break;
       }
-      if (!limits.hasRoom(node)) break;
+      if (!limits.hasRoom(progress.node)) break;
       const entries = log.slice(progress.nextIndex, log.lastIndex, limits.maxAppendBytes);
       if (entries === undefined) {
-        this.#load(node, progress, effects);
+        this.#load(progress, effects);
         break;
       }
-      this.#sendAppend(node, progress, entries, effects);
+      this.#sendAppend(progress, entries, effects);
       sent = true;
     }
     return sent;
   }
 
-  #load(node: NodeId, progress: Progress, effects: Effects): void {
+  #load(progress: Progress, effects: Effects): void {
     if (progress.loading) return;
     progress.loading = true;
     const { log, limits } = this.#member;
     const through = (log.firstInMemory - 1) as LogIndex;
-    effects.load.push({ to: node, from: progress.nextIndex, through, maxBytes: limits.maxAppendBytes });
+    effects.load.push({ to: progress.node, from: progress.nextIndex, through, maxBytes: limits.maxAppendBytes });
   }
 
-  #sendAppend(node: NodeId, progress: Progress, entries: readonly Entry[], effects: Effects): void {
+  #sendAppend(progress: Progress, entries: readonly Entry[], effects: Effects): void {
     if (!this.#member.termIsDurable) return;
     const { log } = this.#member;
     const prevLogIndex = Math.max(progress.nextIndex - 1, log.snapshotIndex) as LogIndex;
@@ -130,7 +130,7 @@ export class Replicator {
     const message: AppendEntries = {
       kind: 'appendEntries',
       from: this.#member.node,
-      to: node,
+      to: progress.node,
       term: this.#member.currentTerm,
       prevLogIndex,
       prevLogTerm: log.termAt(prevLogIndex)!,
@@ -165,24 +165,24 @@ export class Replicator {
     if (first === undefined || last === undefined || progress.paused || first.index !== progress.nextIndex) return;
     const { log } = this.#member;
     if (first.index <= log.snapshotIndex || log.termAt(last.index) !== last.term) return;
-    this.#sendAppend(to, progress, entries, effects);
-    this.replicate(to, progress, effects);
+    this.#sendAppend(progress, entries, effects);
+    this.replicate(progress, effects);
   }
 
   /**
    * Tells a member the commit index that could not be sent while it was unclear where the logs match. Otherwise it
    * would wait for the next heartbeat.
    */
-  #tellCommit(node: NodeId, progress: Progress, effects: Effects): void {
+  #tellCommit(progress: Progress, effects: Effects): void {
     const { log, commitIndex } = this.#member;
     if (progress.matchIndex !== log.lastIndex || commitIndex !== log.lastIndex) return;
-    if (progress.toldCommitIndex < commitIndex) this.#sendAppend(node, progress, NO_ENTRIES, effects);
+    if (progress.toldCommitIndex < commitIndex) this.#sendAppend(progress, NO_ENTRIES, effects);
   }
 
   snapshotSent(to: NodeId, index: LogIndex, success: boolean, effects: Effects): void {
     const progress = this.#peers.get(to);
     if (progress === undefined) return;
     progress.snapshotEnded(index, success);
-    this.replicate(to, progress, effects);
+    this.replicate(progress, effects);
   }
 }

@@ -101,7 +101,6 @@ export class Rounds {
   }
 
   takeConfirmed(): readonly PendingRead[] {
-    if (this.#waiting.length === 0 || this.#waiting[0]!.round > this.#confirmed) return [];
     const confirmed = this.#waiting.filter((read) => read.round <= this.#confirmed);
     this.#waiting = this.#waiting.filter((read) => read.round > this.#confirmed);
     return confirmed;

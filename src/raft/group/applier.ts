@@ -2,6 +2,7 @@
  * Owns the application of committed entries to a state machine: in order and in slices, with a digest of the state
  * after each slice. Slices end at fixed positions, so that replicas have digests of the same indexes to compare.
  */
+import { clearArray } from '../../base/collections.ts';
 import { InvariantError } from '../../base/errors.ts';
 import { LogSizes } from './log-sizes.ts';
 import { DigestRing } from './repair/digest-ring.ts';
@@ -63,7 +64,7 @@ export class Applier {
       if (last % DIGEST_EVERY === 0) break;
     }
     if (this.#head === this.#queue.length) {
-      this.#queue = [];
+      clearArray(this.#queue);
       this.#head = 0;
     }
     if (normal.length > 0) this.#machine.apply(normal);

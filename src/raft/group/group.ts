@@ -65,6 +65,8 @@ export class Group implements HandledGroup, UpkeptGroup {
    */
   #beginning = 0 as LogIndex;
   startedAfterMemoryLoss = false;
+  /** Belongs to `GroupQueue`. */
+  queues = 0;
   /** True until the state machine's state is complete. Until then the group handles no messages and applies nothing. */
   #rebuilding = true;
 

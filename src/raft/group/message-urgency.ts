@@ -9,10 +9,10 @@ import type { LogIndex, StateMachine, Term } from '../types.ts';
 
 /** The latest AppendEntries, or reply to one, that a peer was sent. */
 interface Sent {
-  readonly term: Term;
-  readonly round: number;
+  term: Term;
+  round: number;
   /** A leader's commit index, or the index that a follower acknowledged. */
-  readonly index: LogIndex;
+  index: LogIndex;
 }
 
 export class MessageUrgency {
@@ -38,6 +38,13 @@ export class MessageUrgency {
   sent(message: PeerMessage): void {
     if (message.kind !== 'appendEntries' && message.kind !== 'appendEntriesReply') return;
     const index = message.kind === 'appendEntries' ? message.leaderCommit : message.matchIndex;
-    this.#sent.set(message.to, { term: message.term, round: message.readContext, index });
+    const sent = this.#sent.get(message.to);
+    if (sent === undefined) {
+      this.#sent.set(message.to, { term: message.term, round: message.readContext, index });
+      return;
+    }
+    sent.term = message.term;
+    sent.round = message.readContext;
+    sent.index = index;
   }
 }

@@ -2,25 +2,26 @@
  * Owns a host's writes to disk: batches with all ready writes of all groups. While one batch is written, the next one
  * is collected (group commit). Once that has enough new entries, it is written beside the first.
  */
-import { renewedIfEmpty } from '../../base/collections.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupWrite } from '../group/group-disk.ts';
 import type { HostMetrics } from '../host-metrics.ts';
 import type { NodeStorage, WriteBatch } from '../../storage/index.ts';
+import { GroupQueue } from './group-queue.ts';
 
 /** Most bytes of one batch. Groups that don't fit wait for the next one. */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 const MAX_BATCHES_IN_FLIGHT = 2;
 
-type Writes = readonly (readonly [Group, GroupWrite])[];
+/** The groups of a batch, each with its part. */
+type Writes = readonly { readonly group: Group; readonly write: GroupWrite }[];
 
 export interface BatchWriterOptions {
   readonly runtime: Runtime;
   readonly metrics: HostMetrics;
-  /** Called when `writes` are on disk, in the order of the batches. */
-  readonly written: (writes: Writes) => void;
+  /** Called with the exception of a group's state machine. */
+  readonly failed: (group: Group, error: unknown) => void;
   /** Called when a write has ended, and the next one may start. */
   readonly free: () => void;
 }
@@ -28,7 +29,7 @@ export interface BatchWriterOptions {
 export class BatchWriter {
   readonly #storage: NodeStorage;
   readonly #options: BatchWriterOptions;
-  #waiting = new Set<Group>();
+  readonly #waiting = new GroupQueue('disk');
   #batchesInFlight = 0;
   /** True while a caller of `exclusively` has the disk. */
   #isExclusive = false;
@@ -73,22 +74,28 @@ export class BatchWriter {
     if (this.#isExclusive || this.#isPostponed || this.#waiting.size === 0) return;
     if (this.#batchesInFlight > 0 && !this.#shouldOverlap()) return;
     const batch = this.#storage.begin();
-    const writes: [Group, GroupWrite][] = [];
-    for (const group of this.#waiting) {
-      if (batch.bytes >= MAX_BATCH_BYTES) break;
-      this.#waiting.delete(group);
-      if (group.isInUse && group.needsDisk) writes.push([group, group.collect(batch)]);
+    const writes: Writes[number][] = [];
+    while (this.#waiting.size > 0 && batch.bytes < MAX_BATCH_BYTES) {
+      const group = this.#waiting.shift();
+      if (group.isInUse && group.needsDisk) writes.push({ group, write: group.collect(batch) });
     }
-    this.#waiting = renewedIfEmpty(this.#waiting);
     if (batch.isEmpty) this.#completeAtOnce(writes);
     else void this.#commit(batch, writes);
   }
 
   /** Nothing waits for the disk here, so all slices of a checkpoint could follow each other in one turn. */
   #completeAtOnce(writes: Writes): void {
-    for (const [group, write] of writes) {
-      if (group.needsDisk) this.#postpone();
-      group.written(write);
+    if (writes.some(({ group }) => group.needsDisk)) this.#postpone();
+    this.#written(writes);
+  }
+
+  #written(writes: Writes): void {
+    for (const { group, write } of writes) {
+      try {
+        group.written(write);
+      } catch (error) {
+        this.#options.failed(group, error);
+      }
     }
   }
 
@@ -96,8 +103,8 @@ export class BatchWriter {
   #shouldOverlap(): boolean {
     if (this.#batchesInFlight >= MAX_BATCHES_IN_FLIGHT || this.#queued.length > 0) return false;
     let bytes = 0;
-    for (const group of this.#waiting) {
-      const { overlappingBytes } = group;
+    for (let at = 0; at < this.#waiting.size; at++) {
+      const { overlappingBytes } = this.#waiting.at(at);
       if (overlappingBytes === undefined) return false;
       bytes += overlappingBytes;
     }
@@ -105,13 +112,13 @@ export class BatchWriter {
   }
 
   async #commit(batch: WriteBatch, writes: Writes): Promise<void> {
-    const { runtime, metrics, written, free } = this.#options;
+    const { runtime, metrics, free } = this.#options;
     const startMs = runtime.monotonicMs();
     this.#batchesInFlight++;
     try {
       await this.#storage.commit(batch);
       metrics.wrote((runtime.monotonicMs() - startMs) / 1000, batch.bytes);
-      written(writes);
+      this.#written(writes);
     } catch (error) {
       // The storage has already reported its own failures to the host.
       if (!(error instanceof StorageError)) throw error;

@@ -23,8 +23,8 @@ export interface FrameIntakeOptions {
   readonly repair: RecordRepair;
   readonly unopened: UnopenedGroups;
   readonly group: (id: GroupId) => Group | undefined;
-  /** Runs a function in which a state machine may throw. */
-  readonly guard: (group: Group, run: () => void) => void;
+  /** Called with the exception of a group's state machine. */
+  readonly failed: (group: Group, error: unknown) => void;
   readonly beat: (to: NodeId) => void;
   /**
    * The process of `node` was restarted: the groups that it led have no leader, and in others it doesn't know the
@@ -65,9 +65,11 @@ export class FrameIntake {
   }
 
   #passOn(group: Group, message: PeerMessage): void {
-    this.#options.guard(group, () => {
+    try {
       this.#receiveMessage(group, message);
-    });
+    } catch (error) {
+      this.#options.failed(group, error);
+    }
   }
 
   #receiveMessage(group: Group, message: PeerMessage): void {

@@ -4,7 +4,6 @@
  */
 import { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
-import { renewedIfEmpty } from '../../base/collections.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -24,6 +23,7 @@ import type { GroupHost } from '../group/group-host.ts';
 import { NO_METRICS, type HostMetrics } from '../host-metrics.ts';
 import type { PeerMessage } from '../messages.ts';
 import { encodeNodeFrame, type NodeFrame } from '../wire/node-frame.ts';
+import { GroupQueue } from './group-queue.ts';
 import { MessageOutbox } from './message-outbox.ts';
 import { Peers } from './peers.ts';
 import { RecordRepair } from './record-repair.ts';
@@ -113,8 +113,8 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly #timer: TickTimer;
   readonly #firstElections = new FirstElections();
   readonly #unopened: UnopenedGroups;
-  #dirty = new Set<Group>();
-  #appliers = new Set<Group>();
+  readonly #dirty = new GroupQueue('turn');
+  readonly #appliers = new GroupQueue('apply');
   /** Groups that need ticks. Idle groups are not in this set and cost nothing. */
   readonly #awake = new Set<Group>();
   /**
@@ -155,13 +155,7 @@ class Host implements RaftHost, GroupHost<Group> {
     this.#writer = new BatchWriter(options.storage, {
       runtime: options.runtime,
       metrics: this.metrics,
-      written: (writes) => {
-        for (const [group, write] of writes) {
-          this.#guard(group, () => {
-            group.written(write);
-          });
-        }
-      },
+      failed: this.groupFailed.bind(this),
       // Without delay: followers and clients wait for the last write, and the disk for the next one.
       free: () => {
         this.#turn();
@@ -195,9 +189,7 @@ class Host implements RaftHost, GroupHost<Group> {
       repair: this.#repair,
       unopened: this.#unopened,
       group: (id) => this.#groups.get(id),
-      guard: (group, run) => {
-        this.#guard(group, run);
-      },
+      failed: this.groupFailed.bind(this),
       beat: (to) => {
         this.#beat(to);
       },
@@ -416,6 +408,7 @@ class Host implements RaftHost, GroupHost<Group> {
     this.logger.error({ error }, 'storage.readFailed');
   }
 
+  /** An exception of a state machine stops its group, and no other. */
   groupFailed(group: Group, error: unknown): void {
     this.logger.error({ group: group.id, name: group.name, error }, 'group.failed');
     this.#groups.delete(group.id);
@@ -474,14 +467,15 @@ class Host implements RaftHost, GroupHost<Group> {
 
   /** Lets every group with work carry out all effects that need no disk. */
   #stepDirty(): void {
-    const dirty = this.#dirty;
-    this.#dirty = new Set();
-    for (const group of dirty) {
+    for (let left = this.#dirty.size; left > 0; left--) {
+      const group = this.#dirty.shift();
       if (!group.isInUse) continue;
-      this.#guard(group, () => {
+      try {
         group.process();
         group.handle.welcomeProposals();
-      });
+      } catch (error) {
+        this.groupFailed(group, error);
+      }
       if (group.isResting) this.#awake.delete(group);
       else this.#awake.add(group);
       if (group.needsDisk) this.#writer.add(group);
@@ -492,23 +486,16 @@ class Host implements RaftHost, GroupHost<Group> {
   #applySome(): void {
     if (this.#appliers.size === 0) return;
     const end = this.runtime.monotonicMs() + APPLY_BUDGET_MS;
-    for (const group of this.#appliers) {
-      let more = group.hasToApply;
-      while (more && this.runtime.monotonicMs() < end) more = this.#guard(group, () => group.applySlice()) ?? false;
-      if (more) return;
-      this.#appliers.delete(group);
+    while (this.#appliers.size > 0) {
+      const group = this.#appliers.at(0);
+      try {
+        while (group.applySlice()) if (this.runtime.monotonicMs() >= end) return;
+      } catch (error) {
+        this.groupFailed(group, error);
+      }
+      this.#appliers.shift();
       if (group.isInUse) this.#dirty.add(group);
-    }
-    this.#appliers = renewedIfEmpty(this.#appliers);
-  }
-
-  /** Runs `run`. An exception of a state machine stops its group, and no other. */
-  #guard<T>(group: Group, run: () => T): T | undefined {
-    try {
-      return run();
-    } catch (error) {
-      this.groupFailed(group, error);
-      return undefined;
+      if (this.#appliers.size > 0 && this.runtime.monotonicMs() >= end) return;
     }
   }
 
@@ -536,10 +523,15 @@ class Host implements RaftHost, GroupHost<Group> {
     this.#firstElections.advance(tick);
     for (const group of this.#awake) {
       if (!group.isInUse) this.#awake.delete(group);
-      else if (!this.#firstElections.holdsBack(group))
-        this.#guard(group, () => {
-          group.tick(tick, isBeat);
-        });
+      else if (!this.#firstElections.holdsBack(group)) this.#tick(group, tick, isBeat);
+    }
+  }
+
+  #tick(group: Group, tick: number, isBeat: boolean): void {
+    try {
+      group.tick(tick, isBeat);
+    } catch (error) {
+      this.groupFailed(group, error);
     }
   }
 

@@ -1,5 +1,6 @@
 /** Owns the outgoing messages of a turn: the messages of all groups to a peer are sent in one frame. */
 import type { NodeId } from '../../base/brand.ts';
+import { clearArray } from '../../base/collections.ts';
 import { encodedBytes, encodeFrame } from '../wire/frame.ts';
 import type { GroupMessage } from '../messages.ts';
 import type { GroupId, RaftTransport } from '../types.ts';
@@ -10,7 +11,8 @@ const MAX_FRAME_BYTES = 4 * 1024 * 1024;
 const MAX_PENDING_BYTES = 64 * 1024 * 1024;
 
 interface Queue {
-  messages: GroupMessage[];
+  readonly to: NodeId;
+  readonly messages: GroupMessage[];
   bytes: number;
   /** True if the queue contains a leader's messages. */
   leads: boolean;
@@ -20,7 +22,8 @@ interface Queue {
 
 export class MessageOutbox {
   readonly #transport: RaftTransport;
-  readonly #queues = new Map<NodeId, Queue>();
+  /** One for each peer, and peers are few. */
+  readonly #queues: Queue[] = [];
 
   constructor(transport: RaftTransport) {
     this.#transport = transport;
@@ -32,7 +35,7 @@ export class MessageOutbox {
     // A later message of the same kind says all that the held one does.
     if (queue.held.get(message.group)?.message.kind === kind) queue.held.delete(message.group);
     const bytes = encodedBytes(message.message);
-    if (queue.bytes > 0 && queue.bytes + bytes > MAX_FRAME_BYTES) this.#send(to, queue);
+    if (queue.bytes > 0 && queue.bytes + bytes > MAX_FRAME_BYTES) this.#send(queue);
     queue.messages.push(message);
     if (kind === 'appendEntries') queue.leads = true;
     queue.bytes += bytes;
@@ -45,17 +48,15 @@ export class MessageOutbox {
 
   /** Queues all held messages. Returns false if there were none. */
   release(): boolean {
-    const held = [...this.#queues.values()].flatMap((queue) => [...queue.held.values()]);
+    const held = this.#queues.flatMap((queue) => [...queue.held.values()]);
     for (const message of held) this.add(message);
     return held.length > 0;
   }
 
   #queueOf(to: NodeId): Queue {
-    let queue = this.#queues.get(to);
-    if (queue === undefined) {
-      queue = { messages: [], bytes: 0, leads: false, held: new Map() };
-      this.#queues.set(to, queue);
-    }
+    for (const queue of this.#queues) if (queue.to === to) return queue;
+    const queue: Queue = { to, messages: [], bytes: 0, leads: false, held: new Map() };
+    this.#queues.push(queue);
     return queue;
   }
 
@@ -65,22 +66,23 @@ export class MessageOutbox {
    */
   flush(led: (to: NodeId) => void): number {
     let ledBytes = 0;
-    for (const [to, queue] of this.#queues) {
+    for (const queue of this.#queues) {
       if (queue.leads) {
-        led(to);
+        led(queue.to);
         ledBytes += queue.bytes;
       }
       queue.leads = false;
-      if (queue.messages.length > 0) this.#send(to, queue);
+      if (queue.messages.length > 0) this.#send(queue);
     }
     return ledBytes;
   }
 
-  #send(to: NodeId, queue: Queue): void {
+  #send(queue: Queue): void {
+    const { to } = queue;
     if (this.#transport.pendingBytes(to, 'control') < MAX_PENDING_BYTES) {
       this.#transport.send(to, encodeFrame(queue.messages), 'control');
     }
-    queue.messages = [];
+    clearArray(queue.messages);
     queue.bytes = 0;
   }
 }

@@ -153,7 +153,7 @@ export function decodeFrame(
     const least = MESSAGE_HEADER_BYTES + FIXED_BYTES[KIND_CODES[kind]]!;
     if (bytes < least || at + bytes > frame.length) return 'length';
     if (bytes > least && !OPEN_ENDED.has(kind)) return 'length';
-    const message = readMessage(frame, kind, { start: at, end: at + bytes }, link);
+    const message = readMessage(frame, kind, at, link);
     if (typeof message === 'string') return message;
     messages.push({ group: frame.readUInt32BE(at + 4) as GroupId, message });
     at += bytes;
@@ -164,9 +164,10 @@ export function decodeFrame(
 function readMessage(
   frame: Buffer,
   kind: PeerMessage['kind'],
-  { start, end }: { readonly start: number; readonly end: number },
+  start: number,
   { from, to }: { readonly from: NodeId; readonly to: NodeId },
 ): PeerMessage | FrameDefect {
+  const end = start + frame.readUInt32BE(start);
   const messageFlags = frame[start + 9]!;
   const flag = (messageFlags & 1) !== 0;
   const secondFlag = (messageFlags & 2) !== 0;
@@ -176,26 +177,24 @@ function readMessage(
     if (readSafeInteger(frame, at) < 0) return 'number';
   }
   const term = readSafeInteger(frame, start + 12) as Term;
-  const index = (at: number) => readSafeInteger(frame, fields + at) as LogIndex;
-  const number = (at: number) => readSafeInteger(frame, fields + at);
   switch (kind) {
     case 'requestVote': {
-      const lastLogTerm = number(8) as Term;
+      const lastLogTerm = readSafeInteger(frame, fields + 8) as Term;
       return {
         kind,
         from,
         to,
         term,
-        lastLogIndex: index(0),
+        lastLogIndex: indexAt(frame, fields),
         lastLogTerm,
         preVote: flag,
         leadershipTransfer: secondFlag,
-        transferTerm: number(16) as Term,
-        transferRound: number(24),
+        transferTerm: readSafeInteger(frame, fields + 16) as Term,
+        transferRound: readSafeInteger(frame, fields + 24),
       };
     }
     case 'requestVoteReply':
-      return { kind, from, to, term, preVote: flag, voteGranted: secondFlag, journal: number(0) };
+      return { kind, from, to, term, preVote: flag, voteGranted: secondFlag, journal: readSafeInteger(frame, fields) };
     case 'appendEntries': {
       const entries = readEntries(frame, start, end);
       if (typeof entries === 'string') return entries;
@@ -204,15 +203,15 @@ function readMessage(
         from,
         to,
         term,
-        prevLogIndex: index(0),
-        prevLogTerm: number(8) as Term,
-        leaderCommit: index(16),
+        prevLogIndex: indexAt(frame, fields),
+        prevLogTerm: readSafeInteger(frame, fields + 8) as Term,
+        leaderCommit: indexAt(frame, fields + 16),
         entries,
-        readContext: number(24),
-        digestIndex: index(32),
+        readContext: readSafeInteger(frame, fields + 24),
+        digestIndex: indexAt(frame, fields + 32),
         digest: frame.readUInt32BE(fields + 40),
         hibernate: flag,
-        repaired: number(48),
+        repaired: readSafeInteger(frame, fields + 48),
         transfersOver: secondFlag,
       };
     }
@@ -223,28 +222,28 @@ function readMessage(
         to,
         term,
         success: flag,
-        prevLogIndex: index(0),
-        matchIndex: flag ? index(8) : (0 as LogIndex),
-        conflictIndex: flag ? (0 as LogIndex) : index(8),
-        conflictTerm: number(16) as Term,
-        commitIndex: index(24),
-        readContext: number(32),
-        repairing: number(48),
-        journal: number(40),
+        prevLogIndex: indexAt(frame, fields),
+        matchIndex: flag ? indexAt(frame, fields + 8) : (0 as LogIndex),
+        conflictIndex: flag ? (0 as LogIndex) : indexAt(frame, fields + 8),
+        conflictTerm: readSafeInteger(frame, fields + 16) as Term,
+        commitIndex: indexAt(frame, fields + 24),
+        readContext: readSafeInteger(frame, fields + 32),
+        repairing: readSafeInteger(frame, fields + 48),
+        journal: readSafeInteger(frame, fields + 40),
       };
     case 'timeoutNow':
-      return { kind, from, to, term, round: number(0) };
+      return { kind, from, to, term, round: readSafeInteger(frame, fields) };
     case 'installSnapshot': {
       const body = frame.subarray(behind, end);
-      const lastIncludedTerm = number(8) as Term;
+      const lastIncludedTerm = readSafeInteger(frame, fields + 8) as Term;
       return {
         kind,
         from,
         to,
         term,
-        lastIncludedIndex: index(0),
+        lastIncludedIndex: indexAt(frame, fields),
         lastIncludedTerm,
-        transfer: number(16),
+        transfer: readSafeInteger(frame, fields + 16),
         body,
       };
     }
@@ -258,13 +257,17 @@ function readMessage(
         to,
         term,
         stage,
-        lastIncludedIndex: index(0),
-        transfer: number(8),
-        position: number(16),
+        lastIncludedIndex: indexAt(frame, fields),
+        transfer: readSafeInteger(frame, fields + 8),
+        position: readSafeInteger(frame, fields + 16),
         body,
       };
     }
   }
+}
+
+function indexAt(frame: Buffer, at: number): LogIndex {
+  return readSafeInteger(frame, at) as LogIndex;
 }
 
 /** Bytes of each kind's fixed fields that consist of 64-bit numbers. */

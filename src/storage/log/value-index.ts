@@ -24,7 +24,7 @@ import {
   type KeyRange,
   type KeyValueDisk,
 } from '../key-value-disk.ts';
-import { openValue, sealValue } from '../sealed-value.ts';
+import { openValue, sealNumber, sealValue } from '../sealed-value.ts';
 
 const SPACE = 0xff;
 const OTHERS_KEYS: KeyRange = { from: Buffer.from([0]), to: Buffer.from([SPACE]) };
@@ -304,9 +304,7 @@ function segmentKey(kind: number, segment: number): Buffer {
 }
 
 function putNumber(update: DiskBatch, key: Buffer, number: number): void {
-  const content = Buffer.allocUnsafe(8);
-  writeSafeInteger(content, number, 0);
-  update.put(key, sealValue(key, content));
+  update.put(key, sealNumber(key, number));
 }
 
 function sealPlace(key: Buffer, place: Place): Buffer {

@@ -373,14 +373,15 @@ export class BatchApplier {
   }
 
   #announce(first: number, last: number): void {
-    const consumerMachine = this.#consumerMachine();
     const { store } = this.#state;
-    if (this.#headTrimmed) consumerMachine.messagesRemovedBelow(store.firstSeq as Seq);
+    if (this.#headTrimmed) this.#consumerMachine().messagesRemovedBelow(store.firstSeq as Seq);
     if (last < first) return;
-    store.announceLive(first, (runFirst, runLast) => {
-      consumerMachine.messagesStored(runFirst as Seq, runLast as Seq);
-    });
+    store.announceLive(first, this.#announceRun);
   }
+
+  readonly #announceRun = (first: number, last: number): void => {
+    this.#consumerMachine().messagesStored(first as Seq, last as Seq);
+  };
 
   #reply(verdict: Exclude<PublishVerdict, undefined>): string {
     return typeof verdict === 'number' ? this.#replies.duplicate(verdict) : this.#replies.error(verdict);

@@ -2,6 +2,7 @@
  * Owns reading the subjects on which clients send acks, flow control and pull requests: they name a stream and its
  * consumer.
  */
+import { startsWith } from '../../../base/bytes/starts-with.ts';
 import { shortHash } from '../../../base/short-hash.ts';
 import type { ForwardedParts } from './consumer-frames.ts';
 
@@ -12,8 +13,11 @@ const DOT = 0x2e;
  * so two more.
  */
 const DOTS_IN_ACK = 8;
+const NUMBERS_IN_ACK = 5;
 /** Stands for the domain if there is none. */
 const NO_DOMAIN = '_';
+
+const RECENT_ADDRESSES = 256;
 
 /** The consumer that a subject names. */
 export type ConsumerAddress =
@@ -31,8 +35,8 @@ export type ReplyAddress = ConsumerAddress & { readonly kind: 'ack' | 'flowContr
 
 export class AddressReader {
   readonly #domain: string;
-  /** Address of the last ack. Clients often send many acks for the same consumer in a row. */
-  #lastAck: ReplyAddress | undefined;
+  /** Addresses of recent acks, by a hash of their subject up to the consumer's name. */
+  readonly #recent = new Array<ReplyAddress | undefined>(RECENT_ADDRESSES).fill(undefined);
 
   /** `domain`: the JetStream domain; empty if there is none. */
   constructor(domain: string) {
@@ -44,7 +48,8 @@ export class AddressReader {
     { buffer, subjectStart, subjectEnd }: Pick<ForwardedParts, 'buffer' | 'subjectStart' | 'subjectEnd'>,
     account: string,
   ): ConsumerAddress | undefined {
-    const last = this.#lastAck;
+    const slot = slotOf(buffer, subjectStart, subjectEnd);
+    const last = this.#recent[slot];
     if (last !== undefined && startsWith(buffer, subjectStart, subjectEnd, last.prefix)) {
       if (last.account === undefined || last.account === account) return last;
     }
@@ -54,7 +59,7 @@ export class AddressReader {
       return stream && consumer && rest.length === 0 ? { kind: 'next', stream, consumer } : undefined;
     }
     const address = parseReplySubject(subject, account, this.#domain);
-    if (address !== undefined) this.#lastAck = address;
+    if (address !== undefined) this.#recent[slot] = address;
     return address;
   }
 }
@@ -77,9 +82,11 @@ export function parseReplySubject(subject: string, account: string, domain: stri
   return { kind: isAck ? 'ack' : 'flowControl', stream, consumer, prefix, account: named };
 }
 
-function startsWith(buffer: Buffer, start: number, end: number, prefix: Buffer): boolean {
-  const length = prefix.length;
-  if (end - start < length || prefix[length - 1] !== DOT) return false;
-  for (let i = length - 1; i >= 0; i--) if (buffer[start + i] !== prefix[i]) return false;
-  return true;
+/** Hashes a subject without the numbers at its end. */
+function slotOf(buffer: Buffer, start: number, end: number): number {
+  let at = end;
+  for (let dots = 0; dots < NUMBERS_IN_ACK && at > start;) if (buffer[--at] === DOT) dots++;
+  let hash = 0;
+  while (at > start) hash = (Math.imul(hash, 31) + buffer[--at]!) | 0;
+  return hash & (RECENT_ADDRESSES - 1);
 }
