@@ -24,6 +24,7 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     summary: 'Find services, measure them, or run one for tests',
     load: async () => (await import('./services/index.ts')).SERVICE,
   },
+  mqtt: { summary: 'List, inspect and remove MQTT sessions', load: async () => (await import('./mqtt/index.ts')).MQTT },
   account: {
     summary: 'Show what the account uses, and its limits',
     load: async () => (await import('./servers/index.ts')).ACCOUNT,

@@ -1,0 +1,34 @@
+/** Owns the subjects and the JSON of the requests about MQTT sessions, which the broker answers in each account. */
+
+/** `LIST`, `INFO` or `DELETE` follows. */
+export const MQTT_SESSION_API = '$MQTT.API.SESSION.';
+
+export interface MqttSessionSummary {
+  readonly client_id: string;
+  readonly connected: boolean;
+  /** The server that holds the connection. */
+  readonly server?: string;
+  readonly version: '3.1.1' | '5';
+  readonly user?: string;
+  readonly subscriptions: number;
+  /** When the client connected or disconnected, in RFC 3339. */
+  readonly since: string;
+  readonly expires?: string;
+}
+
+/** The answer to `LIST`, sorted by client id. */
+export interface MqttSessionPage {
+  readonly total: number;
+  readonly offset: number;
+  readonly sessions: readonly MqttSessionSummary[];
+}
+
+/** The answer to `INFO`. */
+export interface MqttSessionInfo extends MqttSessionSummary {
+  readonly filters: readonly { readonly filter: string; readonly qos: number }[];
+  /** Messages that have not been sent to the client yet. */
+  readonly queued: number;
+  /** Messages that were sent, and not acknowledged. */
+  readonly in_flight: number;
+  readonly will?: { readonly topic: string; readonly qos: number; readonly retain: boolean };
+}
