@@ -5,6 +5,7 @@ import { connectionPage, connectionsPage } from './pages/connections.ts';
 import { consumerPage } from './pages/consumer.ts';
 import { consumersPage } from './pages/consumers.ts';
 import { messagesPage } from './pages/messages.ts';
+import { mqttSessionPage, mqttSessionsPage } from './pages/mqtt-sessions.ts';
 import { objectsPage, objectStoresPage } from './pages/objects.ts';
 import { streamPage } from './pages/stream.ts';
 import { streamsPage } from './pages/streams.ts';
@@ -42,6 +43,7 @@ const SECTIONS = new Map<string, Section>([
     'objects',
     { title: 'Objects', list: objectStoresPage, item: (account, bucket) => objectsPage({ account, bucket }) },
   ],
+  ['mqtt', { title: 'MQTT', list: mqttSessionsPage, item: (account, client) => mqttSessionPage({ account, client }) }],
   [
     'messages',
     {

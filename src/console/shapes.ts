@@ -1,7 +1,8 @@
 /**
- * Owns the JSON that the server sends to the page. Both are compiled against it, so it imports nothing. Rows may come
- * from a server of an earlier version, which lacks the members that are marked so.
+ * Owns the JSON that the server sends to the page. Both are compiled against it, so it imports only types. Rows may
+ * come from a server of an earlier version, which lacks the members that are marked so.
  */
+import type { MqttSessionInfo, MqttSessionPage } from '../base/mqtt-session-api.ts';
 
 /** The rows of each view. */
 export interface ViewRows {
@@ -69,6 +70,9 @@ export interface Answers {
   readonly stepDownStream: object;
   readonly stepDownMeta: object;
   readonly pauseConsumer: object;
+  readonly mqttSessions: MqttSessionPage;
+  readonly mqttSession: MqttSessionInfo;
+  readonly deleteMqttSession: object;
 }
 
 export type Severity = 'good' | 'warn' | 'bad';

@@ -4,14 +4,14 @@ import { logIn, loginAccount, may } from './server.ts';
 
 export class LoginGate {
   readonly element: HTMLElement;
-  readonly #account: string;
+  readonly #account: string | undefined;
   readonly #subject: string;
   readonly #hint = element('p', { class: 'hint' });
   readonly #content: HTMLElement;
 
-  /** `subject`: what the content shows, for example "messages". */
+  /** `subject`: what the content shows, for example "messages". Without `account`, any login opens the gate. */
   constructor(
-    { account, subject }: { readonly account: string; readonly subject: string },
+    { account, subject }: { readonly account?: string; readonly subject: string },
     ...content: readonly Child[]
   ) {
     this.#account = account;
@@ -22,13 +22,15 @@ export class LoginGate {
 
   /** Runs `load` if the user may see the content. Otherwise, or if it fails, the reason is shown. */
   async refresh(load: () => Promise<void>): Promise<void> {
-    const isOpen = may().messages && loginAccount() === this.#account;
+    const account = loginAccount();
+    const isOpen = may().messages && account !== undefined && account === (this.#account ?? account);
     this.#content.hidden = !isOpen;
     if (isOpen) {
       const problem = await load().then(() => undefined, messageOf);
       update(this.#hint, problem !== undefined && element('span', { class: 'bad' }, problem));
     } else if (may().messages) {
-      update(this.#hint, button(`Show ${this.#subject}: log in to ${this.#account}`, logIn));
+      const where = this.#account === undefined ? '' : ` to ${this.#account}`;
+      update(this.#hint, button(`Show ${this.#subject}: log in${where}`, logIn));
     } else {
       update(this.#hint, `To see ${this.#subject}, set "console: messages" in the server's configuration.`);
     }

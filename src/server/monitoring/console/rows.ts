@@ -115,7 +115,7 @@ export function connectionRow(node: string, connection: ConnectionFacts): Row {
     id: cid,
     account,
     user,
-    name,
+    name: connection.mqttClient ?? name,
     program: `${lang} ${version}`.trim(),
     address: formatAddress({ host: ip, port }),
     isEncrypted: security !== undefined,

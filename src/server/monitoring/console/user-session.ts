@@ -80,10 +80,12 @@ export class UserSession {
    * the answer. @throws {ConsoleError} also if the API answers with an error
    */
   async ask<T extends object = object>(operation: string, body: object = {}): Promise<T> {
-    return (await this.#request(
-      { subject: API + operation, payload: Buffer.from(JSON.stringify(body)) },
-      () => true,
-    )) as T;
+    return (await this.askAt(API + operation, body, NO_ANSWER)) as T;
+  }
+
+  /** Like `ask`, for any API of the server. `noAnswer`: the error's text if there is no answer. */
+  askAt(subject: string, body: object, noAnswer: string): Promise<object> {
+    return this.#request({ subject, payload: Buffer.from(JSON.stringify(body)) }, () => true, noAnswer);
   }
 
   /** @throws {ConsoleError} if the user may not send this request to the JetStream API */
@@ -105,7 +107,11 @@ export class UserSession {
   }
 
   /** Resolves with the first answer that is a JSON object and `isAwaited`. */
-  async #request(message: SessionRequest, isAwaited: (answer: ApiAnswer) => boolean): Promise<ApiAnswer> {
+  async #request(
+    message: SessionRequest,
+    isAwaited: (answer: ApiAnswer) => boolean,
+    noAnswer = NO_ANSWER,
+  ): Promise<ApiAnswer> {
     const { account, permissions, maxSubscriptions } = this.identity;
     const { router, runtime } = this.#parts;
     const reply = INBOX + randomToken(runtime);
@@ -138,7 +144,7 @@ export class UserSession {
       }
       if (!isSent) resolve(undefined);
     });
-    if (answer === undefined) throw new ConsoleError(503, NO_ANSWER);
+    if (answer === undefined) throw new ConsoleError(503, noAnswer);
     const { error } = answer;
     if (error === undefined) return answer;
     throw new ConsoleError(error.code ?? 500, error.description ?? 'JetStream refused', error.err_code);

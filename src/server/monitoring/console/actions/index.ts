@@ -7,6 +7,7 @@ import { viewRequest } from '../view-request.ts';
 import { findDeadLetterStreams, readDeadLetters, redrive } from './dead-letters.ts';
 import { name, object, sequence, text, type ActionInput } from './input.ts';
 import { retryJob, terminateJob } from './jobs.ts';
+import { deleteMqttSession, listMqttSessions, readMqttSession } from './mqtt-sessions.ts';
 import { publish, putKey } from './publishing.ts';
 import { readKeys, readLatestMessages, readMessages, readPayloads, readSubjects } from './reading.ts';
 
@@ -64,6 +65,9 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   stepDownStream: changing((session, input) => session.ask(`STREAM.LEADER.STEPDOWN.${name(input, 'stream')}`)),
   stepDownMeta: { changes: true, isInAccount: false, run: (session) => session.ask('META.LEADER.STEPDOWN') },
   pauseConsumer: changing(pauseConsumer),
+  mqttSessions: reading(listMqttSessions),
+  mqttSession: reading(readMqttSession),
+  deleteMqttSession: changing(deleteMqttSession),
 } satisfies Record<keyof Answers, Action>;
 
 /** The API has no request for the keys, so the permission to read the stream's messages decides. */

@@ -1,0 +1,161 @@
+/** Owns the MQTT sessions of the account in which the user has logged in: their list, and the page of one of them. */
+import type { MqttSessionInfo, MqttSessionSummary } from '../../base/mqtt-session-api.ts';
+import { address } from '../parts/addresses.ts';
+import {
+  button,
+  chip,
+  element,
+  factItems,
+  heading,
+  input,
+  labelled,
+  link,
+  section,
+  update,
+  type Page,
+  type ShownFact,
+} from '../parts/elements.ts';
+import { exact, time } from '../parts/format.ts';
+import { LoginGate } from '../parts/login-gate.ts';
+import { askAndAct, CHANGED, loginAccount, may, request, view } from '../parts/server.ts';
+import { Table } from '../parts/table.ts';
+
+const ROWS = 50;
+const TITLE = 'MQTT sessions';
+
+export function mqttSessionsPage(): Page {
+  let [offset, total] = [0, 0];
+  const showFrom = (first: number): void => {
+    offset = Math.max(0, first);
+    dispatchEvent(new Event(CHANGED));
+  };
+  const prefix = input({
+    type: 'search',
+    input: () => {
+      showFrom(0);
+    },
+  });
+  const previous = button('Previous', () => {
+    showFrom(offset - ROWS);
+  });
+  const next = button('Next', () => {
+    if (offset + ROWS < total) showFrom(offset + ROWS);
+  });
+  const pager = element('nav', { class: 'tools', 'aria-label': 'Pages', hidden: true }, previous, next);
+  const table = new Table<MqttSessionSummary>({
+    keyOf: (session) => session.client_id,
+    columns: [
+      {
+        title: 'Client',
+        kind: 'name',
+        cell: ({ client_id: id }) => link(address('mqtt', loginAccount() ?? '', id), id),
+      },
+      { title: 'State', kind: 'state', cell: stateChip },
+      { title: 'Since', cell: ({ since }) => time(since) },
+      { title: 'Server', cell: ({ server }) => server },
+      { title: 'User', isMinor: true, cell: ({ user }) => user },
+      { title: 'Version', isMinor: true, cell: ({ version }) => version },
+      { title: 'Filters', kind: 'number', cell: ({ subscriptions }) => exact(subscriptions) },
+      { title: 'Expires', isMinor: true, cell: ({ expires }) => expires && time(expires) },
+    ],
+  });
+  const search = element('div', { class: 'tools' }, labelled('Client id begins with', prefix));
+  const gate = new LoginGate({ subject: 'sessions' }, search, table.element, pager);
+  return {
+    element: element('div', {}, heading(TITLE, []), gate.element),
+    async refresh() {
+      await learnWhatIsAllowed();
+      await gate.refresh(async () => {
+        const page = await request('mqttSessions', {
+          account: loginAccount(),
+          prefix: prefix.value,
+          offset,
+          limit: ROWS,
+        });
+        const { sessions } = page;
+        ({ total } = page);
+        if (sessions.length === 0 && offset > 0) showFrom(offset - ROWS);
+        const range = total > ROWS ? `${exact(page.offset + 1)} to ${exact(page.offset + sessions.length)}` : total;
+        table.show(sessions, total === 0 ? 'None found' : `${range} of ${exact(total)}, by client id`);
+        pager.hidden = total <= ROWS;
+        previous.ariaDisabled = String(offset === 0);
+        next.ariaDisabled = String(offset + ROWS >= total);
+      });
+    },
+  };
+}
+
+export function mqttSessionPage(name: Readonly<Record<'account' | 'client', string>>): Page {
+  const [head, facts] = [element('div'), element('dl', { class: 'tiles' })];
+  const table = new Table<MqttSessionInfo['filters'][number]>({
+    keyOf: ({ filter }) => filter,
+    columns: [
+      { title: 'Filter', kind: 'name', cell: ({ filter }) => filter },
+      { title: 'QoS', kind: 'number', cell: ({ qos }) => String(qos) },
+    ],
+  });
+  const content = element('div', { hidden: true }, facts, section('Subscriptions', table.element));
+  const gate = new LoginGate({ account: name.account, subject: 'the session' }, content);
+  const show = (session: MqttSessionInfo | undefined): void => {
+    const removal = session !== undefined && may().actions && button('Remove …', () => remove(name), 'danger');
+    const place = [link('#/mqtt', TITLE), ` in ${name.account}`];
+    update(
+      head,
+      heading(name.client, place, session && stateChip(session), element('div', { class: 'tools' }, removal)),
+    );
+    content.hidden = session === undefined;
+    if (session === undefined) return;
+    update(facts, ...factItems(factsOf(session)));
+    table.show(session.filters, session.filters.length === 0 ? 'No subscriptions' : '');
+  };
+  show(undefined);
+  return {
+    title: name.client,
+    element: element('div', {}, head, gate.element),
+    async refresh() {
+      await learnWhatIsAllowed();
+      await gate.refresh(() =>
+        request('mqttSession', name).then(show, (error: unknown) => {
+          show(undefined);
+          throw error;
+        }),
+      );
+    },
+  };
+}
+
+/** Every view tells what the configuration allows, and this one is short. */
+async function learnWhatIsAllowed(): Promise<void> {
+  await view('servers');
+}
+
+function remove(name: Readonly<Record<'account' | 'client', string>>): Promise<void> {
+  return askAndAct({
+    title: `Remove the session ${name.client}`,
+    text: 'Its subscriptions and the messages that wait for it are deleted, and its client is disconnected.',
+    confirm: 'Remove',
+    isDangerous: true,
+    submit: async () => {
+      await request('deleteMqttSession', name);
+      return `The session ${name.client} is removed`;
+    },
+  });
+}
+
+function factsOf(session: MqttSessionInfo): ShownFact[] {
+  const { will, expires } = session;
+  return [
+    ['Queued', exact(session.queued)],
+    ['In flight', exact(session.in_flight)],
+    [session.connected ? 'Connected' : 'Disconnected', time(session.since)],
+    ['Expires', expires && time(expires)],
+    ['Server', session.server],
+    ['User', session.user],
+    ['Version', session.version],
+    ['Will', will && `${will.topic}, QoS ${will.qos}${will.retain ? ', retained' : ''}`],
+  ];
+}
+
+function stateChip({ connected }: MqttSessionSummary): HTMLElement {
+  return connected ? chip('connected', 'good') : chip('absent');
+}
