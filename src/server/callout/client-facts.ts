@@ -44,11 +44,13 @@ function clientInfo({
 }: CalloutAttempt): object {
   const { user, authToken, nkey, sig } = options.credentials;
   const tags = claims === undefined ? [] : textsIn(claims.nats, 'tags');
+  // The password of an MQTT client is always its token as well.
+  const showsName = authToken === '' || (mqttClient !== undefined && user !== '');
   const type = clientTypeOf(connectionType);
   return {
     host,
     id: connectionId,
-    user: given(nkey) ?? (authToken === '' ? (given(user) ?? claims?.subject) : '[REDACTED]'),
+    user: given(nkey) ?? (showsName ? (given(user) ?? claims?.subject) : '[REDACTED]'),
     name: given(options.name),
     tags: tags.length > 0 ? tags : undefined,
     name_tag: given(claims?.name ?? ''),

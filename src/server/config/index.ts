@@ -19,7 +19,7 @@ export type {
   SubjectRules,
   UserOptions,
 } from './options.ts';
-export { type MqttOptions, mqttStartProblem } from './mqtt.ts';
+export { MQTT, type MqttOptions, mqttStartProblem } from './mqtt.ts';
 export type { WebSocketOptions } from './websocket.ts';
 export type {
   LeafCompression,

@@ -2,7 +2,13 @@
 import { availableParallelism } from 'node:os';
 import { formatAddress } from '../../../base/address.ts';
 import { memoryUsage } from '../../../base/platform/memory-usage.ts';
-import type { LeafRemoteOptions, SecurityOptions, ServerOptions, TlsOptions } from '../../config/index.ts';
+import {
+  type LeafRemoteOptions,
+  MQTT,
+  type SecurityOptions,
+  type ServerOptions,
+  type TlsOptions,
+} from '../../config/index.ts';
 import { expiryOf } from '../../tls/index.ts';
 import { formatTime, formatUptime, unlessEmpty } from '../format.ts';
 import { jetStreamAccounts, jetStreamConfig, jetStreamLimits, jetStreamUsage, metaCluster } from './jetstream-facts.ts';
@@ -148,11 +154,12 @@ function mqttFields({ mqtt }: ServerOptions, listeners: Listeners) {
     ...unlessEmpty('no_auth_user', noAuthUser(mqtt.security)),
     ...unlessEmpty('auth_timeout', (mqtt.loginTimeoutMs ?? 0) / 1000),
     ...unlessEmpty('tls_map', tls?.mapUsers),
-    ...unlessEmpty('tls_timeout', (tls?.timeoutMs ?? 0) / 1000),
+    tls_timeout: tls === undefined ? TLS_TIMEOUT_S : tls.timeoutMs / 1000,
     ...unlessEmpty('tls_pinned_certs', tls?.pinnedKeys),
     ...unlessEmpty('js_domain', mqtt.jsDomain),
-    ack_wait: Math.round(mqtt.ackWaitMs * 1e6),
-    max_ack_pending: mqtt.maxAckPending,
+    // As in the reference server, defaults are left out.
+    ...(mqtt.ackWaitMs !== MQTT.ackWaitMs.byDefault && { ack_wait: Math.round(mqtt.ackWaitMs * 1e6) }),
+    ...(mqtt.maxAckPending !== MQTT.maxAckPending.byDefault && { max_ack_pending: mqtt.maxAckPending }),
     ...unlessEmpty('tls_cert_not_after', tls && notAfter(tls)),
   };
 }
