@@ -220,6 +220,7 @@ test('neither the server nor the help of a command loads the client library', ()
     'system',
     'auth',
     'bench',
+    'mqtt',
   ];
   const entries = ['server/main.ts', 'tool/main.ts', ...groups.map((name) => `tool/${name}/index.ts`)];
   for (const entry of entries) {

@@ -157,7 +157,7 @@ export const MQTT = group({
       commands: { ls: LS, info: INFO, rm: RM },
       aliases: { list: 'ls', remove: 'rm', delete: 'rm' },
       examples: ['mqtt sessions', 'mqtt sessions info lamp'],
-      alone: LS,
+      alone: { ...LS, examples: ['mqtt sessions'] },
     }),
   },
   aliases: { session: 'sessions' },
