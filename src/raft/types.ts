@@ -128,6 +128,12 @@ export interface StateMachine {
    */
   followersMayLag?(): boolean;
 
+  /**
+   * True if entries may be committed once they are written, before they are synced. It only has an effect while the
+   * group has a single member. Default: false.
+   */
+  syncMayLag?(): boolean;
+
   /** False if new records are unlikely to be read after they were applied, and need no cache. Default: true. */
   expectsReads?(): boolean;
 

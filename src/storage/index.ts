@@ -14,7 +14,7 @@ export { packsRange } from './keys.ts';
 export { isLater, type PersistentPoint } from './persistent-store.ts';
 export { MemoryArena } from './memory/memory-arena.ts';
 export { RecordMemory } from './memory/record-memory.ts';
-export { NodeStorage } from './node-storage.ts';
+export { type Durability, NodeStorage } from './node-storage.ts';
 export { openNodeStorage } from './open-node-storage.ts';
 export { encodePack, type PackedEntry } from './packs/pack-format.ts';
 export type { NewPack } from './packs/pack-store.ts';

@@ -34,6 +34,10 @@ import { WriteBatch } from './write-batch.ts';
  */
 export type SyncInterval = 'always' | number;
 
+/** Whether a write is synced: always, as the node's `SyncInterval` says, or at some time within `LAGGING_SYNC_MS`. */
+export type Durability = 'forced' | 'configured' | 'lagging';
+
+const LAGGING_SYNC_MS = 1_000;
 /** Keys deleted per batch when a group is deleted. */
 const DESTROY_SLICE = 512;
 /** Reading this many keys takes about as long as opening another iterator. */
@@ -141,7 +145,7 @@ export class NodeStorage {
       journal.restart(batch, Math.max(closedAt, journal.counter));
     }
     // Written even without content: a disk that can't write this batch must not be used for promises.
-    await storage.commit(batch, true);
+    await storage.commit(batch, 'forced');
     return storage;
   }
 
@@ -190,18 +194,19 @@ export class NodeStorage {
   }
 
   /**
-   * Writes `batch` with its journal record. With `syncInterval` 'always', or with `force`, it is durable when the
-   * promise resolves. Calls may overlap if `overlapBytes` is finite, and then resolve in their order.
+   * Writes `batch` with its journal record. If it is synced, it is durable with all earlier ones when the promise
+   * resolves. Calls may overlap if `overlapBytes` is finite, and then resolve in their order.
    * @throws {StorageError} after which nothing more is written
    */
-  async commit(batch: WriteBatch, force = false): Promise<void> {
+  async commit(batch: WriteBatch, durability: Durability = 'configured'): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#writesInFlight > 0 && this.overlapBytes === Infinity) throw this.#fail(new Error('two batches at once'));
     this.#writesInFlight++;
     while (this.#changedPeers.length > 0) this.#putPeerCounter(batch, this.#changedPeers.pop()!);
     this.lostGroups.put(batch);
     const counter = this.#journal.seal(batch.disk, batch);
-    const sync = force || this.#syncIsDue();
+    const isLagging = durability === 'lagging' && this.#options.syncInterval === 'always';
+    const sync = durability === 'forced' || (!isLagging && this.#syncIsDue(0));
     try {
       await this.disk.write(batch.disk, sync);
     } catch (error) {
@@ -209,7 +214,8 @@ export class NodeStorage {
     } finally {
       this.#writesInFlight--;
     }
-    this.#durableCounter = counter;
+    // A peer that heard of this batch would take its loss for that of a promise.
+    if (!isLagging) this.#durableCounter = counter;
     this.#unsynced = !sync;
     if (sync) this.#lastSyncMs = this.#options.runtime.monotonicMs();
   }
@@ -220,7 +226,9 @@ export class NodeStorage {
 
   /** True if the sync interval has passed, and some data is not durable yet. */
   get needsSync(): boolean {
-    return this.#unsynced && this.#writesInFlight === 0 && this.#failure === undefined && this.#syncIsDue();
+    return (
+      this.#unsynced && this.#writesInFlight === 0 && this.#failure === undefined && this.#syncIsDue(LAGGING_SYNC_MS)
+    );
   }
 
   /** Highest journal counter that `node` was ever known to have; 0 if unknown. */
@@ -249,7 +257,7 @@ export class NodeStorage {
     const batch = this.begin();
     await this.#markRepairing(batch, this.#groups);
     this.#journal.restart(batch, seenCounter);
-    await this.commit(batch, true);
+    await this.commit(batch, 'forced');
   }
 
   /** Ends this storage: nothing more is written or promised. */
@@ -279,9 +287,10 @@ export class NodeStorage {
     await this.#options.release?.(closedAt);
   }
 
-  #syncIsDue(): boolean {
+  /** `alwaysMs`: the interval that stands for 'always'. */
+  #syncIsDue(alwaysMs: number): boolean {
     const { syncInterval, runtime } = this.#options;
-    return syncInterval === 'always' || runtime.monotonicMs() - this.#lastSyncMs >= syncInterval;
+    return runtime.monotonicMs() - this.#lastSyncMs >= (syncInterval === 'always' ? alwaysMs : syncInterval);
   }
 
   async #markRepairing(batch: WriteBatch, groups: Iterable<GroupId>): Promise<void> {

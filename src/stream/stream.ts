@@ -207,6 +207,10 @@ class Stream implements StateMachine {
     return leader !== undefined && (allowMsgCounter || this.#consumerMachine.consumerCount() > 0);
   }
 
+  syncMayLag(): boolean {
+    return this.#roles.replica.state.config.persistMode === 'async';
+  }
+
   /** Followers only show messages through direct gets. Operations, which change what a node monitors, never wait. */
   followersMayLag(): boolean {
     const { replica, leader } = this.#roles;

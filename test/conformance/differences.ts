@@ -239,8 +239,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Publishing',
-    what: '`persist_mode: async` acknowledges a message when it is durable.',
-    why: 'One write serves all streams of a server, so an earlier answer would gain nothing.',
+    what: '`persist_mode: async` acknowledges a message when it is written, before it is synced.',
+    why: 'A crash of the process then loses nothing. The reference server answers before the write.',
   },
   {
     topic: 'Streams',

@@ -18,6 +18,6 @@ test('if one batch both ends a repair and reports a new loss of data, the group 
     storage.setRepairing(into, true);
   });
   effects.repaired = true;
-  disk.collect(batch, () => undefined);
+  disk.collect(batch, false, () => undefined);
   assert.deepEqual(marks, [false, true]);
 });

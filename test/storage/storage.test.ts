@@ -247,8 +247,29 @@ test('with a sync interval, writes are synced when the interval has passed', asy
   assert.equal(storage.needsSync, false);
   nowMs = 1001;
   assert.equal(storage.needsSync, true);
-  await storage.commit(storage.begin(), true);
+  await storage.commit(storage.begin(), 'forced');
   const { durableCounter } = storage;
   disk.crash('lose');
   assert.equal((await openStorage(disk.mount(), false)).startCounter, durableCounter);
+});
+
+test('a write whose sync may lag is not counted in promises until it is synced, within a second', async () => {
+  const disk = new SimulatedDisk();
+  let nowMs = 0;
+  const runtime = Object.assign(new SystemRuntime(), { monotonicMs: () => nowMs });
+  const identity = { node: 'n1' as NodeId, databaseId: 'one', bootstrap: true };
+  const storage = await NodeStorage.open({
+    ...identity,
+    disk: disk.mount(),
+    syncInterval: 'always',
+    runtime,
+    logger: silentLogger,
+  });
+  const before = storage.durableCounter;
+  await storage.commit(storage.begin(), 'lagging');
+  assert.deepEqual([storage.durableCounter, storage.needsSync], [before, false]);
+  nowMs = 1000;
+  assert.equal(storage.needsSync, true);
+  await storage.commit(storage.begin());
+  assert.deepEqual([storage.durableCounter, storage.needsSync], [before + 2, false]);
 });

@@ -14,6 +14,8 @@ export interface GroupWrite {
   readonly install: Effects['install'];
   readonly send: readonly PeerMessage[];
   readonly checkpointComplete: boolean;
+  /** True if the write counts as done before it is synced. */
+  readonly syncMayLag: boolean;
   readonly whenDurable: readonly (() => void)[];
 }
 
@@ -29,6 +31,8 @@ export class GroupDisk {
   #writesInFlight = 0;
   /** True if the latest write has nothing but entries. */
   #wroteOnlyEntries = false;
+  /** True if a power cut could still take entries that count as committed. */
+  hasUnsyncedCommits = false;
 
   constructor(storage: GroupStorage, effects: Effects, checkpointer: Checkpointer) {
     this.#storage = storage;
@@ -69,8 +73,13 @@ export class GroupDisk {
 
   /**
    * Adds everything that must be stored to `batch`. `install` adds a received checkpoint, which takes effect with it.
+   * `entriesMayLag`: entries need not wait for a sync.
    */
-  collect(batch: WriteBatch, install: (received: NonNullable<Effects['install']>) => void): GroupWrite {
+  collect(
+    batch: WriteBatch,
+    entriesMayLag: boolean,
+    install: (received: NonNullable<Effects['install']>) => void,
+  ): GroupWrite {
     const effects = this.#effects;
     this.#writesInFlight++;
     this.#wroteOnlyEntries = this.#storage.storage === 'file' && this.#hasOnlyEntries();
@@ -92,6 +101,7 @@ export class GroupDisk {
       install: received,
       send: effects.sendOncePersisted.slice(),
       checkpointComplete,
+      syncMayLag: entriesMayLag && this.#wroteOnlyEntries,
       whenDurable: this.#whenDurable,
     };
     this.#whenDurable = [];
@@ -104,7 +114,8 @@ export class GroupDisk {
   }
 
   /** The changes of the oldest write in flight are on disk. */
-  written(): void {
+  written({ index, syncMayLag }: GroupWrite): void {
+    if (index > 0) this.hasUnsyncedCommits = syncMayLag;
     this.#writesInFlight--;
   }
 }

@@ -13,6 +13,7 @@ import { GroupCheckpoints } from './checkpoints/group-checkpoints.ts';
 import type { Replayed } from './checkpoints/replay-bound.ts';
 import { RaftCore, type CoreView } from '../core/core.ts';
 import { Effects } from '../core/effects.ts';
+import { members } from '../core/membership.ts';
 import type { CoreOptions, RaftInput } from '../core/input.ts';
 import { GroupClock } from './group-clock.ts';
 import { GroupDisk, type BatchChange, type GroupWrite } from './group-disk.ts';
@@ -337,6 +338,9 @@ export class Group implements HandledGroup, UpkeptGroup {
       effects.restartElectionTimer = false;
       this.#clock.restartElectionTimer(core.leader);
     }
+    // A new member must not apply what this node could still lose. The entry that adds it is synced with all earlier
+    // ones, and the next heartbeat replaces these messages.
+    if (this.#disk.hasUnsyncedCommits) clearArray(effects.send);
     for (const message of effects.send) {
       this.#host.send(this.id, message, this.#urgency.mayWait(message));
       this.#urgency.sent(message);
@@ -529,7 +533,8 @@ export class Group implements HandledGroup, UpkeptGroup {
 
   /** Adds everything that must be stored to `batch`. */
   collect(batch: WriteBatch): GroupWrite {
-    return this.#disk.collect(batch, (received) => {
+    const entriesMayLag = this.machine.syncMayLag?.() === true && members(this.#core.membership).length === 1;
+    return this.#disk.collect(batch, entriesMayLag, (received) => {
       this.#checkpoints.install(batch, received);
       this.upkeep.startAgain();
     });
@@ -537,7 +542,7 @@ export class Group implements HandledGroup, UpkeptGroup {
 
   /** The changes that `collect` added are on disk. */
   written(write: GroupWrite): void {
-    this.#disk.written();
+    this.#disk.written(write);
     if (this.#closed) return;
     if (write.index > 0 || write.hardState !== undefined) {
       this.step({ kind: 'persisted', index: write.index, term: write.term, hardState: write.hardState });

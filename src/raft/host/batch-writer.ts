@@ -7,7 +7,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupWrite } from '../group/group-disk.ts';
 import type { HostMetrics } from '../host-metrics.ts';
-import type { NodeStorage, WriteBatch } from '../../storage/index.ts';
+import type { Durability, NodeStorage, WriteBatch } from '../../storage/index.ts';
 import { GroupQueue } from './group-queue.ts';
 
 /** Most bytes of one batch. Groups that don't fit wait for the next one. */
@@ -75,12 +75,17 @@ export class BatchWriter {
     if (this.#batchesInFlight > 0 && !this.#shouldOverlap()) return;
     const batch = this.#storage.begin();
     const writes: Writes[number][] = [];
+    let durability: Durability = 'lagging';
     while (this.#waiting.size > 0 && batch.bytes < MAX_BATCH_BYTES) {
       const group = this.#waiting.shift();
-      if (group.isInUse && group.needsDisk) writes.push({ group, write: group.collect(batch) });
+      if (!group.isInUse || !group.needsDisk) continue;
+      const bytesBefore = batch.bytes;
+      const write = group.collect(batch);
+      writes.push({ group, write });
+      if (!write.syncMayLag && batch.bytes > bytesBefore) durability = 'configured';
     }
     if (batch.isEmpty) this.#completeAtOnce(writes);
-    else void this.#commit(batch, writes);
+    else void this.#commit(batch, writes, durability);
   }
 
   /** Nothing waits for the disk here, so all slices of a checkpoint could follow each other in one turn. */
@@ -111,12 +116,12 @@ export class BatchWriter {
     return bytes >= this.#storage.overlapBytes;
   }
 
-  async #commit(batch: WriteBatch, writes: Writes): Promise<void> {
+  async #commit(batch: WriteBatch, writes: Writes, durability: Durability): Promise<void> {
     const { runtime, metrics, free } = this.#options;
     const startMs = runtime.monotonicMs();
     this.#batchesInFlight++;
     try {
-      await this.#storage.commit(batch);
+      await this.#storage.commit(batch, durability);
       metrics.wrote((runtime.monotonicMs() - startMs) / 1000, batch.bytes);
       this.#written(writes);
     } catch (error) {
@@ -129,10 +134,10 @@ export class BatchWriter {
     free();
   }
 
-  /** With a sync interval: makes all earlier writes durable. */
+  /** Makes the writes durable that did not wait for a sync. */
   syncIfDue(): void {
     if (!this.#storage.needsSync) return;
-    void this.exclusively(() => this.#storage.commit(this.#storage.begin(), true)).catch(() => undefined);
+    void this.exclusively(() => this.#storage.commit(this.#storage.begin(), 'forced')).catch(() => undefined);
   }
 
   /** Runs a write after all earlier ones have ended, and before any later one begins. */

@@ -63,7 +63,7 @@ export const STREAM_CONFIG_OPTIONS = {
   allowAtomic: toggle('Allow atomic batches', { also: ['allow-batch'] }),
   allowBatched: toggle('Allow fast batches, which are not atomic'),
   allowSchedules: toggle('Allow scheduled messages'),
-  persistMode: choice('Acknowledge after or (async) before the write', ['default', 'async']),
+  persistMode: choice('Acknowledge after or (async) before the sync', ['default', 'async']),
   ...PLACEMENT_OPTIONS,
   mirror: text('Mirror this stream', { placeholder: 'STREAM' }),
   mirrorFilter: text('Mirror only these subjects', subject),

@@ -73,7 +73,7 @@ function options(config: StreamConfig): readonly Fact[] {
     ['Atomic batches', yes(config.allow_atomic)],
     ['Fast batches', yes(config.allow_batched)],
     ['Schedules', yes(config.allow_msg_schedules)],
-    ['Persistence', config.persist_mode === 'async' ? 'acknowledged before the write' : undefined],
+    ['Persistence', config.persist_mode === 'async' ? 'acknowledged before the sync' : undefined],
     ['Subjects renamed', renamed],
     ['Published again', republish === undefined ? undefined : `${republish.src} as ${republish.dest}`],
     ['Placement', placementText(config)],
