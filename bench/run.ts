@@ -1,5 +1,5 @@
 /**
- * `npm run bench [filter]`: throughput and latency, as a table. With PEER=/path/to/nats-server every case runs against both
+ * `npm run bench [filter…]`: throughput and latency, as a table. With PEER=/path/to/nats-server every case runs against both
  * servers in alternation, and the table shows medians and ratios. RUNS (default 3) and SCALE (default 1, multiplies the
  * message counts) shorten or lengthen it; ALWAYS=0 leaves out the peer that syncs each message. JETSTREAM='key: x' adds
  * a second Millrace with these lines in its `jetstream` block. BASE=/path/to/bin/millrace adds another build of Millrace
@@ -20,7 +20,7 @@ const PEER = process.env['PEER'];
 const JETSTREAM = process.env['JETSTREAM'];
 const BASE = process.env['BASE'];
 const WITH_ALWAYS = process.env['ALWAYS'] !== '0';
-const filter = process.argv[2] ?? '';
+const filters = process.argv.length > 2 ? process.argv.slice(2) : [''];
 const BASE_LABEL = process.env['BASE_NAME'] ?? 'base';
 /** Contestants that are not the reference server. */
 const OURS: ReadonlySet<string> = new Set(['configured', BASE_LABEL]);
@@ -143,6 +143,8 @@ async function runGroup(nodes: number, cases: readonly BenchCase[]): Promise<voi
 }
 
 for (const nodes of [1, 3]) {
-  const cases = CASES.filter((benchCase) => benchCase.nodes === nodes && benchCase.name.includes(filter));
+  const cases = CASES.filter(
+    (benchCase) => benchCase.nodes === nodes && filters.some((text) => benchCase.name.includes(text)),
+  );
   if (cases.length > 0) await runGroup(nodes, cases);
 }
