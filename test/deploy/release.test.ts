@@ -31,7 +31,13 @@ test('a version that was released keeps its formats: after a change of one, rais
 
 test('manifests, chart and manual name the version of the package', () => {
   const files = [
-    ...['README.md', 'docs/docker.md', 'docs/kubernetes.md', 'docker-compose.yml', 'deploy/helm/millrace/Chart.yaml'],
+    ...[
+      'docs/install.md',
+      'docs/docker.md',
+      'docs/kubernetes.md',
+      'docker-compose.yml',
+      'deploy/helm/millrace/Chart.yaml',
+    ],
     ...['base', 'production'].map((overlay) => `deploy/k8s/${overlay}/kustomization.yaml`),
   ];
   for (const file of files) {

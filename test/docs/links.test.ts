@@ -12,7 +12,15 @@ function filesIn(folder: string, ending: string): string[] {
     .map((name) => join(folder, name));
 }
 
-const PAGES = ['README.md', 'bench/README.md', 'examples/README.md', ...filesIn('docs', '.md')];
+const PAGES = [
+  'README.md',
+  'CONTRIBUTING.md',
+  'SECURITY.md',
+  'CHANGELOG.md',
+  'bench/README.md',
+  'examples/README.md',
+  ...filesIn('docs', '.md'),
+];
 
 /** Headings as GitHub makes anchors of them. */
 function anchorsOf(page: string): Set<string> {
@@ -43,10 +51,10 @@ test('links in the documentation lead to pages and headings that exist', () => {
   assert.deepEqual(broken, []);
 });
 
-test('source files named in docs/internals exist', () => {
+test('source files named in CONTRIBUTING.md and docs/internals exist', () => {
   const sources = [...filesIn('src', '.ts'), ...filesIn('test', '.ts')].map((source) => `/${source}`);
   const missing: string[] = [];
-  for (const page of PAGES.filter((name) => name.startsWith(join('docs', 'internals')))) {
+  for (const page of PAGES.filter((name) => name === 'CONTRIBUTING.md' || name.startsWith(join('docs', 'internals')))) {
     const text = readFileSync(join(ROOT, page), 'utf8');
     for (const [, named = ''] of text.matchAll(/`([\w./-]+\.ts)`/g)) {
       const path = named.replace(/^(\.\.\/)+/, '');

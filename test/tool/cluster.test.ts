@@ -116,11 +116,8 @@ describe('a cluster', { skip: process.env['TARGET'] !== undefined && 'needs its 
   });
 
   test('the documented commands for clusters work', async () => {
-    const lines = [
-      ...commandsIn('README.md', 'From the command line'),
-      ...commandsIn('docs/command-line.md', 'In a cluster'),
-    ];
-    assert.ok(lines.length > 10);
+    const lines = commandsIn('docs/command-line.md', 'In a cluster');
+    assert.ok(lines.length >= 5);
     for (const line of lines) {
       const { code, stderr } = await millrace.run(shellWords(line));
       assert.equal(code, 0, `millrace ${line}: ${stderr}`);

@@ -35,18 +35,19 @@ after(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** The README, then the pages in the order of its table, then any others. */
+/** The README, then the pages in the order of the manual's contents, then any others. sessions.test.ts has the tutorial. */
 function pages(): readonly string[] {
-  const table = read('README.md').split('\n## Documentation\n')[1]!;
-  const linked = [...table.matchAll(/\]\((docs\/[\w-]+\.md)\)/g)].map(([, page]) => page!);
+  const linked = [...read('docs/README.md').matchAll(/\]\(([\w-]+\.md)\)/g)].map(([, page]) => `docs/${page!}`);
   const all = readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? `docs/${name}` : []));
-  return [...new Set(['README.md', ...linked, ...all])];
+  return [...new Set(['README.md', ...linked, ...all])].filter((page) => page !== 'docs/tutorial.md');
 }
 
 /** Client commands of each shell block, without the program's name. */
 function blocksOf(page: string): readonly (readonly string[])[] {
-  const blocks = [...read(page).matchAll(/^```sh\n([\s\S]*?)^```/gm)];
-  return blocks.map(([, block]) => [...block!.matchAll(/^(?:bin\/)?millrace ([a-z].*)$/gm)].map(([, line]) => line!));
+  const blocks = [...read(page).matchAll(/^```(?:sh|console)\n([\s\S]*?)^```/gm)];
+  return blocks.map(([, block]) =>
+    [...block!.matchAll(/^(?:\$ )?(?:bin\/)?millrace ([a-z].*)$/gm)].map(([, line]) => line!),
+  );
 }
 
 function wordsOf(line: string): readonly string[] {
@@ -70,7 +71,7 @@ async function runBlock(lines: readonly string[]): Promise<void> {
 
 test(
   'the documented commands work one after the other, from the README to the last page',
-  { skip: process.env['TARGET'] !== undefined },
+  { skip: process.env['TARGET'] !== undefined && 'needs its own nodes' },
   async () => {
     const blocks = pages().flatMap(blocksOf);
     assert.ok(blocks.flat().length > 110, `${blocks.flat().length} commands`);
