@@ -1,5 +1,6 @@
 /**
- * Runs the test files whose path contains the filter given on the command line (all without one).
+ * Runs the test files whose path contains one of the filters given on the command line (all without any). It ends with
+ * the tests that were skipped, and with `--require-tools` fails if one of them lacked something.
  * Node 20's `node --test` knows no globs and exits 0 when it found nothing to run, so the files are listed here, and
  * finding none is a failure. Nor does it say what a file that timed out was doing, so that is added at the end, after the
  * slowest files. The files run as JavaScript; what is printed names the sources.
@@ -11,9 +12,11 @@ import { Transform } from 'node:stream';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { refuseUnsupportedSystem } from '../scripts/supported-system.ts';
+import { parseArgs } from 'node:util';
 import { withSourcePlaces } from '../src/base/platform/source-stack.ts';
 import { planRun } from './harness/run-plan.ts';
 import { RunningTests } from './harness/running-tests.ts';
+import { SkippedTests } from './harness/skipped-tests.ts';
 import { bundleTests, programOf } from './harness/test-bundle.ts';
 
 const TEST_FILE_TIMEOUT_MS = 600_000;
@@ -21,16 +24,21 @@ const TEST_FILE_TIMEOUT_MS = 600_000;
 const FILES_AT_ONCE = 2 * availableParallelism();
 const SLOWEST_SHOWN = 10;
 const root = import.meta.dirname;
-const filter = process.argv[2] ?? '';
+const { values, positionals } = parseArgs({
+  options: { 'require-tools': { type: 'boolean' } },
+  allowPositionals: true,
+});
+const filters = positionals.length > 0 ? positionals : [''];
 
 refuseUnsupportedSystem();
 
 const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(
-  (name) => name.endsWith('.test.ts') && name.includes(filter),
+  (name) => name.endsWith('.test.ts') && filters.some((filter) => name.includes(filter)),
 );
 
-if (files.length === 0) {
-  console.error(`no test file matches "${filter}" in ${relative(process.cwd(), root)}`);
+const unmatched = filters.find((filter) => !files.some((name) => name.includes(filter)));
+if (unmatched !== undefined) {
+  console.error(`no test file matches "${unmatched}" in ${relative(process.cwd(), root)}`);
   process.exit(1);
 }
 
@@ -48,6 +56,7 @@ process.env['TEST_RUNNER_PID'] = String(process.pid);
 let failed = false;
 const stream = run({ files: programs, concurrency: FILES_AT_ONCE, timeout: TEST_FILE_TIMEOUT_MS });
 const running = new RunningTests(stream);
+const skipped = new SkippedTests(stream);
 stream.on('test:fail', () => {
   failed = true;
 });
@@ -56,7 +65,8 @@ stream
   .on('end', () => {
     if (programs.length > 1) console.log(['', 'Slowest files:', ...running.slowest(bundled, SLOWEST_SHOWN)].join('\n'));
     for (const line of running.unfinished(bundled)) console.error(line);
-    process.exitCode = failed ? 1 : 0;
+    reportSkipped();
+    process.exitCode = failed || (values['require-tools'] === true && skipped.lacksSomething) ? 1 : 0;
   })
   .pipe(
     new Transform({
@@ -66,3 +76,11 @@ stream
     }),
   )
   .pipe(process.stdout);
+
+function reportSkipped(): void {
+  const lines = skipped.lines(bundled);
+  if (lines.length > 0) console.log(['', 'Skipped:', ...lines].join('\n'));
+  if (!skipped.lacksSomething) return;
+  if (values['require-tools'] === true) console.error('This run fails, because a test lacked what it needs.');
+  else console.log('`npm run test:external` runs those that need MIGRATION, PEER, Chromium or promtool.');
+}

@@ -25,9 +25,18 @@ jobs:
           cache: npm
       - run: .ci/run
 
+  external:
+    runs-on: ubuntu-latest
+    # The tools come from Debian.
+    container: node:20-bookworm
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - run: npm ci --no-audit && npm run test:external
+
   release:
     if: github.ref_type == 'tag'
-    needs: check
+    needs: [check, external]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     permissions:

@@ -158,18 +158,22 @@ test('if a network drops all packets without an error, the peer counts as down a
   }
 });
 
-test('a node that listens on all interfaces can be reached over IPv4 and IPv6', { skip: !HAS_IPV6 }, async () => {
-  const [everywhere, other] = [
-    await startLinks('n1', { listen: { host: '0.0.0.0', port: 0 } }),
-    await startLinks('n2'),
-  ];
-  try {
-    const port = everywhere.address.split(':')[1]!;
-    for (const host of ['127.0.0.1', '[::1]']) {
-      const [greeted] = await other.links.greet(`${host}:${port}`);
-      assert.equal(greeted?.node, 'n1', host);
+test(
+  'a node that listens on all interfaces can be reached over IPv4 and IPv6',
+  { skip: !HAS_IPV6 && 'needs IPv6' },
+  async () => {
+    const [everywhere, other] = [
+      await startLinks('n1', { listen: { host: '0.0.0.0', port: 0 } }),
+      await startLinks('n2'),
+    ];
+    try {
+      const port = everywhere.address.split(':')[1]!;
+      for (const host of ['127.0.0.1', '[::1]']) {
+        const [greeted] = await other.links.greet(`${host}:${port}`);
+        assert.equal(greeted?.node, 'n1', host);
+      }
+    } finally {
+      await Promise.all([everywhere.links.stop(), other.links.stop()]);
     }
-  } finally {
-    await Promise.all([everywhere.links.stop(), other.links.stop()]);
-  }
-});
+  },
+);

@@ -105,7 +105,7 @@ const RELOADS: readonly Reload[] = [
 const binary = process.env['PEER'];
 
 for (const { title, differs, ...reload } of RELOADS) {
-  test(title, { skip: binary !== undefined && differs !== undefined }, async () => {
+  test(title, { skip: binary !== undefined && differs !== undefined && 'an intended difference' }, async () => {
     await withServers({ nodes: 1, config: reload.before, ...(binary !== undefined && { binary }) }, async (servers) => {
       await play(servers, reload);
     });

@@ -55,7 +55,7 @@ export function runSessions(
     });
     after(() => servers.stop());
     for (const scenario of scenarios) {
-      const skip = binary !== undefined && scenario.differs !== undefined;
+      const skip = binary !== undefined && scenario.differs !== undefined && 'an intended difference';
       test(scenario.title, { skip }, () => play(scenario, servers.first.port, credentials));
     }
   });

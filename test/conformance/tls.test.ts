@@ -58,7 +58,7 @@ function runOver(
     });
     after(() => servers.stop());
     for (const { title: name, client, clear, secure, differs } of skip === false ? scenarios() : []) {
-      test(name, { skip: binary !== undefined && differs !== undefined }, async () => {
+      test(name, { skip: binary !== undefined && differs !== undefined && 'an intended difference' }, async () => {
         const heard = await visit(servers.first.port, client);
         assert.match(heard.clear, clear ?? /^$/, 'in clear');
         assert.match(heard.secure, secure ?? /^$/, 'inside TLS');

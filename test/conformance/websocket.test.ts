@@ -127,7 +127,7 @@ withServer(
 
     test(
       'compression is refused if the client demands a smaller window of the server',
-      { skip: binary !== undefined },
+      { skip: binary !== undefined && 'an intended difference' },
       async () => {
         const client = await connected(port(), {
           'Sec-WebSocket-Extensions': 'permessage-deflate; server_max_window_bits=10',
@@ -234,7 +234,7 @@ withServer(
     // compress would lose their connection for what others may send.
     test(
       'a compressed WebSocket message may be larger than max_payload if no message in it is',
-      { skip: binary !== undefined },
+      { skip: binary !== undefined && 'an intended difference' },
       async () => {
         const client = await connected(port(), { 'Sec-WebSocket-Extensions': DEFLATE });
         await waitFor('INFO', () => client.frames.length > 0);

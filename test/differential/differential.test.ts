@@ -37,10 +37,8 @@ test('random programs get the same answers from a server that crashes as from on
   await assertSampleAgrees({ ...rest, ours: { ...ours, title: 'crashing server', nodes: 1 } });
 });
 
-test(
-  'random programs get the same answers as from the reference server',
-  { skip: peer === '' && 'PEER is not set' },
-  () => assertSampleAgrees(withReference(MILLRACE, peer)),
+test('random programs get the same answers as from the reference server', { skip: peer === '' && 'needs PEER' }, () =>
+  assertSampleAgrees(withReference(MILLRACE, peer)),
 );
 
 test('each rule for a known difference names one row of docs/compatibility.md', () => {

@@ -97,7 +97,7 @@ test('every metric has help, a type, a conventional name and the labels it says 
   }
 });
 
-test('promtool has no complaints', { skip: !hasPromtool() && 'promtool is not installed' }, async () => {
+test('promtool has no complaints', { skip: !hasPromtool() && 'needs promtool' }, async () => {
   const { text } = await scrape(everything);
   assert.equal(execFileSync('promtool', ['check', 'metrics'], { input: text, encoding: 'utf8' }), '');
 });

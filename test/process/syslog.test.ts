@@ -98,17 +98,21 @@ test('a reload moves the log to another daemon, and a log file comes before any 
   assert.doesNotMatch(daemons[0].text + daemons[1].text, /filed/);
 });
 
-test("the machine's own daemon gets lines of the facility for daemons", { skip: !HAS_LOGGER }, async (t) => {
-  const path = join(temporaryDirectory('syslog'), 'log');
-  assert.throws(() => localSyslog('millrace', [path]), /error connecting to syslog: there is no socket at/);
-  const daemon = await streamDaemon(t, { path });
-  const sink = localSyslog('millrace', [path]);
-  t.after(() => {
-    sink.close();
-  });
-  sink.write({ [LEVEL_KEY]: 'warn', [EVENT_KEY]: 'careful' }, { pid: 1, time: false, timeUtc: false });
-  await waitFor('the line', () => daemon.text.startsWith('<28>') && daemon.text.includes(`${TAG}: careful`));
-});
+test(
+  "the machine's own daemon gets lines of the facility for daemons",
+  { skip: !HAS_LOGGER && 'needs logger from util-linux' },
+  async (t) => {
+    const path = join(temporaryDirectory('syslog'), 'log');
+    assert.throws(() => localSyslog('millrace', [path]), /error connecting to syslog: there is no socket at/);
+    const daemon = await streamDaemon(t, { path });
+    const sink = localSyslog('millrace', [path]);
+    t.after(() => {
+      sink.close();
+    });
+    sink.write({ [LEVEL_KEY]: 'warn', [EVENT_KEY]: 'careful' }, { pid: 1, time: false, timeUtc: false });
+    await waitFor('the line', () => daemon.text.startsWith('<28>') && daemon.text.includes(`${TAG}: careful`));
+  },
+);
 
 test('an address of another kind is refused', () => {
   for (const address of ['host:514', 'http://host', 'udp://', 'unix://']) {

@@ -66,21 +66,25 @@ test('an official client receives a large message whole', async () => {
   for await (const message of subscription) assert.ok(payload.equals(message.data));
 });
 
-test('a server that listens on all interfaces accepts clients over IPv4 and IPv6', { skip: !HAS_IPV6 }, async () => {
-  const everywhere = createFrontEnd({
-    runtime: new SystemRuntime(),
-    logger: silentLogger,
-    serverInfo: (port) => ({ ...SERVER_INFO, port }),
-    host: '0.0.0.0',
-  });
-  await everywhere.listen();
-  try {
-    for (const host of ['127.0.0.1', '[::1]']) {
-      const client = await connect({ servers: `${host}:${everywhere.port}`, reconnect: false });
-      await client.flush();
-      await client.close();
+test(
+  'a server that listens on all interfaces accepts clients over IPv4 and IPv6',
+  { skip: !HAS_IPV6 && 'needs IPv6' },
+  async () => {
+    const everywhere = createFrontEnd({
+      runtime: new SystemRuntime(),
+      logger: silentLogger,
+      serverInfo: (port) => ({ ...SERVER_INFO, port }),
+      host: '0.0.0.0',
+    });
+    await everywhere.listen();
+    try {
+      for (const host of ['127.0.0.1', '[::1]']) {
+        const client = await connect({ servers: `${host}:${everywhere.port}`, reconnect: false });
+        await client.flush();
+        await client.close();
+      }
+    } finally {
+      await everywhere.close();
     }
-  } finally {
-    await everywhere.close();
-  }
-});
+  },
+);

@@ -113,7 +113,7 @@ try {
   await report({ error: String(error) });
 }`;
 
-const skip = HAS_BROWSER ? false : `there is no ${BROWSER} on the PATH`;
+const skip = HAS_BROWSER ? false : `needs ${BROWSER} on the PATH`;
 test('the official client works in a browser', { skip }, async () => {
   const bundle = await build({
     stdin: { contents: PAGE, resolveDir: import.meta.dirname },

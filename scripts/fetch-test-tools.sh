@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# Provides the programs that some tests need, from the machine's own Debian mirror, and fails if it can't.
+# nats-server and promtool are unpacked into the folder given as argument. Chromium has too many libraries for that, so
+# it is installed. Programs that are already there are kept.
+set -euo pipefail
+mkdir -p "$1"
+tools=$(cd "$1" && pwd)
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+fail() {
+  echo "Can't fetch $1. $2" >&2
+  exit 1
+}
+
+# Unpacks the executable $1 from the package of the same name, without touching the machine's package lists. Only
+# Debian's unstable suite has a nats-server that is recent enough.
+unpack() {
+  local mirror apt
+  mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' 2>/dev/null | grep -E '/debian/?$' | head -n 1) || true
+  [[ -n $mirror ]] || fail "$1" "This machine has no Debian mirror. $2"
+  apt=(apt-get -qq -o "Dir::Etc::SourceList=$work/sources.list" -o Dir::Etc::SourceParts=/nonexistent
+    -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work/cache" -o "APT::Sandbox::User=$(id -un)")
+  if [[ ! -d $work/lists ]]; then
+    mkdir -p "$work/lists/partial" "$work/cache/archives/partial"
+    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror unstable main" >"$work/sources.list"
+    "${apt[@]}" update --error-on=any || fail "$1" "The package list of $mirror is not available. $2"
+  fi
+  (cd "$work" && "${apt[@]}" download "$1" && dpkg --extract "$1"_*.deb "$1") || fail "$1" "$2"
+  install -m 755 "$(find "$work/$1/usr" -type f -path "*bin/$1")" "$tools/$1"
+}
+
+if [[ -z ${PEER:-} && ! -x $tools/nats-server ]]; then
+  unpack nats-server 'Set PEER to the path of a nats-server 2.15.'
+fi
+"${PEER:-$tools/nats-server}" --version
+
+export PATH="$PATH:$tools"
+command -v promtool >/dev/null || unpack promtool 'Put promtool on the PATH.'
+promtool --version | sed -n 1p
+
+if ! command -v chromium >/dev/null; then
+  { apt-get -qq update && apt-get -qq install --yes --no-install-recommends chromium; } ||
+    fail Chromium 'Installing it takes root and apt-get. Put chromium on the PATH.'
+fi
+chromium --version

@@ -1,0 +1,70 @@
+/**
+ * Owns `npm run test:external`: fetches the programs of other projects that some tests need, and runs those tests. It
+ * fails if a program can't be had, or if a test is still skipped for want of something.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { delimiter, join } from 'node:path';
+import { startServers } from './harness/server-process.ts';
+
+const ROOT = join(import.meta.dirname, '..');
+const TOOLS = join(ROOT, '.peer');
+const PEER = process.env['PEER'] ?? join(TOOLS, 'nats-server');
+
+/** Files with tests that `npm test` skips without the reference server, a browser, or promtool. */
+const NEEDING_TOOLS = [
+  'differential/',
+  'leafnode/cluster-processes',
+  'leafnode/credentials',
+  'leafnode/processes',
+  'leafnode/transports',
+  'migration/',
+  'monitoring/console-browser',
+  'monitoring/metrics',
+  'routing/topologies',
+  'websocket/clients',
+];
+/** Files that test PEER instead of Millrace if it is set, which proves that they expect what the reference does. */
+const CHECKED_ON_REFERENCE = [
+  'account-limits',
+  'accounts',
+  'nkey-users',
+  'operator',
+  'permissions',
+  'reload',
+  'system-services',
+  'tls',
+  'tracing',
+  'websocket',
+].map((name) => `conformance/${name}.test`);
+
+async function succeeds(command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<boolean> {
+  const child = spawn(command, args, { cwd: ROOT, stdio: 'inherit', env: { ...process.env, ...env } });
+  const [code] = (await once(child, 'exit')) as [number | null];
+  return code === 0;
+}
+
+function passes(filters: readonly string[], env: NodeJS.ProcessEnv): Promise<boolean> {
+  return succeeds(process.execPath, ['--import', 'tsx', 'test/run.ts', '--require-tools', ...filters], env);
+}
+
+async function referencePassesScenarios(): Promise<boolean> {
+  const reference = await startServers({ nodes: 1, binary: PEER });
+  try {
+    return await passes(['conformance/conformance.test'], { TARGET: reference.urls[0] });
+  } finally {
+    await reference.stop();
+  }
+}
+
+if (!(await succeeds(join(ROOT, 'scripts', 'fetch-test-tools.sh'), [TOOLS]))) process.exit(1);
+
+const results = [
+  await passes([...NEEDING_TOOLS, ...CHECKED_ON_REFERENCE], {
+    PEER,
+    PATH: [process.env['PATH'], TOOLS].join(delimiter),
+    MIGRATION: process.env['MIGRATION'] ?? '1500',
+  }),
+  await referencePassesScenarios(),
+];
+process.exitCode = results.includes(false) ? 1 : 0;

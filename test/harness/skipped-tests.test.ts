@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
+import { test, type TestsStream } from 'node:test';
+import { SkippedTests } from './skipped-tests.ts';
+
+test('skipped tests are listed by reason, and only a missing tool counts as a lack', () => {
+  const events = new EventEmitter();
+  const skipped = new SkippedTests(events as unknown as Pick<TestsStream, 'on'>);
+  events.emit('test:pass', { file: '/root/a.test.mjs' });
+  events.emit('test:pass', { file: '/root/a.test.mjs', skip: 'an intended difference' });
+  assert.equal(skipped.lacksSomething, false);
+
+  for (const name of ['c', 'b', 'c']) events.emit('test:pass', { file: `/root/${name}.test.mjs`, skip: 'needs PEER' });
+  assert.equal(skipped.lacksSomething, true);
+  assert.deepEqual(skipped.lines('/root'), ['      1  an intended difference (a)', '      3  needs PEER (b, c)']);
+});
