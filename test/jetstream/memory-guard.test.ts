@@ -20,7 +20,7 @@ class Node {
   readonly #runtime = new FakeRuntime();
 
   /** `canStop`: the meter can collect at once. */
-  constructor({ canStop = false } = {}) {
+  constructor({ canStop = false, collectsInSteps = true } = {}) {
     const collectNow = (): void => {
       this.stops++;
       this.garbage = { process: 0, heap: 0 };
@@ -35,6 +35,7 @@ class Node {
         read: () => ({ process: amount('process'), heap: amount('heap') }),
         ...(canStop && { collectNow }),
         collect: () => {
+          if (!collectsInSteps) return new Promise(() => undefined);
           this.collections++;
           this.garbage = { process: 0, heap: 0 };
           return Promise.resolve();
@@ -113,6 +114,16 @@ test('a burst of allocations is measured without waiting for the timer, and its 
   assert.deepEqual([node.stops, node.guard.pressure], [1, 'normal']);
   node.live.process = 240;
   assert.deepEqual([await node.after(5000), node.budget.pressure, node.stops], ['critical', 'critical', 2]);
+});
+
+test('a heap that fills while a collection in steps drags on raises the pressure all the same', async () => {
+  const node = new Node({ canStop: true, collectsInSteps: false });
+  const pressures: string[] = [];
+  for (const heap of [72, 78, 86]) {
+    node.live.heap = heap;
+    pressures.push(await node.after(1000));
+  }
+  assert.deepEqual([pressures, node.stops], [['normal', 'high', 'critical'], 2]);
 });
 
 test('memory streams that fill their part of the budget raise the pressure without a measurement', () => {

@@ -168,7 +168,7 @@ async function run(servers: Servers): Promise<void> {
       console.log(
         `--- ${node.name}\n${(await node.log())
           .split('\n')
-          .filter((line) => !/\[INF\]| - cid:/.test(line))
+          .filter((line) => !/\[INF\]| - cid:|Healthcheck|^ *\d+: 0x/.test(line))
           .slice(-SHOWN_LINES)
           .join('\n')}`,
       );

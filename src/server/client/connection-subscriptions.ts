@@ -55,7 +55,10 @@ export class ConnectionSubscriptions {
   hasRoomFor(terms: SubscriptionTerms): boolean {
     const { kept, pressure } = this.#budget;
     if (!kept.isLow && pressure === 'normal') return true;
-    return this.#bytes + bytesOf(terms) <= (kept.isUsedUp ? INBOXES_BYTES : FEW_SUBSCRIPTIONS_BYTES);
+    return (
+      this.#bytes + bytesOf(terms) <=
+      (kept.isUsedUp || pressure === 'critical' ? INBOXES_BYTES : FEW_SUBSCRIPTIONS_BYTES)
+    );
   }
 
   add(terms: SubscriptionTerms): void {

@@ -5,8 +5,8 @@
  *
  * The guard measures, and so covers what the memory budget doesn't count: indexes, consumers, caches and garbage. It
  * looks regularly, and whenever the budget reports that much was allocated. Garbage must not count, so the pressure
- * rises only after a collection that the guard has asked for. The kernel doesn't wait for one, so a process that is far
- * into its reserve stops for a collection, and is critical at once if that doesn't help.
+ * rises only after a collection that the guard has asked for. Neither the kernel nor V8's limit waits for one, so a
+ * process that is far into either reserve stops for a collection, and what is left then counts at once.
  */
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Logger } from '../../../base/logger.ts';
@@ -15,6 +15,7 @@ import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { MemoryAmounts, MemoryMeter } from './process-memory.ts';
 
 const MIB = 2 ** 20;
+const KINDS = ['process', 'heap'] as const;
 /** Time between two readings, while less than `NEAR` reserves are free below the reserve, and otherwise. */
 const NEAR_POLL_MS = 100;
 const FAR_POLL_MS = 1000;
@@ -58,8 +59,8 @@ export class MemoryGuard {
   #lentBytes = 0;
   /** The lowest depth since the last collection in steps. */
   #lowestDepth = Infinity;
-  /** The lowest depth of the process since it last stopped for a collection. */
-  #leastDepth = -Infinity;
+  /** The lowest depths since the process last stopped for a collection. */
+  readonly #leastDepths = { process: -Infinity, heap: -Infinity };
   /** The pressure that `#changed` was last told. */
   #announced: MemoryPressure = 'normal';
   #isLookDue = false;
@@ -133,7 +134,8 @@ export class MemoryGuard {
 
   /** Takes a reading and returns its depth. */
   #look(): number {
-    const used = this.#usedWithoutDangerousGarbage();
+    const before = this.used();
+    const used = this.#stopForCollection(before) ?? before;
     const depth = this.#depth(used);
     if (this.#collection === 'done') {
       // Buffers are freed shortly after a collection, while new garbage begins to pile up.
@@ -143,7 +145,7 @@ export class MemoryGuard {
     const wanted = this.#pressureAt(depth);
     const isRise = higherPressure(wanted, this.#pressure) !== this.#pressure;
     if (this.#depthOf('process', used) >= CRITICAL_AT_ONCE) this.#pressure = 'critical';
-    else if (!isRise) this.#pressure = wanted;
+    else if (!isRise || used !== before) this.#pressure = wanted;
     if (isRise || this.#hasGrownMuch(depth)) this.#collectIfDue(PAUSE.rise);
     else if (this.#pressure !== 'normal') this.#collectIfDue(PAUSE.fall);
     this.#options.budget.pressure = this.#pressure;
@@ -159,15 +161,20 @@ export class MemoryGuard {
     return depth > EARLY_COLLECTION.from && depth > this.#lowestDepth + EARLY_COLLECTION.growth;
   }
 
-  #usedWithoutDangerousGarbage(): MemoryAmounts {
-    const before = this.used();
-    const depth = this.#depthOf('process', before);
-    this.#leastDepth = Math.min(this.#leastDepth, depth);
-    if (depth < STOP_FOR_COLLECTION_AT || depth < this.#leastDepth + GROWTH_WORTH_STOPPING) return before;
-    if (before.heap > LARGEST_HEAP_TO_STOP_FOR) return before;
-    this.#options.meter.collectNow?.();
+  /** Returns the memory in use afterwards, or undefined if there was no need or no way to stop. */
+  #stopForCollection(before: MemoryAmounts): MemoryAmounts | undefined {
+    const { meter } = this.#options;
+    const least = this.#leastDepths;
+    let isDue = false;
+    for (const kind of KINDS) {
+      const depth = this.#depthOf(kind, before);
+      least[kind] = Math.min(least[kind], depth);
+      isDue ||= depth >= Math.max(STOP_FOR_COLLECTION_AT, least[kind] + GROWTH_WORTH_STOPPING);
+    }
+    if (!isDue || before.heap > LARGEST_HEAP_TO_STOP_FOR || meter.collectNow === undefined) return undefined;
+    meter.collectNow();
     const after = this.used();
-    this.#leastDepth = this.#depthOf('process', after);
+    for (const kind of KINDS) least[kind] = this.#depthOf(kind, after);
     return after;
   }
 

@@ -56,6 +56,8 @@ export class ProcessMemory implements MemoryMeter {
   collectNow(): void {
     if (this.#gc === undefined) {
       setFlagsFromString('--expose-gc');
+      // V8 would end a process whose heap is four fifths full after four such collections in quick succession.
+      setFlagsFromString('--no-detect-ineffective-gcs-near-heap-limit');
       this.#gc = runInNewContext('gc') as () => void;
     }
     this.#gc();
