@@ -11,6 +11,7 @@ const MAY_IMPORT = {
   redrive: ['base'],
   console: ['base'],
   protocol: ['base'],
+  mqtt: ['base', 'protocol'],
   storage: ['base'],
   raft: ['base', 'storage'],
   cluster: ['base', 'raft'],
@@ -39,6 +40,7 @@ const SERVER_MAY_IMPORT = {
   claims: ['config', 'client'],
   login: ['config', 'tls', 'client', 'claims'],
   leafnode: ['config', 'logging', 'tls', 'router', 'accounts', 'client', 'login'],
+  mqtt: ['config', 'logging', 'router', 'accounts', 'client'],
   callout: ['config', 'tls', 'router', 'client', 'claims', 'login'],
   operator: ['config', 'tls', 'router', 'accounts', 'client', 'claims', 'login'],
   monitoring: ['config', 'tls', 'router', 'client', 'leafnode', 'jetstream'],
@@ -61,7 +63,7 @@ function importDirection(folder, allowed) {
   for (const other of allowed.filter((name) => name !== 'base')) {
     const doors = DOORS[other] ?? ['index.ts'];
     patterns.push({
-      group: [`../**/${other}/**`, ...doors.map((door) => `!../**/${other}/${door}`)],
+      group: [`../**/${other}/**`, `!../**/client/${other}/**`, ...doors.map((door) => `!../**/${other}/${door}`)],
       message: `Import ${other}/ through its ${doors.join(' or ')}.`,
     });
   }
@@ -154,5 +156,6 @@ export default {
       ONLY_FORMATS,
     ]),
     pureCore('src/consumer/{core,acks,delivery,pull}/**/*.ts', importDirection('consumer', MAY_IMPORT.consumer)),
+    pureCore('src/mqtt/session/**/*.ts', importDirection('mqtt', MAY_IMPORT.mqtt)),
   ],
 };

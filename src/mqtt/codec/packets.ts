@@ -1,0 +1,127 @@
+/** Owns the vocabulary of MQTT 3.1.1 and 5: packet types, reason codes, and the packets that a client sends. */
+import type { Properties } from './properties.ts';
+
+/** The protocol level of CONNECT. 4 is MQTT 3.1.1. */
+export type Version = 4 | 5;
+export type Qos = 0 | 1 | 2;
+
+export const CONNECT = 1;
+export const CONNACK = 2;
+export const PUBLISH = 3;
+export const PUBACK = 4;
+export const PUBREC = 5;
+export const PUBREL = 6;
+export const PUBCOMP = 7;
+export const SUBSCRIBE = 8;
+export const SUBACK = 9;
+export const UNSUBSCRIBE = 10;
+export const UNSUBACK = 11;
+export const PINGREQ = 12;
+export const PINGRESP = 13;
+export const DISCONNECT = 14;
+
+export type AckType = typeof PUBACK | typeof PUBREC | typeof PUBREL | typeof PUBCOMP;
+
+/** The reason codes of version 5 (§2.4). The encoder translates them for 3.1.1. */
+export const REASON = {
+  success: 0x00,
+  noSubscriptionExisted: 0x11,
+  unspecified: 0x80,
+  malformed: 0x81,
+  protocolError: 0x82,
+  implementationSpecific: 0x83,
+  unsupportedVersion: 0x84,
+  invalidClientId: 0x85,
+  badUserOrPassword: 0x86,
+  notAuthorized: 0x87,
+  unavailable: 0x88,
+  busy: 0x89,
+  shuttingDown: 0x8b,
+  badAuthenticationMethod: 0x8c,
+  keepAliveTimeout: 0x8d,
+  takenOver: 0x8e,
+  invalidFilter: 0x8f,
+  invalidTopic: 0x90,
+  idNotFound: 0x92,
+  receiveMaximumExceeded: 0x93,
+  invalidAlias: 0x94,
+  tooLarge: 0x95,
+  quotaExceeded: 0x97,
+  administrativeAction: 0x98,
+  qosNotSupported: 0x9b,
+} as const;
+
+export function isFailure(reason: number): boolean {
+  return reason >= REASON.unspecified;
+}
+
+/** A client has broken the protocol, or a limit. Its connection ends with `reason`. */
+export class PacketError extends Error {
+  readonly reason: number;
+
+  constructor(reason: number, message: string) {
+    super(message);
+    this.name = 'PacketError';
+    this.reason = reason;
+  }
+}
+
+export interface ConnectWill {
+  readonly topic: string;
+  readonly payload: Buffer;
+  readonly qos: Qos;
+  readonly retain: boolean;
+  readonly properties: Properties;
+}
+
+export interface Connect {
+  readonly version: Version;
+  readonly clientId: string;
+  readonly cleanStart: boolean;
+  readonly keepAliveS: number;
+  /** Both are empty if the client sent none. */
+  readonly user: string;
+  readonly password: string;
+  readonly will: ConnectWill | undefined;
+  readonly properties: Properties;
+}
+
+/** A PUBLISH, as offsets into the buffer that it was read from. It is valid only during the call that passes it. */
+export interface PublishView {
+  buffer: Buffer;
+  topicStart: number;
+  topicEnd: number;
+  payloadStart: number;
+  payloadEnd: number;
+  qos: Qos;
+  retain: boolean;
+  dup: boolean;
+  id: number;
+  /** Undefined: the packet has none. */
+  properties: Properties | undefined;
+}
+
+/** One filter of a SUBSCRIBE. */
+export interface FilterRequest {
+  readonly filter: string;
+  readonly qos: Qos;
+  readonly noLocal: boolean;
+  readonly retainAsPublished: boolean;
+  readonly sendRetained: 'always' | 'ifNew' | 'never';
+  /** 0: none. */
+  readonly subscriptionId: number;
+}
+
+/** Takes the packets of one client. A method may throw `PacketError`. */
+export interface PacketHandler {
+  onConnect(packet: Connect): void;
+  /** Both return false to leave the packet unread. They must then have paused the reader. */
+  onPublish(packet: PublishView): boolean;
+  onAck(type: AckType, id: number, reason: number): boolean;
+  onSubscribe(id: number, filters: readonly FilterRequest[]): void;
+  onUnsubscribe(id: number, filters: readonly string[]): void;
+  onPing(): void;
+  onDisconnect(reason: number, properties: Properties): void;
+  /** No further packet follows. */
+  onFailure(error: PacketError): void;
+}
