@@ -53,6 +53,7 @@ export type CloseReason =
   | 'Missing Account'
   | 'Memory Limit Exceeded'
   | 'Duplicate Client ID'
+  | 'JetStream Failure'
   | 'Server Shutdown'
   | 'Kicked';
 

@@ -12,6 +12,7 @@ import { createJetStream, type JetStreamParts, shareSubjects } from './assembly/
 import { Listeners } from './assembly/listeners.ts';
 import { createLogins, type Logins } from './assembly/logins.ts';
 import { type Machine, systemMachine } from './assembly/machine.ts';
+import { loadMqtt } from './assembly/mqtt-loader.ts';
 import type { RunningMqtt } from './assembly/mqtt.ts';
 import { openNode, type OpenNode } from './assembly/node.ts';
 import { PortsFile } from './assembly/ports-file.ts';
@@ -413,8 +414,13 @@ export class Server {
   async #startMqtt(): Promise<void> {
     const { mqtt: options } = this.#state.options;
     if (options === undefined) return;
-    const { startMqtt } = await import('./assembly/mqtt.ts');
+    const { startMqtt } = await loadMqtt();
     this.#mqtt = await startMqtt({
+      ...this.#routing,
+      serverId: this.#serverId,
+      serverName: this.#introduction.serverName,
+      accounts: this.#logins.accounts,
+      cluster: this.#cluster,
       options,
       serverOptions: () => this.#state.options,
       frontEnd: this.#frontEnd,
@@ -515,6 +521,7 @@ export class Server {
     await node?.service.requests.publishesAnswered();
     node?.service.stop();
     await this.#frontEnd.closeOnceAnswered();
+    await this.#mqtt?.broker.stop();
     this.#listeners.closeForClients();
     await node?.service.requests.publishesAnswered();
     await node?.service.acksRecorded();

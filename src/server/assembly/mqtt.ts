@@ -1,20 +1,21 @@
 /** Owns starting the MQTT broker with its listener. This module is loaded only if the configuration has such a listener. */
 import { MqttListener, type MqttListenerParts } from '../client/mqtt/mqtt-listener.ts';
+import { Broker, type BrokerParts } from '../mqtt/index.ts';
 
-export type MqttParts = Omit<MqttListenerParts, 'createClient'>;
+export type MqttParts = Omit<MqttListenerParts, 'createClient'> & BrokerParts;
 
 export interface RunningMqtt {
   readonly listener: MqttListener;
+  readonly broker: Broker;
 }
 
 /** @throws the error of `listen`, for example EADDRINUSE */
 export async function startMqtt(parts: MqttParts): Promise<RunningMqtt> {
-  const listener = new MqttListener({
-    ...parts,
-    createClient: () => {
-      throw new Error('MQTT is not supported by this version');
-    },
+  const broker = new Broker(parts);
+  const listener = new MqttListener({ ...parts, createClient: broker.connect.bind(broker) });
+  await listener.listen().catch(async (error: unknown) => {
+    await broker.stop();
+    throw error;
   });
-  await listener.listen();
-  return { listener };
+  return { listener, broker };
 }

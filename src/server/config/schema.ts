@@ -13,6 +13,7 @@ import {
 import { gateway } from './gateway.ts';
 import { leafNodes } from './leafnodes.ts';
 import { mappings } from './mappings.ts';
+import { mqtt } from './mqtt.ts';
 import { operatorRows } from './operator.ts';
 import { address, flag, nameText, port, text, type Reading } from './readers.ts';
 import {
@@ -145,6 +146,7 @@ export const topLevel = section<OptionsDraft>([
     ),
   ],
   ['websocket ws', nested(webSocket, (draft: OptionsDraft, position) => Object.assign(draft.webSocket, { position }))],
+  ['mqtt', unlessFalse(nested(mqtt, (draft, position) => Object.assign(draft.mqtt, { position })))],
 
   ['authorization', authorizationOption],
   ['accounts', accountsOption],
@@ -161,12 +163,6 @@ export const topLevel = section<OptionsDraft>([
   ['ocsp ocsp_cache', unsupported()],
   ...operatorRows,
   ['auth_callout proxies proxy_protocol', unsupported()],
-  [
-    'mqtt',
-    unsupported(
-      'remove it, and link a nats-server as a leaf node, with mqtt { js_domain } naming the jetstream.domain of this server',
-    ),
-  ],
   [
     'leaf leafnodes',
     nested(leafNodes, (draft: OptionsDraft, position) => Object.assign(draft.leafNodes, { position })),

@@ -5,6 +5,7 @@ export type { Interest, QueueGroup } from './interest.ts';
 export { LeafPeer, type LeafPort } from './leaf-peer.ts';
 export type { MatchResult } from './match/match-result.ts';
 export type { PeerStatistics, RoutedTraffic, RoutePeer } from './nodes/route-peer.ts';
+export { streamsIn } from './own-receivers.ts';
 export { type AccountImport, SubjectRouter } from './router.ts';
 export { type Choice, Source } from './source.ts';
 export type { AbsentClient, StandIn } from './stopping/stand-in.ts';

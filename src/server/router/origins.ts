@@ -13,6 +13,7 @@ export type OriginName =
   | 'requestFromHub'
   | 'answer'
   | 'responderNote'
+  | 'broker'
   | 'lateReply'
   | 'node'
   | 'nodeWhileStopping'
@@ -52,6 +53,8 @@ export const ORIGINS: Readonly<Record<OriginName, Origin>> = {
   answer:            { mapped: 'never',          handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
   // What a node knows about an answer whose latency another node measures.
   responderNote:     { mapped: 'never',          handlers: false, importers: false, nodes: 'yes',   hubs: false, groups: 'named' },
+  // The MQTT broker's requests to its streams.
+  broker:            { mapped: 'never',          handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
   // An answer that a stopping node publishes again, after its client has reconnected to another node.
   lateReply:         { mapped: 'never',          handlers: false, importers: true,  nodes: 'yes',   hubs: true,  groups: 'all' },
   node:              { mapped: 'never',          handlers: false, importers: true,  nodes: 'no',    hubs: false, groups: 'named', passesOn: true },

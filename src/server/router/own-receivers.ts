@@ -2,6 +2,7 @@
 import type { Runtime } from '../../base/runtime.ts';
 import type { Message } from '../../protocol/index.ts';
 import { ImportedPublisher, withoutRequestInfo } from './imports/request-info.ts';
+import type { MatchResult } from './match/match-result.ts';
 import type { Handler, Sender, StreamImport, Subscriber, Subscription } from './subscription.ts';
 import type { CaptureHandler, InPlaceReceiver, ReceivedMessage, ServiceHandler } from './types.ts';
 
@@ -9,18 +10,18 @@ const DOLLAR = 0x24;
 
 export class StreamReceiver implements Handler {
   readonly kind = 'stream';
-  readonly #stream: CaptureHandler;
+  readonly stream: CaptureHandler;
 
   constructor(stream: CaptureHandler) {
-    this.#stream = stream;
+    this.stream = stream;
   }
 
   get pendingBytes(): number {
-    return this.#stream.pendingBytes ?? 0;
+    return this.stream.pendingBytes ?? 0;
   }
 
   take(given: Message, source: Sender, via: StreamImport | undefined): boolean {
-    source.trace?.stored(this.#stream.stream, given, via);
+    source.trace?.stored(this.stream.stream, given, via);
     if (source.trace?.only === true) return true;
     let message = inOneBuffer(given, source);
     // The stream answers in its own account. Another account must not use that answer to call the server's API there.
@@ -28,8 +29,16 @@ export class StreamReceiver implements Handler {
       message = message.copy();
       message.replyEnd = message.replyStart;
     }
-    return this.#stream.capture(message, source.publisher ?? source.account.ownPublisher);
+    return this.stream.capture(message, source.publisher ?? source.account.ownPublisher);
   }
+}
+
+/** The streams of the account itself that capture a subject. */
+export function streamsIn({ handlers }: MatchResult): CaptureHandler[] {
+  const streams: CaptureHandler[] = [];
+  for (const { subscriber, imported } of handlers)
+    if (subscriber instanceof StreamReceiver && imported === undefined) streams.push(subscriber.stream);
+  return streams;
 }
 
 export class ServiceReceiver implements Handler {

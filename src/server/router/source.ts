@@ -17,6 +17,7 @@ export interface Choice {
 }
 
 const NO_GROUPS: Choice = { plain: true, names: () => false };
+const PAST_STREAMS: Choice = { ...NO_GROUPS, isStored: true };
 
 export class Source implements Sender {
   readonly account: AccountSubjects;
@@ -42,6 +43,12 @@ export class Source implements Sender {
     this.account = account;
     this.publisher = publisher;
     this.spokeCluster = publisher?.leaf?.spokeCluster ?? '';
+  }
+
+  /** From now on its messages pass the account's own streams by, because the sender gives them to those itself. */
+  passingStreams(): this {
+    this.choice = PAST_STREAMS;
+    return this;
   }
 
   /** Begins the next message. `sameSubject`: the previous one had the same subject, so the facts about it are kept. */

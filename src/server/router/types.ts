@@ -65,6 +65,8 @@ export interface ServiceHandler {
 export interface CaptureHandler {
   /** Name of the stream for traces, as a byte string. */
   readonly stream?: string | undefined;
+  /** False if the stream has `no_ack`. */
+  readonly acknowledges?: boolean;
   /** Bytes captured but not stored yet. A consumer that delivers into the stream is slowed down by it. */
   readonly pendingBytes?: number;
   /**

@@ -52,6 +52,7 @@ const STATUS_OF_REASON: Record<CloseReason, keyof typeof CLOSE_STATUS> = {
   'Missing Account': 'policyViolation',
   'Server Shutdown': 'goingAway',
   'Memory Limit Exceeded': 'serverError',
+  'JetStream Failure': 'serverError',
   Kicked: 'serverError',
 };
 

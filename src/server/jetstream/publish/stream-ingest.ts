@@ -176,6 +176,10 @@ export class StreamIngest implements CaptureHandler {
     return this.#unsettledBytes;
   }
 
+  get acknowledges(): boolean {
+    return this.#keepReplies;
+  }
+
   setNoAck(noAck: boolean): void {
     this.#keepReplies = !noAck;
   }

@@ -7,6 +7,7 @@
 import { byteString } from '../../../base/byte-string.ts';
 import { invariant } from '../../../base/errors.ts';
 import { compileSubjectTransform, type SubjectTransform } from '../../../base/matching/subject-transform.ts';
+import { subjectsCollide } from '../../../base/subjects.ts';
 import type { Interest } from '../interest.ts';
 import { type Receiver, type StreamImport, Subscription } from '../subscription.ts';
 
@@ -27,6 +28,7 @@ export interface ImportedSubject {
 /** The interest of an account. */
 interface Subjects {
   readonly name: string;
+  readonly streamImports: StreamImports;
   interests(): Iterable<Interest>;
   subscribe(subscription: Subscription<Receiver>): void;
   unsubscribe(subscription: Subscription<Receiver>): void;
@@ -43,6 +45,8 @@ interface FollowedImport extends StreamImport {
 export class StreamImports {
   readonly #importer: Subjects;
   readonly #imports = new Set<FollowedImport>();
+  /** The imports of other accounts from this one, with their subjects here. */
+  readonly #exported = new Map<FollowedImport, string>();
 
   constructor(importer: Subjects) {
     this.#importer = importer;
@@ -59,12 +63,23 @@ export class StreamImports {
       followers: new Map(),
     };
     this.#imports.add(added);
+    exporter.streamImports.#exported.set(added, byteString(subjects.subject));
     const existing = [...this.#importer.interests()].flatMap((interest) => interest.subscriptions());
     for (const subscription of existing) follow(added, subscription);
     return () => {
       this.#imports.delete(added);
+      exporter.streamImports.#exported.delete(added);
       for (const follower of added.followers.values()) exporter.unsubscribe(follower);
     };
+  }
+
+  /** The accounts that import a subject of this one, each with the subject that it has there. All are byte strings. */
+  importsOf(subject: string): [account: string, subject: string][] {
+    const found: [string, string][] = [];
+    for (const [{ importer, toLocal }, filter] of this.#exported) {
+      if (subjectsCollide(filter, subject)) found.push([importer, toLocal ? mapped(toLocal, subject) : subject]);
+    }
+    return found;
   }
 
   follow(subscription: Subscription<Receiver>): void {

@@ -1,0 +1,53 @@
+/** Owns the broker's parts for one account on this node. Creating them touches no stream. */
+import type { BrokerContext } from './context.ts';
+import { Dispatch } from './publish/dispatch.ts';
+import { Directory } from './sessions/directory.ts';
+import { Janitor } from './sessions/janitor.ts';
+import { Sessions, type SessionStores } from './sessions/sessions.ts';
+import { Consumers } from './store/consumers.ts';
+import { HeldMessages } from './store/held-messages.ts';
+import { RetainedMessages } from './store/retained.ts';
+import { StreamLink } from './store/stream-link.ts';
+import { type StreamPlace, Streams } from './store/streams.ts';
+
+export interface AccountPlace extends StreamPlace {
+  /** The domain behind a leaf link that holds the streams. Undefined: this cluster does. */
+  readonly remoteDomain: string | undefined;
+  readonly isAlone: boolean;
+  /** Whether the stream of sessions is known to exist. */
+  readonly hasRecords: () => boolean;
+  /** Undefined: that account has no sessions. */
+  readonly linkOf: (account: string) => StreamLink | undefined;
+}
+
+export class MqttAccount implements SessionStores {
+  readonly link: StreamLink;
+  readonly streams: Streams;
+  readonly consumers: Consumers;
+  readonly retained: RetainedMessages;
+  readonly held: HeldMessages;
+  readonly dispatch: Dispatch;
+  readonly directory: Directory;
+  readonly sessions: Sessions;
+  readonly janitor: Janitor;
+
+  constructor(context: BrokerContext, name: string, place: AccountPlace) {
+    this.link = new StreamLink(context, name, place.remoteDomain);
+    this.streams = new Streams(context, this.link, place);
+    this.consumers = new Consumers(context, this.streams);
+    this.retained = new RetainedMessages(context, this.streams);
+    this.held = new HeldMessages(this.streams);
+    this.dispatch = new Dispatch(context, { link: this.link, retained: this.retained, linkOf: place.linkOf });
+    this.directory = new Directory(context, this.streams);
+    this.sessions = new Sessions(context, this);
+    this.janitor = new Janitor(context, this, this.sessions, place);
+  }
+
+  close(): void {
+    this.janitor.stop();
+    this.sessions.owners.close();
+    this.dispatch.responses.close();
+    this.link.close();
+    this.directory.clear();
+  }
+}

@@ -1,0 +1,601 @@
+/**
+ * Owns one MQTT connection as a client of the front end: its transport, its login, its time limits and its end. The
+ * transport may be a TCP socket, or a TLS or WebSocket stream.
+ */
+import type { Duplex } from 'node:stream';
+import { formatAddress } from '../../../base/address.ts';
+import { randomToken } from '../../../base/random-token.ts';
+import { waitAtMost, wallUsAt } from '../../../base/runtime.ts';
+import {
+  type Acceptance,
+  type AckType,
+  type Connect,
+  encodeConnack,
+  encodeDisconnect,
+  type FilterRequest,
+  PacketError,
+  type PacketHandler,
+  PacketReader,
+  parseFilter,
+  PING_RESPONSE,
+  type Properties,
+  PUBLISH_FRAMING_BYTES,
+  type PublishView,
+  PUBREL,
+  REASON,
+} from '../../../mqtt/index.ts';
+import { type CloseReason, ProtocolWriter } from '../../../protocol/index.ts';
+import type { ForeignClient } from '../../client/client.ts';
+import type { ConnectionContext, ConnectionLimits } from '../../client/connection-context.ts';
+import { ConnectionReadGate } from '../../client/connection-read-gate.ts';
+import type { ConnectionReport, SubscriptionReport, TrafficCounters } from '../../client/connection-report.ts';
+import type { ConnectionOrigin } from '../../client/connection.ts';
+import { ConnectionMemory } from '../../client/memory/connection-memory.ts';
+import { mqttAttempt } from '../../client/mqtt/mqtt-login.ts';
+import { AllowedAnswers } from '../../client/rights/allowed-answers.ts';
+import type { AuthenticationAttempt, AuthenticationOutcome, Identity } from '../../client/rights/connection-auth.ts';
+import { mayPublish } from '../../client/rights/permissions.ts';
+import { refusalText } from '../../client/rights/refusal-text.ts';
+import { printable, quoted } from '../../logging/printable.ts';
+import type { Flushable } from '../../router/index.ts';
+import type { Publisher } from '../../router/types.ts';
+import type { MqttAccount } from '../account.ts';
+import type { BrokerContext } from '../context.ts';
+import { Superseded } from '../sessions/claim.ts';
+import { API_CODE, type StoreError } from '../store/store-error.ts';
+import type { Device, Ending } from './device.ts';
+import { connackReason, endingOf, failureEnding, isOrdinary, refusalKind } from './endings.ts';
+import { PacketOutput } from './packet-output.ts';
+import { Visit } from './visit.ts';
+
+/** If more output than this is collected, it is written immediately, not at the end of the turn. */
+const FLUSH_BYTES = 256 * 1024;
+/** Shares of `max_pending` at which publishers on this node, and on others, are slowed down. */
+const STALL_SHARE = 0.75;
+const BEHIND_SHARE = 0.5;
+const TRIFLING_BYTES = 1024;
+/** How long a client can still read its last packets before its transport is destroyed. */
+const LINGER_MS = 2000;
+/** Time for CONNECT where no login is needed. */
+const CONNECT_MS = 10_000;
+const LEAVE_MS = 2000;
+const KEEP_ALIVE_FACTOR = 1.5;
+const ASSIGNED_ID_LENGTH = 22;
+const MAX_REASON_LENGTH = 200;
+
+export interface BrokerAccess {
+  readonly context: BrokerContext;
+  accountOf(name: string): MqttAccount;
+}
+
+export class MqttConnection implements ForeignClient, Device, PacketHandler, Flushable {
+  readonly connectionId: number;
+  readonly traffic: TrafficCounters = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
+  identity: Identity | undefined;
+  answers: AllowedAnswers | undefined;
+  closeReason: CloseReason | undefined;
+  maxPayload: number;
+  readonly #transport: Duplex;
+  readonly #origin: ConnectionOrigin;
+  readonly #context: ConnectionContext;
+  readonly #broker: BrokerAccess;
+  readonly #reader: PacketReader;
+  readonly #writer: ProtocolWriter;
+  readonly #gate: ConnectionReadGate;
+  readonly #memory: ConnectionMemory;
+  /** Each is undefined until CONNECT has been read, or has been found in order. */
+  #output: PacketOutput | undefined;
+  #attempt: AuthenticationAttempt | undefined;
+  #visit: Visit | undefined;
+  #visited: Promise<void> | undefined;
+  #withdrawLogin: (() => void) | undefined;
+  #refusedUser = '';
+  #isAccepted = false;
+  /** Set if the transport has ended before all of its packets were read. */
+  #peerEnd: CloseReason | undefined;
+  #isFlushPending = false;
+  readonly #openedMs: number;
+  #lastActivityMs: number;
+  /** Since when the client has been silent while it could have been heard. */
+  #silentSinceMs: number;
+  #stoppedMs: number | undefined;
+
+  constructor(transport: Duplex, origin: ConnectionOrigin, context: ConnectionContext, broker: BrokerAccess) {
+    const { runtime } = context;
+    this.connectionId = origin.connectionId;
+    this.maxPayload = context.limits.maxPayload;
+    this.#transport = transport;
+    this.#origin = origin;
+    this.#context = context;
+    this.#broker = broker;
+    const writer = new ProtocolWriter(transport, { pool: context.pool, nowMs: () => runtime.monotonicMs() });
+    this.#writer = writer;
+    this.#gate = new ConnectionReadGate({
+      runtime,
+      transport,
+      writer,
+      parser: {
+        pause: () => {
+          this.#reader.pause();
+        },
+      },
+      parseOn: () => {
+        this.#read(undefined);
+      },
+    });
+    this.#memory = new ConnectionMemory(context.memory, {
+      gate: this.#gate,
+      writer,
+      isEncrypted: origin.security !== undefined,
+      isWebSocket: context.connectionType === 'MQTT_WS',
+      evict: (why) => {
+        if (why === undefined) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
+        else this.close('Memory Limit Exceeded', undefined, why);
+        this.#destroy();
+      },
+    });
+    this.#reader = new PacketReader(this, this.#memory);
+    this.#openedMs = this.#lastActivityMs = this.#silentSinceMs = runtime.monotonicMs();
+  }
+
+  // ---- the front end's client ------------------------------------------------------------------------------------
+
+  open(): void {
+    this.#debug('Client connection created');
+    this.#transport.on('data', (chunk: Buffer) => {
+      this.#read(chunk);
+    });
+    this.#transport.on('end', () => {
+      this.#transportEnded('Client Closed');
+    });
+    this.#transport.on('close', () => {
+      this.#transportEnded('Client Closed');
+      this.#memory.releaseAll();
+      this.#context.onGone();
+    });
+    this.#transport.on('error', (error: NodeJS.ErrnoException) => {
+      this.#transportEnded(error.syscall?.startsWith('write') === true ? 'Write Error' : 'Read Error');
+      this.#transport.destroy();
+    });
+  }
+
+  get admitted(): ConnectionOrigin['admitted'] {
+    return this.#origin.admitted;
+  }
+
+  get account(): string {
+    return (this.identity ?? this.#context.authenticator.anonymous)?.account ?? '';
+  }
+
+  get closed(): boolean {
+    return this.closeReason !== undefined;
+  }
+
+  get wasProbe(): boolean {
+    return this.#output === undefined && isOrdinary(this.closeReason ?? 'Client Closed');
+  }
+
+  tick(nowMs: number): void {
+    if (this.closed) return;
+    const { limits, authenticator, runtime, statistics } = this.#context;
+    const connectMs =
+      authenticator.anonymous === undefined ? limits.authTimeoutMs : Math.max(limits.authTimeoutMs, CONNECT_MS);
+    const keepAliveMs = (this.#visit?.keepAliveS ?? 0) * 1000;
+    if (this.#gate.isPaused) this.#silentSinceMs = nowMs;
+    if (this.#writer.stalledMs(nowMs) >= limits.writeDeadlineMs) {
+      this.#closeSlowConsumer('Slow Consumer (Write Deadline)');
+    } else if (runtime.wallUs() >= (this.identity?.expiry?.atMs ?? Infinity) * 1000) {
+      this.close('Authentication Expired');
+    } else if (this.#output === undefined && nowMs - this.#openedMs >= connectMs) {
+      this.close('Authentication Timeout');
+    } else if (keepAliveMs > 0 && nowMs - this.#silentSinceMs >= keepAliveMs * KEEP_ALIVE_FACTOR) {
+      statistics.staleConnections++;
+      this.close('Stale Connection');
+    } else {
+      this.#visit?.session?.deliveries?.tick(nowMs);
+    }
+  }
+
+  termsChanged(): void {
+    this.maxPayload = Math.min(this.#context.limits.maxPayload, this.identity?.maxPayload ?? Infinity);
+    if (this.identity === undefined) return;
+    // Version 5 has been told a limit for the whole packet. In 3.1.1 the topic comes on top.
+    const beside = this.#reader.version === 5 ? 0 : PUBLISH_FRAMING_BYTES + this.limits.maxControlLine;
+    this.#reader.maxPacketBytes = this.maxPayload + beside;
+  }
+
+  protocolLogChanged(): void {
+    // Each line asks the log whether it is wanted.
+  }
+
+  changeIdentity(identity: Identity): void {
+    this.identity = identity;
+    this.answers = identity.responses && new AllowedAnswers(this.#context.runtime, identity.responses);
+    this.termsChanged();
+    this.#visit?.rightsChanged();
+  }
+
+  reviewLogin(): void {
+    const before = this.identity;
+    if (before === undefined) return;
+    this.#context.authenticator.authenticate(this.#attempt!, (outcome) => {
+      if (this.closed || this.identity !== before) return;
+      if (outcome.kind === 'refused') this.close(outcome.reason, undefined, refusalText(outcome));
+      else if (outcome.identity.account !== before.account)
+        this.close('Authentication Failure', undefined, 'connection closed: the user is in another account now');
+      else if (outcome.identity !== before) this.changeIdentity(outcome.identity);
+    });
+  }
+
+  close(reason: CloseReason, _error?: string, why?: string): void {
+    this.end(endingOf(reason, why));
+  }
+
+  kick(): void {
+    this.close('Kicked');
+  }
+
+  async leave(reason: CloseReason): Promise<void> {
+    const { runtime } = this.#context;
+    if (!this.closed) this.hold();
+    await waitAtMost(runtime, LEAVE_MS, this.#visit?.intake?.idle() ?? Promise.resolve());
+    this.close(reason);
+    await waitAtMost(runtime, LEAVE_MS, this.#visited ?? Promise.resolve());
+  }
+
+  report(): ConnectionReport {
+    const { runtime } = this.#context;
+    const { connectionId, host, port, security } = this.#origin;
+    return {
+      connectionId,
+      clientType: 'mqtt',
+      mqttClient: this.#attempt?.mqttClient,
+      ip: host,
+      port,
+      startUs: wallUsAt(runtime, this.#openedMs),
+      lastActivityUs: wallUsAt(runtime, this.#lastActivityMs),
+      stopUs: this.#stoppedMs === undefined ? undefined : wallUsAt(runtime, this.#stoppedMs),
+      reason: this.closeReason,
+      roundTripMs: undefined,
+      pendingBytes: this.outputBytes,
+      stalls: this.#gate.stalls,
+      subscriptionCount: this.#visit?.session?.deliveries?.subscriptions().length ?? 0,
+      name: '',
+      lang: '',
+      version: '',
+      account: this.account,
+      user: this.identity?.user ?? this.#refusedUser,
+      signed: this.identity?.signed,
+      security,
+      ...this.traffic,
+    };
+  }
+
+  subscriptionReports(): SubscriptionReport[] {
+    return (this.#visit?.session?.deliveries?.subscriptions() ?? []).map(({ subject, queue, delivered }) => {
+      return { subject, queue, sid: subject, delivered, max: 0 };
+    });
+  }
+
+  // ---- packets ---------------------------------------------------------------------------------------------------
+
+  onConnect(connect: Connect): void {
+    const { context } = this.#broker;
+    const clientId = connect.clientId || randomToken(context.runtime, ASSIGNED_ID_LENGTH);
+    this.#output = new PacketOutput(connect, {
+      writer: this.#writer,
+      context,
+      traffic: this.traffic,
+      written: this.#written,
+    });
+    this.#attempt = mqttAttempt({ ...connect, clientId }, this.#origin, this.#context.connectionType);
+    this.#trace(
+      `CONNECT version=${connect.version} clean=${String(connect.cleanStart)} keepAlive=${connect.keepAliveS}`,
+    );
+    if (connect.clientId === '' && connect.version === 4 && !connect.cleanStart)
+      throw new PacketError(REASON.invalidClientId, 'an empty client id needs a clean session');
+    if (connect.properties.authenticationMethod !== undefined)
+      throw new PacketError(REASON.badAuthenticationMethod, 'no method of enhanced authentication is supported');
+    this.hold();
+    const state = { isSettled: false };
+    const withdraw = this.#context.authenticator.authenticate(this.#attempt, (outcome) => {
+      if (!state.isSettled && !this.closed) this.#loggedIn(outcome, connect, clientId);
+      state.isSettled = true;
+      this.#withdrawLogin = undefined;
+    });
+    if (!state.isSettled) this.#withdrawLogin = withdraw;
+  }
+
+  onPublish(packet: PublishView): boolean {
+    if (this.#context.protocolLog.tracing) {
+      const { buffer, topicStart, topicEnd, qos, id, payloadStart, payloadEnd } = packet;
+      this.#trace(
+        `PUBLISH ${buffer.toString('utf8', topicStart, topicEnd)} qos=${qos} id=${id} size=${payloadEnd - payloadStart}`,
+      );
+    }
+    return this.#visit!.intake!.publish(packet);
+  }
+
+  onAck(type: AckType, id: number, reason: number): boolean {
+    const { intake, session } = this.#visit!;
+    if (type === PUBREL) return intake!.release(id);
+    session!.deliveries!.outbox.answered(type, id, reason, this.#lastActivityMs);
+    this.flushSoon();
+    return true;
+  }
+
+  onSubscribe(id: number, filters: readonly FilterRequest[]): void {
+    this.#trace(`SUBSCRIBE ${filters.map(({ filter, qos }) => `${filter} qos=${qos}`).join(', ')}`);
+    if (filters.some(({ filter, noLocal }) => noLocal && parseFilter(filter)?.group !== undefined))
+      throw new PacketError(REASON.protocolError, 'a shared subscription has No Local');
+    this.#visit!.session!.subscribe(id, filters);
+  }
+
+  onUnsubscribe(id: number, filters: readonly string[]): void {
+    this.#trace(`UNSUBSCRIBE ${filters.join(', ')}`);
+    this.#visit!.session!.unsubscribe(id, filters);
+  }
+
+  onPing(): void {
+    this.output.packet(PING_RESPONSE);
+  }
+
+  onDisconnect(reason: number, properties: Properties): void {
+    this.#trace(`DISCONNECT reason=${reason}`);
+    this.#visit!.disconnected(reason, properties);
+    this.close('Client Closed');
+  }
+
+  onFailure(error: PacketError): void {
+    if (error.reason === REASON.tooLarge) this.#context.refusals.publishes.payload_limit++;
+    this.#broker.context.counters.protocolErrors++;
+    this.end(failureEnding(error));
+  }
+
+  #loggedIn(outcome: AuthenticationOutcome, connect: Connect, clientId: string): void {
+    if (outcome.kind === 'refused') {
+      this.#refusedUser = outcome.user;
+      this.close(outcome.reason, undefined, refusalText(outcome));
+      return;
+    }
+    const { account, maxConnections = Infinity } = outcome.identity;
+    if (!this.#context.accountClients.enter(account, this.connectionId, maxConnections)) {
+      this.close('Maximum Account Connections Exceeded');
+      return;
+    }
+    this.changeIdentity(outcome.identity);
+    this.#context.onConnected(this.connectionId);
+    try {
+      this.#visit = new Visit(this.#broker.context, this.#broker.accountOf(account), this, connect, clientId);
+    } catch (error) {
+      if (!(error instanceof PacketError)) throw error;
+      this.onFailure(error);
+      return;
+    }
+    this.#visited = this.#visit.run(connect, (acceptance) => {
+      this.#accept(acceptance);
+    });
+  }
+
+  #accept(acceptance: Acceptance): void {
+    const { version } = this.output;
+    this.#isAccepted = true;
+    this.#broker.context.counters.connections[version === 5 ? '5' : '3.1.1']++;
+    this.#silentSinceMs = this.#context.runtime.monotonicMs();
+    this.#writer.bytes(encodeConnack(version, acceptance)!);
+    this.flushSoon();
+    this.resume();
+  }
+
+  // ---- the device, as its session sees it ------------------------------------------------------------------------
+
+  get rights(): Identity {
+    return this.identity!;
+  }
+
+  get limits(): ConnectionLimits {
+    return this.#context.limits;
+  }
+
+  get output(): PacketOutput {
+    return this.#output!;
+  }
+
+  get outputBytes(): number {
+    return this.#writer.pendingBytes;
+  }
+
+  get isFallingBehind(): boolean {
+    return this.#isAbove(BEHIND_SHARE, this.outputBytes);
+  }
+
+  get description(): Publisher['description'] {
+    const { user = '', signed } = this.identity ?? {};
+    const startUs = wallUsAt(this.#context.runtime, this.#openedMs);
+    return { name: '', user, signed, host: this.#origin.host, lang: '', version: '', clientType: 'mqtt', startUs };
+  }
+
+  mayPublish(subject: string): boolean {
+    return mayPublish(this.rights, Buffer.from(subject));
+  }
+
+  pause(): void {
+    this.#gate.pause();
+  }
+
+  hold(): void {
+    this.#gate.pause({ listening: true });
+  }
+
+  resume(): void {
+    this.#gate.resume();
+  }
+
+  stall(): void {
+    if (this.#gate.stall(this.#context.pool.share.isUsedUp)) this.#context.statistics.stalledClients++;
+  }
+
+  checkBacklog(publisher: Publisher | undefined, queuedBytes: number): void {
+    const bytes = this.#writer.pendingBytes + queuedBytes;
+    if (bytes > this.#context.limits.maxPending) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
+    else if (this.#isAbove(STALL_SHARE, bytes)) publisher?.stall?.();
+  }
+
+  flushSoon(): void {
+    if (this.#isFlushPending) return;
+    this.#isFlushPending = true;
+    this.#context.turnEnd.add(this);
+  }
+
+  flush(): void {
+    const deliveries = this.#visit?.session?.deliveries;
+    this.#isFlushPending = false;
+    deliveries?.flush();
+    PacketOutput.releaseBuffers();
+    this.#writer.flush();
+    if (this.closed || this.outputBytes === 0) return;
+    if (this.outputBytes > this.limits.maxPending) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
+    else if (deliveries?.isPaused === true) this.#writer.whenDrained(this.#written);
+  }
+
+  logRefusal(kind: string, subject: string): void {
+    if (kind === 'Publish Violation') this.#context.refusals.publishes.permission++;
+    const cause = { kind, source: this.connectionId };
+    this.#context.protocolLog.refusal('error', cause, () => `${this.#label} - ${kind} - ${quoted(subject)}`);
+  }
+
+  storeFailed(error: StoreError): void {
+    if (this.closed) return;
+    if (error instanceof Superseded && this.#isAccepted) {
+      this.#visit!.evict(REASON.takenOver);
+      return;
+    }
+    this.#broker.context.counters.storeFailures++;
+    const otherwise = !this.#isAccepted
+      ? REASON.unavailable
+      : error.isPassing
+        ? REASON.busy
+        : REASON.implementationSpecific;
+    const code = error.code === API_CODE.storeFailed ? REASON.quotaExceeded : otherwise;
+    this.end({ code, reason: 'JetStream Failure', why: `connection closed: ${error.message}` });
+  }
+
+  /** The client can still read its pending output, which ends with the reason if its version can say that. */
+  end(ending: Ending): void {
+    if (this.closed) return;
+    const { runtime, protocolLog, accountClients } = this.#context;
+    const { reason, why } = ending;
+    if (why !== undefined || !isOrdinary(reason)) {
+      const cause = { kind: reason, source: `${this.#origin.host} ${this.identity?.user ?? this.#refusedUser}` };
+      protocolLog.refusal(
+        why === undefined ? 'warn' : 'error',
+        cause,
+        () => `${this.#label} - ${why ?? `connection closed: ${reason}`}`,
+      );
+    }
+    this.#debug(`Client connection closed: ${reason}`);
+    this.#sayFarewell(ending);
+    this.closeReason = reason;
+    this.#stoppedMs = runtime.monotonicMs();
+    this.#withdrawLogin?.();
+    this.#reader.stop();
+    this.#context.onClosed(this.connectionId);
+    if (this.identity !== undefined) accountClients.leave(this.identity.account, this.connectionId);
+    this.#visit?.closed();
+    // Further input is read and ignored. Closing with unread input would reset the connection, and lose the reason.
+    this.#gate.open();
+    if (this.#transport.destroyed) {
+      this.#writer.discard();
+      return;
+    }
+    this.#writer.whenDrained(() => this.#transport.end());
+    this.#writer.flush();
+    const linger = runtime.after(LINGER_MS, () => this.#transport.destroy());
+    this.#transport.once('close', () => {
+      linger.cancel();
+    });
+  }
+
+  #sayFarewell({ code, reason, why }: Ending): void {
+    const { counters } = this.#broker.context;
+    const version = this.#reader.version ?? (code === REASON.unsupportedVersion ? 4 : undefined);
+    if (this.#isAccepted) counters.connections[version === 5 ? '5' : '3.1.1']--;
+    if (code === REASON.success) return;
+    if (!this.#isAccepted) counters.refusedConnects[refusalKind(code)]++;
+    if (version === undefined || (this.#isAccepted && version === 4)) return;
+    // A refused login is not explained.
+    const mayExplain =
+      why !== undefined &&
+      reason !== 'Authentication Failure' &&
+      (this.#output?.maxPacketBytes ?? Infinity) > 4 * MAX_REASON_LENGTH;
+    const properties = mayExplain ? { reasonString: printable(why).slice(0, MAX_REASON_LENGTH) } : {};
+    const packet = this.#isAccepted
+      ? encodeDisconnect(code, properties)
+      : encodeConnack(version, { reason: connackReason(code), properties });
+    if (packet !== undefined) this.#writer.bytes(packet);
+  }
+
+  // ---- the transport ---------------------------------------------------------------------------------------------
+
+  /** Reads a new chunk, or without one the input that was held back. */
+  #read(chunk: Buffer | undefined): void {
+    if (this.closed) return;
+    if (chunk === undefined) {
+      this.#reader.resume();
+    } else {
+      this.#lastActivityMs = this.#silentSinceMs = this.#context.runtime.monotonicMs();
+      this.#gate.chunkArrived(chunk.length);
+      this.#context.memory.budget.allocated(chunk.length);
+      this.#reader.feed(chunk);
+    }
+    this.#visit?.intake?.closeBatch();
+    this.#memory.parsed(this.#reader.heldBytes);
+    if (this.#peerEnd !== undefined) this.#transportEnded(this.#peerEnd);
+  }
+
+  /** Clients often close right after their last PUBLISH or their DISCONNECT, which must still be read. */
+  #transportEnded(reason: CloseReason): void {
+    this.#peerEnd ??= reason;
+    if (!this.#reader.hasUnread) this.close(this.#peerEnd);
+  }
+
+  readonly #written = (): void => {
+    if (this.#writer.gatheredBytes > FLUSH_BYTES) this.#writer.flush();
+    if (this.#context.pool.share.isOverdrawn) this.#context.memory.closeSlowestReaders();
+    this.flushSoon();
+  };
+
+  #isAbove(share: number, bytes: number): boolean {
+    const { limits, memory } = this.#context;
+    return bytes > TRIFLING_BYTES && (bytes > limits.maxPending * share || memory.budget.outputMustWait(bytes));
+  }
+
+  #closeSlowConsumer(reason: CloseReason): void {
+    if (this.closed) return;
+    this.#context.statistics.slowConsumers++;
+    this.close(reason);
+    this.#destroy();
+  }
+
+  #destroy(): void {
+    this.#writer.discard();
+    this.#transport.destroy();
+  }
+
+  get #label(): string {
+    const { forwardedFor } = this.#origin;
+    const address = `${forwardedFor === undefined ? '' : `${forwardedFor}/`}${formatAddress(this.#origin)}`;
+    const user = this.identity?.user ? `${this.account}/user:${this.identity.user}` : '';
+    const names = [this.#attempt?.mqttClient ?? '', user].filter((name) => name !== '').map(quoted);
+    return [`${address} - mid:${this.connectionId}`, ...names].join(' - ');
+  }
+
+  #debug(text: string): void {
+    if (this.#context.protocolLog.debugging) this.#context.protocolLog.debug(`${this.#label} - ${text}`);
+  }
+
+  #trace(packet: string): void {
+    if (this.#context.protocolLog.tracing)
+      this.#context.protocolLog.trace(`${this.#label} - <<- [${printable(packet)}]`);
+  }
+}

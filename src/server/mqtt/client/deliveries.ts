@@ -1,0 +1,407 @@
+/**
+ * Owns the ways by which messages reach one connected session. What is published with QoS 0, and all for a
+ * subscription of QoS 0, comes live from the router. The rest comes from the session's consumer, or from that of a
+ * shared subscription. The outbox then decides what is sent when.
+ */
+import { byteString, fromByteString } from '../../../base/byte-string.ts';
+import { headerValue } from '../../../base/headers/header-block.ts';
+import {
+  bareQos,
+  decodeHeaders,
+  type Delivery,
+  FeedPosition,
+  type Filter,
+  isHiddenFrom,
+  Outbox,
+  type OutboxEffects,
+  type OutboxState,
+  type Outgoing,
+  outgoing,
+  OWN_PREFIX,
+  parseDelivery,
+  PUBREL,
+  type Qos,
+  shareKey,
+  storedMatches,
+  subjectOfTopic,
+  type TopicMessage,
+  topicOfSubject,
+} from '../../../mqtt/index.ts';
+import type { Message } from '../../../protocol/index.ts';
+import { type Subscriber, Subscription } from '../../router/index.ts';
+import type { Publisher } from '../../router/types.ts';
+import type { MqttAccount } from '../account.ts';
+import { type BrokerContext, wallMs } from '../context.ts';
+import { type ConsumerInfo, MAX_REPEAT_MS, SHARE_QUEUE } from '../store/consumers.ts';
+import { asStoreError } from '../store/store-error.ts';
+import { MESSAGE_PREFIX } from '../store/streams.ts';
+import type { Device } from './device.ts';
+
+/** With more than this on its way to the client, stored messages stay in their stream. */
+const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
+
+/** A subscription in the router, with the way that it stands for. */
+class Way extends Subscription {
+  readonly way: 'live' | 'stored' | 'shared';
+  /** Undefined for `stored`. */
+  readonly filter: Filter | undefined;
+
+  constructor(
+    subscriber: Subscriber,
+    way: Way['way'],
+    terms: { subject: string; queue?: string | undefined; filter?: Filter },
+  ) {
+    const { subject, queue, filter } = terms;
+    super(subscriber, { subject: byteString(subject), queue: queue === undefined ? undefined : byteString(queue) });
+    this.way = way;
+    this.filter = filter;
+  }
+}
+
+export interface DeliveryTerms {
+  readonly key: string;
+  readonly window: number;
+  readonly isDurable: boolean;
+  readonly state: OutboxState;
+  /** See `OutboxEffects.save`. */
+  readonly save: () => void;
+}
+
+export class Deliveries implements Subscriber, OutboxEffects {
+  readonly echo = true;
+  readonly wantsNoResponders = false;
+  readonly outbox: Outbox;
+  readonly save: () => void;
+  readonly #context: BrokerContext;
+  readonly #account: MqttAccount;
+  readonly #device: Device;
+  readonly #key: string;
+  readonly #position: FeedPosition;
+  #filters: readonly Filter[] = [];
+  #ways: Way[] = [];
+  /** `paused`: the client's backlog is too large, and the consumer must restart when that is gone. */
+  #feed: Way | 'paused' | undefined;
+  #isRestarting = false;
+  /** True while the session skips what has waited for it beyond `max_queued_messages`. */
+  #isOverLimit = false;
+  /** Acks are sent at the end of the turn, because a receiver must not publish. */
+  #floorReply = '';
+  #sharedAcks: string[] | undefined;
+  /** Ack subjects of the shared messages that are not done, by consumer and sequence. */
+  #shared: Map<string, string> | undefined;
+  #sharedKeptAtMs = 0;
+  #chargedBytes = 0;
+
+  constructor(context: BrokerContext, account: MqttAccount, device: Device, terms: DeliveryTerms) {
+    this.#context = context;
+    this.#account = account;
+    this.#device = device;
+    this.#key = terms.key;
+    this.save = terms.save;
+    this.#position = new FeedPosition(terms.state.floor);
+    this.outbox = new Outbox(this, terms);
+  }
+
+  get connectionId(): number {
+    return this.#device.connectionId;
+  }
+
+  get account(): string {
+    return this.#device.account;
+  }
+
+  get description(): Publisher['description'] {
+    return this.#device.description;
+  }
+
+  get pendingBytes(): number {
+    return this.#device.outputBytes + this.outbox.queuedBytes;
+  }
+
+  get isFallingBehind(): boolean {
+    return this.#device.isFallingBehind;
+  }
+
+  get isCongested(): boolean {
+    const { pendingBytes } = this;
+    if (pendingBytes === 0) return false;
+    const mostBytes = Math.min(MAX_BACKLOG_BYTES, this.#device.limits.maxPending / 2);
+    return pendingBytes > mostBytes || this.#context.memoryBudget.outputMustWait(pendingBytes);
+  }
+
+  /** The subscriptions of the filters, for monitoring. */
+  subscriptions(): Subscription[] {
+    return this.#ways.filter(({ way }) => way === 'live');
+  }
+
+  /** Subscribes to exactly these filters. */
+  setFilters(filters: readonly Filter[]): void {
+    const subjects = this.#account.link.account;
+    const [before, wanted] = [new Set(this.#filters), new Set(filters)];
+    const added = filters.filter((filter) => !before.has(filter)).flatMap((filter) => this.#waysOf(filter));
+    for (const way of added) subjects.subscribe(way);
+    for (const way of this.#ways) if (!wanted.has(way.filter!)) subjects.unsubscribe(way);
+    this.#ways = this.#ways.filter(({ closed }) => !closed).concat(added);
+    this.#filters = filters;
+  }
+
+  /** Starts taking from the session's consumer, unless it does already. `info`: of a consumer without subscribers. */
+  attach(info: ConsumerInfo): void {
+    if (this.#feed !== undefined) return;
+    this.#isOverLimit = info.num_pending + info.num_ack_pending > this.#context.options().maxQueuedMessages;
+    this.#position.continueAfter(info.num_ack_pending === 0 ? info.delivered.consumer_seq : 0);
+    this.#feed = 'paused';
+    if (info.num_ack_pending === 0) this.#subscribeToFeed();
+    else void this.#restart();
+  }
+
+  detach(): void {
+    if (this.#feed instanceof Way) this.#account.link.account.unsubscribe(this.#feed);
+    this.#feed = undefined;
+  }
+
+  deliver(subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean {
+    if (!(subscription instanceof Way) || subscription.closed || this.#device.closed) return false;
+    const { way, filter } = subscription;
+    if (way === 'stored') return this.#takeStored(message);
+    if (way === 'shared') return this.#takeShared(filter!, message);
+    if (filter!.noLocal && publisher?.connectionId === this.#device.connectionId) return false;
+    const outcome = this.#takePlain(filter!, message) || this.#takeLive(filter!, message);
+    if (outcome !== true) return outcome === 'comesStored';
+    subscription.delivered++;
+    this.#device.checkBacklog(publisher, this.outbox.queuedBytes);
+    return true;
+  }
+
+  send(message: Outgoing, id: number, dup: boolean): boolean {
+    const isSent = !this.#device.closed && this.#device.output.publish(message, id, dup);
+    const { answers } = this.#device;
+    const responseTopic = message.properties?.responseTopic;
+    if (isSent && answers !== undefined && responseTopic !== undefined)
+      answers.requested(byteString(subjectOfTopic(responseTopic) ?? ''));
+    // A message that a closed connection has swallowed stays in flight, for the next connection.
+    return isSent || this.#device.closed;
+  }
+
+  sendRelease(id: number): void {
+    if (!this.#device.closed) this.#device.output.ack(PUBREL, id);
+  }
+
+  ackThrough(reply: string): void {
+    this.#floorReply = reply;
+    this.#device.flushSoon();
+  }
+
+  ackShared(reply: string): void {
+    this.#shared?.delete(identityOf(parseDelivery(reply)!));
+    (this.#sharedAcks ??= []).push(reply);
+    this.#device.flushSoon();
+  }
+
+  /** Call it at the end of a turn in which anything has happened, and when the client has read its output. */
+  flush(): void {
+    const { link } = this.#account;
+    if (this.#floorReply !== '') link.tell(this.#floorReply);
+    for (const reply of this.#sharedAcks ?? []) link.tell(reply);
+    this.#floorReply = '';
+    this.#sharedAcks = undefined;
+    this.#charge(this.#device.closed ? 0 : this.outbox.queuedBytes);
+    if (this.#feed === 'paused' && this.pendingBytes === 0) void this.#restart();
+  }
+
+  get isPaused(): boolean {
+    return this.#feed === 'paused';
+  }
+
+  /** Keeps the shared messages with this member, whose consumer would otherwise give them to another one. */
+  tick(nowMs: number): void {
+    if (this.#feed === 'paused') this.flush();
+    if (this.#shared === undefined || nowMs - this.#sharedKeptAtMs < MAX_REPEAT_MS / 3) return;
+    this.#sharedKeptAtMs = nowMs;
+    for (const reply of this.#shared.values()) this.#account.link.tell(reply, '+WPI');
+  }
+
+  /** Takes no further message. It may be called during a delivery. */
+  stop(): void {
+    this.setFilters([]);
+    this.detach();
+  }
+
+  /** Call it in a turn after `stop`. Sends the last acks, and gives the unfinished shared messages back. */
+  close(): void {
+    this.flush();
+    for (const reply of this.#shared?.values() ?? []) this.#account.link.tell(reply, '-NAK');
+    this.#shared = undefined;
+  }
+
+  /** Whether the client's permissions, and the rule for `$` topics, let it have the message through this filter. */
+  mayReceive(filter: Filter, subject: string): boolean {
+    const mayReceive = this.#device.rights.permissions?.mayReceive;
+    return (
+      !isHiddenFrom(filter, subject) &&
+      mayReceive?.(byteString(subject), filter.group && byteString(filter.group)) !== false
+    );
+  }
+
+  #waysOf(filter: Filter): Way[] {
+    const ways = filter.subjects.map((subject) => new Way(this, 'live', { subject, queue: filter.group, filter }));
+    if (filter.group === undefined || filter.qos === 0) return ways;
+    const subject = this.#account.consumers.deliverSubject(shareKey(filter));
+    return [...ways, new Way(this, 'shared', { subject, queue: SHARE_QUEUE, filter })];
+  }
+
+  /** Quick way for a message of QoS 0 that has nothing but a topic and a payload. False: it needs `#takeLive`. */
+  #takePlain(filter: Filter, message: Message): boolean | 'comesStored' {
+    const { buffer, headersStart, headersEnd } = message;
+    const qos = headersEnd === headersStart ? 0 : bareQos(buffer, headersStart, headersEnd);
+    if (qos === undefined || message.routedByOther) return false;
+    if (qos > 0 && this.#comesStored(filter)) return 'comesStored';
+    const { output, rights } = this.#device;
+    if (output.version === 5 && (filter.subscriptionId !== 0 || message.replyEnd > message.replyStart)) return false;
+    return this.outbox.isOpen && rights.permissions?.mayReceive === undefined && output.publishPlain(message);
+  }
+
+  #takeLive(filter: Filter, given: Message): boolean | 'comesStored' {
+    const { routeBuffer, routeStart, routeEnd, replyBuffer, replyStart, replyEnd } = given;
+    if (routeBuffer.toString('latin1', routeStart, routeEnd).startsWith(OWN_PREFIX)) return false;
+    const subject = subjectOf(given);
+    if (!this.mayReceive(filter, subject)) return false;
+    const headers = given.buffer.subarray(given.headersStart, given.headersEnd);
+    let envelope = decodeHeaders(headers, 'live', 0);
+    // A copy that a stream or a consumer has made still has the header, and is not stored for sessions.
+    const isOriginal = envelope.qos > 0 && !given.routedByOther && headerValue(headers, 'Nats-Stream') === undefined;
+    if (isOriginal && this.#comesStored(filter)) return 'comesStored';
+    if (replyEnd > replyStart && envelope.properties?.responseTopic === undefined) {
+      const responseTopic = topicOfSubject(replyBuffer.toString('utf8', replyStart, replyEnd));
+      envelope = { ...envelope, properties: { ...envelope.properties, responseTopic } };
+    }
+    const nowMs = wallMs(this.#context);
+    const message = { subject, envelope, payload: given.buffer.subarray(given.payloadStart, given.payloadEnd) };
+    this.outbox.live(outgoing(message, [filter], { maxQos: 0, publishedMs: nowMs, nowMs }));
+    this.#device.flushSoon();
+    return true;
+  }
+
+  /** A member with QoS 0 leaves stored messages to the members with QoS 1, so that the group gets each once. */
+  #comesStored(filter: Filter): boolean {
+    if (filter.qos > 0 || filter.group === undefined) return filter.qos > 0;
+    const { link, consumers } = this.#account;
+    return link.account.exact(consumers.deliverSubject(shareKey(filter)))?.queues.get(SHARE_QUEUE)?.empty === false;
+  }
+
+  #takeStored(given: Message): boolean {
+    const reply = given.replyBuffer.toString('latin1', given.replyStart, given.replyEnd);
+    const delivery = parseDelivery(reply);
+    if (delivery === undefined) return false;
+    if (this.isCongested) {
+      this.detach();
+      this.#feed = 'paused';
+      this.#device.flushSoon();
+      return false;
+    }
+    let verdict = this.#position.judge(delivery);
+    if (verdict === 'anew') {
+      this.outbox.forgetStored();
+      verdict = this.#position.judge(delivery);
+    }
+    const nowMs = this.#context.runtime.monotonicMs();
+    if (verdict === 'next') this.outbox.stored(delivery, reply, this.#unlessDropped(given, delivery), nowMs);
+    else if (verdict === 'gap') void this.#restart();
+    else
+      this.outbox.storedAgain(delivery.seq, reply, { nowMs, overdueMs: this.#overdueMs(nowMs) }, () =>
+        this.#storedCopy(given, delivery),
+      );
+    this.#device.flushSoon();
+    return true;
+  }
+
+  /** Version 5 forbids sending again on the same connection. */
+  #overdueMs(nowMs: number): number {
+    if (this.#device.output.version === 5) return -Infinity;
+    return nowMs - this.#context.options().ackWaitMs + this.#account.consumers.repeatMs / 2;
+  }
+
+  #unlessDropped(given: Message, delivery: Delivery): Outgoing | undefined {
+    const { maxQueuedMessages, maxMessageAgeMs } = this.#context.options();
+    const { dropped } = this.#context.counters;
+    this.#isOverLimit &&= delivery.waiting >= maxQueuedMessages;
+    if (this.#isOverLimit) dropped.queue_limit++;
+    else if (wallMs(this.#context) - delivery.storedMs > maxMessageAgeMs) dropped.expired++;
+    else return this.#storedCopy(given, delivery);
+    return undefined;
+  }
+
+  #storedCopy(given: Message, delivery: Delivery): Outgoing | undefined {
+    const message = storedMessageOf(given);
+    const matches = storedMatches(this.#filters, this.#key, message, delivery.seq);
+    if (matches.length === 0 || !this.mayReceive(matches[0]!, message.subject)) return undefined;
+    return this.#copyFor(matches, message, delivery, 2);
+  }
+
+  /** False lets the router try another member. */
+  #takeShared(filter: Filter, given: Message): boolean {
+    const reply = given.replyBuffer.toString('latin1', given.replyStart, given.replyEnd);
+    const delivery = parseDelivery(reply);
+    if (delivery === undefined) return false;
+    if (this.#shared?.has(identityOf(delivery)) === true) return true;
+    if (this.isCongested) return false;
+    const message = storedMessageOf(given);
+    if (!this.mayReceive(filter, message.subject)) {
+      this.ackShared(reply);
+      return true;
+    }
+    (this.#shared ??= new Map()).set(identityOf(delivery), reply);
+    this.outbox.shared(
+      delivery.seq,
+      reply,
+      this.#copyFor([filter], message, delivery, 1),
+      this.#context.runtime.monotonicMs(),
+    );
+    this.#device.flushSoon();
+    return true;
+  }
+
+  #copyFor(matches: readonly Filter[], message: TopicMessage, { storedMs }: Delivery, maxQos: Qos): Outgoing {
+    return outgoing(message, matches, { maxQos, publishedMs: storedMs, nowMs: wallMs(this.#context) });
+  }
+
+  /** If the restart fails, the next delivery or tick tries again. */
+  async #restart(): Promise<void> {
+    if (this.#isRestarting) return;
+    this.#isRestarting = true;
+    const { consumers } = this.#account;
+    await Promise.resolve(); // The caller may be a receiver, which must not publish.
+    const failure = await consumers.restart(consumers.nameOf(this.#key)).catch(asStoreError);
+    this.#isRestarting = false;
+    if (failure === undefined && this.#feed === 'paused') this.#subscribeToFeed();
+  }
+
+  #subscribeToFeed(): void {
+    this.#feed = new Way(this, 'stored', { subject: this.#account.consumers.deliverSubject(this.#key) });
+    this.#account.link.account.subscribe(this.#feed);
+  }
+
+  #charge(bytes: number): void {
+    const { output } = this.#context.memoryBudget.shares;
+    if (bytes > this.#chargedBytes) output.charge(bytes - this.#chargedBytes);
+    else output.release(this.#chargedBytes - bytes);
+    this.#chargedBytes = bytes;
+  }
+}
+
+function identityOf({ consumer, seq }: Delivery): string {
+  return `${consumer} ${seq}`;
+}
+
+function subjectOf({ subjectBuffer, subjectStart, subjectEnd }: Message): string {
+  return fromByteString(subjectBuffer.toString('latin1', subjectStart, subjectEnd));
+}
+
+function storedMessageOf(given: Message): TopicMessage {
+  const { buffer, headersStart, headersEnd, payloadStart, payloadEnd } = given;
+  return {
+    subject: subjectOf(given).slice(MESSAGE_PREFIX.length),
+    envelope: decodeHeaders(buffer.subarray(headersStart, headersEnd), 'stored', 1),
+    payload: buffer.subarray(payloadStart, payloadEnd),
+  };
+}

@@ -1,0 +1,43 @@
+/** Owns the view that the parts of a connection have of it, once its client has logged in. */
+import type { CloseReason } from '../../../protocol/index.ts';
+import type { ConnectionLimits } from '../../client/connection-context.ts';
+import type { TrafficCounters } from '../../client/connection-report.ts';
+import type { AllowedAnswers } from '../../client/rights/allowed-answers.ts';
+import type { Identity } from '../../client/rights/connection-auth.ts';
+import type { Publisher } from '../../router/types.ts';
+import type { StoreError } from '../store/store-error.ts';
+import type { PacketOutput } from './packet-output.ts';
+
+/** Why the broker ends a connection. */
+export interface Ending {
+  /** The reason code for the client. */
+  readonly code: number;
+  /** The reason for monitoring. */
+  readonly reason: CloseReason;
+  /** For the log, and for a client of version 5. */
+  readonly why?: string | undefined;
+}
+
+export interface Device extends Publisher {
+  readonly closed: boolean;
+  readonly rights: Identity;
+  /** Undefined: the user has no additional permission to answer requests. */
+  readonly answers: AllowedAnswers | undefined;
+  readonly limits: ConnectionLimits;
+  readonly maxPayload: number;
+  readonly output: PacketOutput;
+  readonly traffic: TrafficCounters;
+  /** Output that the client has not read yet. */
+  readonly outputBytes: number;
+  readonly isFallingBehind: boolean;
+  /** Reads no further packet until `resume`, but notices if the client disconnects. */
+  hold(): void;
+  /** Flushes the session at the end of the turn. */
+  flushSoon(): void;
+  /** Call it after a delivery, with the bytes that wait in the session. Slows the publisher, or closes a slow client. */
+  checkBacklog(publisher: Publisher | undefined, queuedBytes: number): void;
+  /** Logs, at a bounded rate, that an operation was refused. `kind` is a fixed text. */
+  logRefusal(kind: string, subject: string): void;
+  end(ending: Ending): void;
+  storeFailed(error: StoreError): void;
+}

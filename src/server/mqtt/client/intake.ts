@@ -1,0 +1,367 @@
+/**
+ * Owns the publishes of one client: their checks, their way into the broker, and their acknowledgements.
+ *
+ * The publishes of QoS 1 and 2 from one read form a batch, and the next batch waits until that is acknowledged. So
+ * acknowledgements keep their order, and a message that a failing leader loses is never overtaken by a later one.
+ */
+import { byteString } from '../../../base/byte-string.ts';
+import { copyBytes } from '../../../base/bytes/byte-writing.ts';
+import {
+  BARE_HEADERS,
+  encodeHeaders,
+  type Envelope,
+  isText,
+  OWN_PREFIX,
+  PacketError,
+  type Properties,
+  PUBACK,
+  PUBCOMP,
+  type PublishView,
+  PUBREC,
+  REASON,
+  subjectOfTopic,
+  type TopicMessage,
+  writeOrdinarySubject,
+} from '../../../mqtt/index.ts';
+import { isServerSubject, Message } from '../../../protocol/index.ts';
+import { mayPublish } from '../../client/rights/permissions.ts';
+import { Source } from '../../router/index.ts';
+import type { MqttAccount } from '../account.ts';
+import type { BrokerContext } from '../context.ts';
+import { type Author, Receipts } from '../publish/dispatch.ts';
+import { API_CODE, asStoreError, type StoreError } from '../store/store-error.ts';
+import type { Device } from './device.ts';
+import { MAX_TOPIC_ALIASES } from './packet-output.ts';
+
+/** Most messages of QoS 2 that a client of version 5 may leave without PUBREL. Those of QoS 1 are only slowed down. */
+export const RECEIVE_MAXIMUM = 4096;
+const RELEASES_AT_ONCE = 32;
+const MAX_PLAIN_TOPIC_BYTES = 512;
+const MAX_PLAIN_PAYLOAD_BYTES = 64 * 1024;
+const [PLAIN_HEADERS] = BARE_HEADERS;
+
+/**
+ * The last plain publish of any client. The router needs subject, headers and payload in one buffer, and a further
+ * publish of that client to the same topic only replaces the payload.
+ */
+const plain = {
+  source: undefined as Source | undefined,
+  topic: Buffer.allocUnsafeSlow(MAX_PLAIN_TOPIC_BYTES),
+  topicBytes: 0,
+  buffer: Buffer.allocUnsafeSlow(MAX_PLAIN_TOPIC_BYTES + PLAIN_HEADERS.length + MAX_PLAIN_PAYLOAD_BYTES),
+  message: new Message(),
+};
+
+function isLastTopic(buffer: Buffer, start: number): boolean {
+  const { topic, topicBytes } = plain;
+  for (let at = topicBytes - 1; at >= 0; at--) if (topic[at] !== buffer[start + at]) return false;
+  return true;
+}
+
+/** What the intake needs of the client's session. */
+export interface IntakeSession {
+  /** The session's key, if it has a subscription with No Local. */
+  readonly from: string | undefined;
+  /** Unique for this connection. */
+  readonly claimId: string;
+  /** Undefined: it has never held a message. */
+  readonly heldAs: string | undefined;
+  /** Resolves with `heldAs` once the record has it. @throws {StoreError} */
+  prepareToHold(): Promise<string>;
+}
+
+interface Acknowledgement {
+  readonly type: typeof PUBACK | typeof PUBREC;
+  readonly id: number;
+  reason: number;
+  outcome: { readonly failure: StoreError | undefined } | undefined;
+}
+
+export class Intake {
+  /** True if a release has failed, so that its message may be both published and still held. */
+  hasDoubts = false;
+  readonly #context: BrokerContext;
+  readonly #account: MqttAccount;
+  readonly #device: Device;
+  readonly #session: IntakeSession;
+  readonly #source: Source;
+  #aliases: Map<number, string> | undefined;
+  #batch: Acknowledgement[] = [];
+  #unsettled = 0;
+  #isBatchClosed = false;
+  /** Packet ids between PUBLISH and PUBCOMP on this connection. */
+  #heldIds: Set<number> | undefined;
+  #holdCount = 0;
+  /** Packet ids of the PUBRELs that wait. The first ones are in progress. */
+  readonly #releases: number[] = [];
+  #isHolding = false;
+  #onIdle: (() => void)[] | undefined;
+
+  constructor(context: BrokerContext, account: MqttAccount, device: Device, session: IntakeSession) {
+    this.#context = context;
+    this.#account = account;
+    this.#device = device;
+    this.#session = session;
+    this.#source = new Source('client', account.link.account, device);
+  }
+
+  /** False: the packet must wait. @throws {PacketError} */
+  publish(packet: PublishView): boolean {
+    const { qos, payloadStart, payloadEnd } = packet;
+    if (qos > 0 && this.#isBatchClosed) return this.#wait();
+    if (qos > 0 || !this.#publishPlain(packet)) this.#publishAny(packet);
+    this.#context.counters.received[qos]++;
+    this.#device.traffic.inMessages++;
+    this.#device.traffic.inBytes += payloadEnd - payloadStart;
+    return true;
+  }
+
+  /** Takes a PUBREL. False: it must wait. */
+  release(id: number): boolean {
+    if (this.#releases.length >= RECEIVE_MAXIMUM || this.#batch.some((ack) => ack.id === id)) return this.#wait();
+    if (this.#releases.push(id) === 1) void this.#releaseAll();
+    return true;
+  }
+
+  /** Call it after each read. */
+  closeBatch(): void {
+    this.#isBatchClosed = this.#batch.length > 0;
+    if (this.#isBatchClosed && this.#unsettled === 0) this.#acknowledge();
+  }
+
+  /** Call it when the client's permissions have changed, and when it has gone. */
+  forgetLastTopic(): void {
+    if (plain.source === this.#source) plain.source = undefined;
+  }
+
+  /** Resolves when all that the client has sent is stored, or has failed. */
+  idle(): Promise<void> {
+    if (this.#batch.length + this.#releases.length === 0) return Promise.resolve();
+    return new Promise((resolve) => (this.#onIdle ??= []).push(resolve));
+  }
+
+  /** Quick way for QoS 0 with an ordinary topic, no flag and no properties. False: the packet needs the other one. */
+  #publishPlain({ buffer, topicStart, topicEnd, payloadStart, payloadEnd, retain, properties }: PublishView): boolean {
+    const topicBytes = topicEnd - topicStart;
+    const payloadBytes = payloadEnd - payloadStart;
+    if (retain || properties !== undefined || topicBytes > MAX_PLAIN_TOPIC_BYTES) return false;
+    if (payloadBytes > MAX_PLAIN_PAYLOAD_BYTES || payloadBytes + PLAIN_HEADERS.length > this.#device.maxPayload)
+      return false;
+    const source = this.#source;
+    const { message } = plain;
+    const isSame = plain.source === source && plain.topicBytes === topicBytes && isLastTopic(buffer, topicStart);
+    if (!isSame) {
+      plain.source = undefined;
+      if (writeOrdinarySubject(plain.buffer, 0, buffer, topicStart, topicEnd) < 0) return false;
+      if (topicBytes > this.#device.limits.maxControlLine) return false;
+      if (!mayPublish(this.#device.rights, plain.buffer, 0, topicBytes)) return false;
+      plain.topicBytes = copyBytes(plain.topic, 0, buffer, topicStart, topicEnd);
+      copyBytes(plain.buffer, topicBytes, PLAIN_HEADERS, 0, PLAIN_HEADERS.length);
+      message.setBuffer(plain.buffer);
+      message.subjectEnd = topicBytes;
+    }
+    source.begin(message, isSame);
+    if (source.mapping !== undefined) return false;
+    plain.source = source;
+    const bodyAt = topicBytes + PLAIN_HEADERS.length;
+    message.setBody(
+      plain.buffer,
+      topicBytes,
+      bodyAt,
+      copyBytes(plain.buffer, bodyAt, buffer, payloadStart, payloadEnd),
+    );
+    this.#context.router.path.deliver(source, source.match(message), message);
+    return true;
+  }
+
+  #publishAny(packet: PublishView): void {
+    const { qos, retain, id } = packet;
+    if (qos === 2 && this.#context.options().rejectQos2Publish)
+      throw new PacketError(REASON.qosNotSupported, 'QoS 2 is refused by reject_qos2_publish');
+    const topic = this.#topicOf(packet);
+    const from = qos === 0 ? undefined : this.#session.from;
+    const envelope = { qos, retain, from, properties: forwarded(packet.properties) };
+    const payload = packet.buffer.subarray(packet.payloadStart, packet.payloadEnd);
+    this.forgetLastTopic();
+    const { message, reason } = admitted({ topic, envelope, payload }, this.#device, this.#source, this.#context);
+    if (qos === 0) {
+      if (message !== undefined) this.#account.dispatch.publish(message, this.#author);
+      return;
+    }
+    if (qos === 2 && message !== undefined) this.#countHeld(id);
+    const ack: Acknowledgement = { type: qos === 1 ? PUBACK : PUBREC, id, reason, outcome: undefined };
+    this.#batch.push(ack);
+    if (message === undefined) return;
+    this.#unsettled++;
+    if (qos === 2) {
+      void this.#hold({ ...message, payload: Buffer.from(payload) }, ack, packet.dup);
+      return;
+    }
+    const receipts = new Receipts(this.#settled);
+    ack.outcome = receipts;
+    this.#account.dispatch.publish(message, this.#author, receipts);
+  }
+
+  get #author(): Author {
+    return { user: this.#device.rights.user, publisher: this.#device };
+  }
+
+  #topicOf({ buffer, topicStart, topicEnd, properties }: PublishView): string {
+    const bytes = buffer.subarray(topicStart, topicEnd);
+    if (!isText(bytes)) throw new PacketError(REASON.malformed, 'a topic has invalid UTF-8 or NUL');
+    const alias = properties?.topicAlias;
+    if (alias === 0 || (alias ?? 0) > MAX_TOPIC_ALIASES)
+      throw new PacketError(REASON.invalidAlias, `topic alias ${alias!} is out of range`);
+    const topic = bytes.length > 0 ? bytes.toString() : this.#aliases?.get(alias ?? 0);
+    if (topic === undefined)
+      throw new PacketError(REASON.protocolError, 'a PUBLISH has neither a topic nor a known alias');
+    if (alias !== undefined) (this.#aliases ??= new Map()).set(alias, topic);
+    return topic;
+  }
+
+  #countHeld(id: number): void {
+    const ids = (this.#heldIds ??= new Set());
+    if (this.#device.output.version === 5 && ids.size >= RECEIVE_MAXIMUM && !ids.has(id))
+      throw new PacketError(REASON.receiveMaximumExceeded, `more than ${RECEIVE_MAXIMUM} messages of QoS 2 are open`);
+    ids.add(id);
+  }
+
+  async #hold(message: TopicMessage, ack: Acknowledgement, dup: boolean): Promise<void> {
+    const { claimId: claim } = this.#session;
+    const holding = {
+      packetId: ack.id,
+      claim,
+      messageId: `${claim}-${++this.#holdCount}`,
+      dup,
+      publisher: this.#device,
+    };
+    try {
+      await this.#account.held.hold(message, { ...holding, heldAs: await this.#session.prepareToHold() });
+    } catch (error) {
+      ack.outcome = { failure: asStoreError(error) };
+      this.#heldIds?.delete(ack.id);
+    }
+    this.#settled();
+  }
+
+  readonly #settled = (): void => {
+    if (--this.#unsettled === 0 && this.#isBatchClosed) this.#acknowledge();
+  };
+
+  /** Version 3.1.1 has no way to refuse a message but to close. */
+  #acknowledge(): void {
+    const { output } = this.#device;
+    for (const { type, id, reason, outcome } of this.#batch) {
+      const failure = outcome?.failure;
+      if (this.#device.closed) break;
+      if (failure === undefined) {
+        output.ack(type, id, reason);
+      } else if (failure.isPassing || output.version === 4) {
+        this.#device.storeFailed(failure);
+      } else {
+        this.#context.counters.storeFailures++;
+        this.#device.logRefusal('Publish Refused By A Stream', failure.message);
+        output.ack(
+          type,
+          id,
+          failure.code === API_CODE.storeFailed ? REASON.quotaExceeded : REASON.implementationSpecific,
+        );
+      }
+    }
+    this.#batch = [];
+    this.#isBatchClosed = false;
+    this.#resumeInput();
+  }
+
+  /** The held message is removed before PUBCOMP, because the client then uses its packet id for another one. */
+  async #releaseAll(): Promise<void> {
+    const { held, dispatch } = this.#account;
+    const { heldAs } = this.#session;
+    while (this.#releases.length > 0) {
+      const ids = this.#releases.slice(0, RELEASES_AT_ONCE);
+      try {
+        const found = await Promise.all(
+          ids.map(async (id) => (heldAs === undefined ? undefined : held.find(heldAs, id))),
+        );
+        const outcomes = await Promise.allSettled(
+          found.map(async (message) => {
+            if (message === undefined) return REASON.idNotFound;
+            await dispatch.publishOnce(message, this.#author, message.messageId);
+            await held.remove(message);
+            return REASON.success;
+          }),
+        );
+        for (const [at, outcome] of outcomes.entries()) {
+          if (outcome.status === 'rejected') throw outcome.reason;
+          this.#heldIds?.delete(ids[at]!);
+          if (!this.#device.closed) this.#device.output.ack(PUBCOMP, ids[at]!, outcome.value);
+        }
+        this.#releases.splice(0, ids.length);
+      } catch (error) {
+        this.hasDoubts = true;
+        this.#releases.length = 0;
+        this.#device.storeFailed(asStoreError(error));
+      }
+      this.#resumeInput();
+    }
+  }
+
+  #wait(): false {
+    if (!this.#isHolding) this.#device.hold();
+    this.#isHolding = true;
+    return false;
+  }
+
+  #resumeInput(): void {
+    if (this.#isHolding) this.#device.resume();
+    this.#isHolding = false;
+    if (this.#batch.length + this.#releases.length > 0) return;
+    for (const resolve of this.#onIdle?.splice(0) ?? []) resolve();
+  }
+}
+
+/** The properties of a PUBLISH or a will that subscribers get. @throws {PacketError} */
+export function forwarded(given: Properties | undefined): Properties | undefined {
+  if (given === undefined) return undefined;
+  const { payloadFormat, messageExpiryS, contentType, responseTopic, correlationData, user } = given;
+  if (responseTopic !== undefined && subjectOfTopic(responseTopic) === undefined)
+    throw new PacketError(REASON.protocolError, 'the response topic is empty or has a wildcard');
+  const properties = { payloadFormat, messageExpiryS, contentType, responseTopic, correlationData, user };
+  return Object.values(properties).some((value) => value !== undefined) ? properties : undefined;
+}
+
+/**
+ * Applies the account's mappings and the client's permissions to a publish or a will. `message` is undefined if it
+ * goes nowhere. @throws {PacketError}
+ */
+export function admitted(
+  { topic, envelope, payload }: { readonly topic: string; readonly envelope: Envelope; readonly payload: Buffer },
+  device: Device,
+  source: Source,
+  context: BrokerContext,
+): { readonly message?: TopicMessage; readonly reason: number } {
+  const own = subjectOfTopic(topic);
+  if (own === undefined) throw new PacketError(REASON.invalidTopic, 'a topic is empty or has a wildcard');
+  let bytes: Buffer = Buffer.from(own);
+  if (bytes.length > device.limits.maxControlLine)
+    throw new PacketError(REASON.invalidTopic, 'a topic is longer than max_control_line');
+  if (encodeHeaders(envelope, 'live').length + payload.length > device.maxPayload)
+    throw new PacketError(REASON.tooLarge, 'maximum payload exceeded');
+  let subject = own;
+  if (source.account.mappings !== undefined) {
+    const given = new Message();
+    given.setBuffer(bytes);
+    given.subjectEnd = bytes.length;
+    const mapped = context.router.path.map(source, given, false);
+    if (source.mapping !== undefined && source.isLost) return { reason: REASON.success };
+    bytes = mapped.subjectBuffer.subarray(mapped.subjectStart, mapped.subjectEnd);
+    subject = bytes.toString();
+  }
+  const isAnswer = (): boolean =>
+    !isServerSubject(bytes, 0, bytes.length) && device.answers?.take(byteString(subject)) === true;
+  if (!subject.startsWith(OWN_PREFIX) && (mayPublish(device.rights, bytes) || isAnswer()))
+    return { message: { subject, envelope, payload }, reason: REASON.success };
+  context.counters.dropped.permission++;
+  device.logRefusal('Publish Violation', subject);
+  return { reason: REASON.notAuthorized };
+}

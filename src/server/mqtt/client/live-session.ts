@@ -1,0 +1,378 @@
+/**
+ * Owns a session while its client is connected: resuming it, changing its subscriptions, and keeping its record and its
+ * consumer in step with them. A subscription is acknowledged only when both have it.
+ */
+import { byteString } from '../../../base/byte-string.ts';
+import { filterMemoryBytes } from '../../../base/subjects.ts';
+import {
+  encodeSuback,
+  encodeUnsuback,
+  type Filter,
+  type FilterRequest,
+  isFailure,
+  isStored,
+  type Outgoing,
+  outgoing,
+  OWN_PREFIX,
+  parseFilter,
+  type Qos,
+  REASON,
+  storedMatches,
+  storedShares,
+  storedSubjects,
+} from '../../../mqtt/index.ts';
+import type { MqttAccount } from '../account.ts';
+import { type BrokerContext, delay, wallMs } from '../context.ts';
+import { type Claim, Superseded } from '../sessions/claim.ts';
+import { removeFormerConsumers } from '../sessions/reference-session.ts';
+import type { ConsumerInfo } from '../store/consumers.ts';
+import type { RetainedMessage } from '../store/retained.ts';
+import { asStoreError } from '../store/store-error.ts';
+import { MESSAGES } from '../store/streams.ts';
+import { SharedRun } from '../store/turns.ts';
+import { Deliveries } from './deliveries.ts';
+import type { Device } from './device.ts';
+import type { IntakeSession } from './intake.ts';
+
+/** The record names all filters of a session, and is written with each change. */
+const MAX_FILTERS = 4096;
+const MAX_FILTER_TEXT_BYTES = 512 * 1024;
+const SESSION_BYTES = 4 * 1024;
+/** A session may have subscriptions of this size even if the node is short of memory. */
+const FEW_FILTERS_BYTES = 16 * 1024;
+/** Further retained messages wait while the client has more than this to read. */
+const RETAINED_BACKLOG_BYTES = 256 * 1024;
+const POLL_MS = 5;
+
+export class LiveSession implements IntakeSession {
+  readonly claim: Claim;
+  deliveries: Deliveries | undefined;
+  from: string | undefined;
+  readonly #context: BrokerContext;
+  readonly #account: MqttAccount;
+  readonly #device: Device;
+  readonly #window: number;
+  readonly #saves = new SharedRun(() => this.#write());
+  /** Ends when the last change of subscriptions has. */
+  #changes: Promise<void> | undefined;
+  #lastSave: Promise<unknown> | undefined;
+  #holding: Promise<string> | undefined;
+  #keptBytes = 0;
+
+  /** `window`: most unacknowledged messages. */
+  constructor(context: BrokerContext, account: MqttAccount, device: Device, terms: { claim: Claim; window: number }) {
+    this.#context = context;
+    this.#account = account;
+    this.#device = device;
+    this.claim = terms.claim;
+    this.#window = terms.window;
+  }
+
+  get claimId(): string {
+    return this.claim.record.claim;
+  }
+
+  get heldAs(): string | undefined {
+    return this.claim.record.heldAs;
+  }
+
+  prepareToHold(): Promise<string> {
+    const { record } = this.claim;
+    if (record.heldAs !== undefined) return this.#holding ?? Promise.resolve(record.heldAs);
+    record.heldAs = record.key;
+    return (this.#holding = this.#save().then(() => record.key));
+  }
+
+  /** Prepares the session, calls `accept` to send CONNACK, and then sends what was in flight. @throws {StoreError} */
+  async resume(accept: () => void): Promise<void> {
+    const { record } = this.claim;
+    const { consumers, sessions } = this.#account;
+    const { isOutboxFinal, filters: before } = record;
+    record.isOutboxFinal = false;
+    record.filters = before.filter((filter) => this.#maySubscribe(filter));
+    const needsConsumer = record.filters.some(isStored);
+    if (record.filters.length < before.length || (needsConsumer && !record.hasConsumer)) {
+      record.hasConsumer ||= needsConsumer;
+      await this.#save();
+      await sessions.leaveShares(before.filter((filter) => !record.filters.includes(filter)));
+    }
+    const [info, retained] = await Promise.all([
+      this.#fitConsumer(),
+      this.#retainedInFlight(),
+      ...storedShares(record.filters).map((filter) => consumers.putShare(filter)),
+    ]);
+    if (record.former.length > 0) {
+      await removeFormerConsumers(record, consumers);
+      record.former = [];
+    }
+    if (!isOutboxFinal)
+      record.outbox = { ...record.outbox, sentSeq: Math.max(record.outbox.sentSeq, info?.delivered.stream_seq ?? 0) };
+    const deliveries = new Deliveries(this.#context, this.#account, this.#device, {
+      key: record.key,
+      window: this.#window,
+      isDurable: record.expiryS > 0,
+      state: record.outbox,
+      save: this.#saveSoon,
+    });
+    this.deliveries = deliveries;
+    if (this.#device.closed) return;
+    accept();
+    this.#useFilters();
+    deliveries.outbox.resume(retained, this.#context.runtime.monotonicMs());
+    if (info !== undefined) deliveries.attach(info);
+  }
+
+  subscribe(id: number, requests: readonly FilterRequest[]): void {
+    this.#change(async () => {
+      const before = this.claim.record.filters;
+      const byText = new Map(before.map((filter) => [filter.filter, filter]));
+      // Older messages may still wait in the consumer, or be kept in the stream for other sessions.
+      const mayLag = this.claim.record.hasConsumer && requests.some(({ qos }) => qos > 0);
+      const afterSeq = mayLag ? (await this.#account.streams.info(MESSAGES)).state.last_seq : 0;
+      const room = this.#roomBeside(before);
+      const wanted: Filter[] = [];
+      const reasons = requests.map((request) => {
+        const former = byText.get(request.filter);
+        const filter = this.#granted(request, former !== undefined && isStored(former) ? former.afterSeq : afterSeq);
+        if (typeof filter === 'number') return filter;
+        if (former === undefined && !room.take(filter))
+          return this.#refuse('Subscription Limit', filter.filter, REASON.quotaExceeded);
+        byText.set(filter.filter, filter);
+        const { sendRetained } = request;
+        if (
+          filter.group === undefined &&
+          (sendRetained === 'always' || (sendRetained === 'ifNew' && former === undefined))
+        )
+          wanted.push(filter);
+        return filter.qos;
+      });
+      await this.#subscribe(id, [...byText.values()], reasons, wanted);
+    });
+  }
+
+  async #subscribe(id: number, filters: Filter[], reasons: number[], wantRetained: Filter[]): Promise<void> {
+    const { output } = this.#device;
+    const { outbox } = this.deliveries!;
+    const before = this.claim.record.filters;
+    let lastSeq = 0;
+    outbox.hold();
+    try {
+      if (!reasons.every(isFailure)) await this.#setFilters(filters);
+      // The subscriptions are live by now, so no message falls between them and this position.
+      if (wantRetained.length > 0) lastSeq = await this.#account.retained.lastSeq();
+    } catch (error) {
+      const failure = asStoreError(error);
+      if (failure.isPassing || failure instanceof Superseded) throw failure;
+      this.#context.counters.storeFailures++;
+      this.#device.logRefusal('Subscription Refused By A Stream', failure.message);
+      await this.#setFilters(before);
+      reasons.forEach((reason, at) => (reasons[at] = isFailure(reason) ? reason : REASON.quotaExceeded));
+    }
+    if (!this.#device.closed) output.packet(encodeSuback(output.version, id, reasons));
+    if (lastSeq === 0) outbox.release(this.#context.runtime.monotonicMs());
+    else this.#sendRetained(wantRetained, lastSeq).catch(this.#failed);
+  }
+
+  unsubscribe(id: number, texts: readonly string[]): void {
+    this.#change(async () => {
+      const { output } = this.#device;
+      const before = this.claim.record.filters;
+      const left = new Map(before.map((filter) => [filter.filter, filter]));
+      const reasons = texts.map((text) => (left.delete(text) ? REASON.success : REASON.noSubscriptionExisted));
+      if (left.size < before.length) await this.#setFilters([...left.values()]);
+      if (!this.#device.closed) output.packet(encodeUnsuback(output.version, id, reasons));
+    });
+  }
+
+  /** Ends the subscriptions that new permissions forbid. MQTT has no way to tell the client. */
+  rightsChanged(): void {
+    if (this.deliveries === undefined || this.claim.record.filters.every((filter) => this.#maySubscribe(filter)))
+      return;
+    this.#change(() => this.#setFilters(this.claim.record.filters.filter((filter) => this.#maySubscribe(filter))));
+  }
+
+  /** Call it after the connection has closed. Resolves when the record has the last state, and no write is open. */
+  async close(): Promise<void> {
+    await this.#changes;
+    await this.#lastSave;
+    this.deliveries?.close();
+    this.#charge(0);
+    if (this.deliveries === undefined) return;
+    this.claim.record.outbox = this.deliveries.outbox.beginSave();
+    this.claim.record.isOutboxFinal = true;
+  }
+
+  /** The client's further packets wait, because they may depend on the change. */
+  #change(task: () => Promise<void>): void {
+    this.#device.hold();
+    const done = (this.#changes ?? Promise.resolve())
+      .then(task)
+      .catch(this.#failed)
+      .then(() => {
+        if (this.#changes === done) this.#changes = undefined;
+        this.#device.resume();
+      });
+    this.#changes = done;
+  }
+
+  readonly #failed = (error: unknown): void => {
+    this.#device.storeFailed(asStoreError(error));
+  };
+
+  async #setFilters(filters: readonly Filter[]): Promise<void> {
+    const { record } = this.claim;
+    const { consumers, sessions } = this.#account;
+    const before = record.filters;
+    const isSame = record.hasConsumer && storedSubjects(before).join(' ') === storedSubjects(filters).join(' ');
+    record.filters = filters;
+    record.hasConsumer ||= filters.some(isStored);
+    this.#useFilters();
+    await this.#save();
+    const joined = storedShares(filters).filter((filter) => !before.includes(filter));
+    const [info] = await Promise.all([
+      isSame ? undefined : this.#fitConsumer(),
+      ...joined.map((filter) => consumers.putShare(filter)),
+    ]);
+    if (info !== undefined && !this.#device.closed) this.deliveries!.attach(info);
+    const kept = new Set(storedShares(filters).map(({ filter }) => filter));
+    await sessions.leaveShares(before.filter(({ filter }) => !kept.has(filter)));
+  }
+
+  /** Creates, updates or deletes the session's consumer, as the saved filters demand. */
+  async #fitConsumer(): Promise<ConsumerInfo | undefined> {
+    const { record } = this.claim;
+    const { consumers } = this.#account;
+    if (record.filters.some(isStored)) return consumers.putSession(record, this.#window);
+    if (!record.hasConsumer) return undefined;
+    this.deliveries?.detach();
+    await consumers.remove(consumers.nameOf(record.key));
+    record.hasConsumer = false;
+    record.startSeq = 0;
+    return undefined;
+  }
+
+  #useFilters(): void {
+    const { filters, key } = this.claim.record;
+    if (this.#device.closed) return;
+    this.deliveries!.setFilters(filters);
+    this.from = filters.some(({ noLocal }) => noLocal) ? key : undefined;
+    this.#charge(SESSION_BYTES + filterMemoryBytes(filters.flatMap(({ subjects }) => subjects)));
+  }
+
+  #charge(bytes: number): void {
+    const { kept } = this.#context.memoryBudget;
+    kept.release(this.#keptBytes);
+    kept.charge((this.#keptBytes = bytes));
+  }
+
+  /** Returns the subscription, or the reason code of its refusal. */
+  #granted(request: FilterRequest, afterSeq: number): Filter | number {
+    const { filter: text, noLocal, retainAsPublished, subscriptionId } = request;
+    const { maxControlLine, maxSubscriptionTokens } = this.#device.limits;
+    const parsed = parseFilter(text);
+    const subject = parsed?.subjects[0] ?? '';
+    const isTooDeep = maxSubscriptionTokens > 0 && subject.split('.').length > maxSubscriptionTokens;
+    if (parsed === undefined || isTooDeep || Buffer.byteLength(subject + (parsed.group ?? '')) > maxControlLine)
+      return this.#refuse('Invalid Filter', text, REASON.invalidFilter);
+    const mostQos = parsed.group !== undefined || this.#context.options().downgradeQos2Subscribe ? 1 : 2;
+    const qos = Math.min(request.qos, mostQos) as Qos;
+    const filter = { filter: text, ...parsed, qos, noLocal, retainAsPublished, subscriptionId, afterSeq };
+    // Both versions get the code that the reference server gives, and that Eclipse Paho's conformance tests expect.
+    return this.#maySubscribe(filter) ? filter : this.#refuse('Subscription Violation', subject, REASON.unspecified);
+  }
+
+  #maySubscribe({ subjects, group }: Filter): boolean {
+    const { permissions } = this.#device.rights;
+    const queue = group === undefined ? undefined : byteString(group);
+    return subjects.every(
+      (subject) => !subject.startsWith(OWN_PREFIX) && permissions?.maySubscribe(byteString(subject), queue) !== false,
+    );
+  }
+
+  #refuse(kind: string, subject: string, reason: number): number {
+    this.#device.logRefusal(kind, subject);
+    return reason;
+  }
+
+  /** Counts further filters against the limits. `take` returns false if there is no room for one. */
+  #roomBeside(filters: readonly Filter[]): { take(filter: Filter): boolean } {
+    const { kept, pressure } = this.#context.memoryBudget;
+    const limit = this.#device.rights.maxSubscriptions ?? (this.#device.limits.maxSubscriptions || Infinity);
+    let count = Math.min(limit, MAX_FILTERS) - filters.length;
+    let textBytes = MAX_FILTER_TEXT_BYTES - filters.reduce((sum, { filter }) => sum + filter.length, 0);
+    let memoryBytes =
+      kept.isLow || pressure !== 'normal' ? FEW_FILTERS_BYTES - this.#keptBytes : kept.limitBytes - kept.heldBytes;
+    return {
+      take: ({ filter, subjects }) => {
+        const bytes = filterMemoryBytes(subjects);
+        if (count < 1 || filter.length > textBytes || bytes > memoryBytes) return false;
+        count--;
+        textBytes -= filter.length;
+        memoryBytes -= bytes;
+        return true;
+      },
+    };
+  }
+
+  /** Ends the hold on the outbox. A page is read when the client has taken the one before. */
+  async #sendRetained(filters: readonly Filter[], lastSeq: number): Promise<void> {
+    const { runtime } = this.#context;
+    const deliveries = this.deliveries!;
+    const { outbox } = deliveries;
+    for (const filter of filters) {
+      for await (const page of this.#account.retained.matching(filter, lastSeq)) {
+        while (!this.#device.closed && (outbox.hasRetained || this.#device.outputBytes > RETAINED_BACKLOG_BYTES))
+          await delay(this.#context, POLL_MS);
+        if (this.#device.closed) return;
+        const allowed = page.filter(({ subject }) => deliveries.mayReceive(filter, subject));
+        for (const message of allowed)
+          outbox.retained(message.seq, this.#retainedCopy(message, [filter]), runtime.monotonicMs());
+        this.#device.flushSoon();
+      }
+    }
+    outbox.release(runtime.monotonicMs());
+    this.#device.flushSoon();
+  }
+
+  /** The retained messages that the last connection has left unacknowledged, by packet id. */
+  async #retainedInFlight(): Promise<Map<number, Outgoing>> {
+    const { outbox, filters } = this.claim.record;
+    const { permissions } = this.#device.rights;
+    const found = new Map<number, Outgoing>();
+    for (const { source, step, seq, id } of outbox.flights) {
+      const message = source === 'retained' && step === 'sent' ? await this.#account.retained.bySeq(seq) : undefined;
+      if (message === undefined || permissions?.mayReceive?.(byteString(message.subject), undefined) === false)
+        continue;
+      const matches = storedMatches(filters, '', message, Infinity);
+      if (matches.length > 0) found.set(id, this.#retainedCopy(message, matches));
+    }
+    return found;
+  }
+
+  #retainedCopy(message: RetainedMessage, matches: readonly Filter[]): Outgoing {
+    return outgoing(message, matches, {
+      maxQos: 2,
+      publishedMs: message.storedMs,
+      nowMs: wallMs(this.#context),
+      isFromRetained: true,
+    });
+  }
+
+  readonly #saveSoon = (): void => {
+    if (!this.#device.closed) this.#save().catch(this.#failed);
+  };
+
+  #save(): Promise<void> {
+    const saved = this.#saves.run();
+    this.#lastSave = saved.catch(asStoreError);
+    return saved;
+  }
+
+  async #write(): Promise<void> {
+    await Promise.resolve(); // All changes of this turn share the write.
+    const outbox = this.deliveries?.outbox;
+    if (outbox !== undefined) this.claim.record.outbox = outbox.beginSave();
+    await this.claim.save();
+    if (!this.#device.closed) outbox?.saved(this.#context.runtime.monotonicMs());
+  }
+}

@@ -1,0 +1,140 @@
+/** Owns writing packets to one client, within the terms of its CONNECT: version, packet size and topic aliases. */
+import { WordCopier } from '../../../base/bytes/byte-writing.ts';
+import {
+  type AckType,
+  type Connect,
+  encodeProperties,
+  MAX_ACK_BYTES,
+  type Outgoing,
+  type Properties,
+  PUBLISH_FRAMING_BYTES,
+  publishBytes,
+  publishFirstByte,
+  REASON,
+  type Version,
+  writeAck,
+  writeOrdinaryTopic,
+  writePublish,
+  writePublishStart,
+} from '../../../mqtt/index.ts';
+import type { Message, ProtocolWriter } from '../../../protocol/index.ts';
+import type { TrafficCounters } from '../../client/connection-report.ts';
+import { type BrokerContext, wallMs } from '../context.ts';
+
+/** Most aliases in each direction. Those that the broker assigns stay with their first topic. */
+export const MAX_TOPIC_ALIASES = 64;
+const PLAIN_PUBLISH = publishFirstByte(0, false, false);
+const payloads = new WordCopier();
+
+export class PacketOutput {
+  readonly version: Version;
+  readonly maxPacketBytes: number;
+  readonly #writer: ProtocolWriter;
+  readonly #context: BrokerContext;
+  readonly #traffic: TrafficCounters;
+  readonly #written: () => void;
+  readonly #maxAliases: number;
+  #aliases: Map<string, number> | undefined;
+
+  /** `written` is called after each packet. */
+  constructor(
+    { version, properties }: Pick<Connect, 'version' | 'properties'>,
+    parts: { writer: ProtocolWriter; context: BrokerContext; traffic: TrafficCounters; written: () => void },
+  ) {
+    this.version = version;
+    this.maxPacketBytes = properties.maximumPacketBytes ?? Infinity;
+    this.#maxAliases = Math.min(properties.topicAliasMaximum ?? 0, MAX_TOPIC_ALIASES);
+    this.#writer = parts.writer;
+    this.#context = parts.context;
+    this.#traffic = parts.traffic;
+    this.#written = parts.written;
+  }
+
+  packet(bytes: Buffer): void {
+    if (bytes.length > this.maxPacketBytes) return;
+    this.#writer.bytes(bytes);
+    this.#written();
+  }
+
+  ack(type: AckType, id: number, reason: number = REASON.success): void {
+    const writer = this.#writer;
+    const chunk = writer.reserve(MAX_ACK_BYTES);
+    writer.wrote(writeAck(chunk, writer.position, type, id, this.version === 5 ? reason : REASON.success));
+    this.#written();
+  }
+
+  /** Writes a message of QoS 0 without properties, and allocates nothing. False: it needs `publish`. */
+  publishPlain(message: Message): boolean {
+    const { subjectStart, subjectEnd, payloadStart, payloadEnd } = message;
+    const topicBytes = subjectEnd - subjectStart;
+    const payloadBytes = payloadEnd - payloadStart;
+    const mostBytes = PUBLISH_FRAMING_BYTES + topicBytes + payloadBytes;
+    if (this.#maxAliases > 0 || mostBytes > this.maxPacketBytes) return false;
+    const writer = this.#writer;
+    const chunk = writer.reserve(mostBytes);
+    const hasLength = this.version === 5;
+    let at = writePublishStart(chunk, writer.position, PLAIN_PUBLISH, topicBytes, payloadBytes + (hasLength ? 1 : 0));
+    at = writeOrdinaryTopic(chunk, at, message.subjectBuffer, subjectStart, subjectEnd);
+    if (at < 0) return false;
+    if (hasLength) chunk[at++] = 0;
+    writer.wrote(payloads.copy(chunk, at, message.buffer, payloadStart, payloadEnd));
+    this.#sent(0, payloadBytes);
+    return true;
+  }
+
+  /** Returns false if the message has expired before it was first sent, or is too large for the client. */
+  publish(message: Outgoing, id: number, dup: boolean): boolean {
+    const { dropped } = this.#context.counters;
+    const { qos, retain, payload, expiresAtMs } = message;
+    const leftMs = expiresAtMs === Infinity ? undefined : expiresAtMs - wallMs(this.#context);
+    if (leftMs !== undefined && leftMs <= 0 && !dup && (qos > 0 || retain)) {
+      dropped.expired++;
+      return false;
+    }
+    const known = this.#aliases?.get(message.topic);
+    const count = this.#aliases?.size ?? 0;
+    const alias = known ?? (count < this.#maxAliases ? count + 1 : undefined);
+    const parts = {
+      first: publishFirstByte(qos, retain, dup),
+      topic: known === undefined ? message.topic : '',
+      id,
+      properties: this.version === 5 ? encodeProperties(propertiesOf(message, leftMs, alias)) : undefined,
+      payload,
+    };
+    const bytes = publishBytes(parts);
+    if (bytes > this.maxPacketBytes || Buffer.byteLength(parts.topic) > 0xffff) {
+      dropped.too_large++;
+      return false;
+    }
+    if (alias !== known) (this.#aliases ??= new Map()).set(message.topic, alias!);
+    const writer = this.#writer;
+    const chunk = writer.reserve(bytes);
+    writer.wrote(writePublish(chunk, writer.position, parts));
+    this.#sent(qos, payload.length);
+    return true;
+  }
+
+  /** Call it before the output goes to the socket. */
+  static releaseBuffers(): void {
+    payloads.clear();
+  }
+
+  #sent(qos: Outgoing['qos'], payloadBytes: number): void {
+    this.#context.counters.sent[qos]++;
+    this.#traffic.outMessages++;
+    this.#traffic.outBytes += payloadBytes;
+    this.#written();
+  }
+}
+
+function propertiesOf(
+  message: Outgoing,
+  leftMs: number | undefined,
+  topicAlias: number | undefined,
+): Properties | undefined {
+  const { properties, subscriptionIds } = message;
+  if (properties === undefined && subscriptionIds === undefined && topicAlias === undefined) return undefined;
+  const messageExpiryS =
+    leftMs === undefined ? undefined : Math.min(Math.max(0, Math.ceil(leftMs / 1000)), properties!.messageExpiryS!);
+  return { ...properties, messageExpiryS, subscriptionIds, topicAlias };
+}

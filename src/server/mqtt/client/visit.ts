@@ -1,0 +1,166 @@
+/**
+ * Owns the course of one connection from its login to its end: taking the session, CONNACK, and afterwards storing how
+ * the connection ended. That last step outlasts the connection, and is repeated until the streams answer.
+ */
+import { byteString } from '../../../base/byte-string.ts';
+import { shortHash } from '../../../base/short-hash.ts';
+import {
+  type Acceptance,
+  type Connect,
+  NEVER_S,
+  PacketError,
+  type Properties,
+  REASON,
+  type Will,
+} from '../../../mqtt/index.ts';
+import { Source } from '../../router/index.ts';
+import type { MqttAccount } from '../account.ts';
+import { type BrokerContext, delay, maxExpiryMs, wallMs } from '../context.ts';
+import { type Claim, Superseded } from '../sessions/claim.ts';
+import type { Arrival, Tenant } from '../sessions/sessions.ts';
+import { API_CODE, asStoreError } from '../store/store-error.ts';
+import type { Device } from './device.ts';
+import { admitted, forwarded, Intake, RECEIVE_MAXIMUM } from './intake.ts';
+import { LiveSession } from './live-session.ts';
+import { MAX_TOPIC_ALIASES } from './packet-output.ts';
+
+const RETRY_MS = 500;
+
+export class Visit implements Tenant {
+  /** Both are undefined until the session is taken. */
+  session: LiveSession | undefined;
+  intake: Intake | undefined;
+  /** 0: the client may be silent for ever. */
+  readonly keepAliveS: number;
+  readonly #context: BrokerContext;
+  readonly #account: MqttAccount;
+  readonly #device: Device;
+  readonly #arrival: Arrival;
+  #closed: (() => void) | undefined;
+
+  /** `clientId` replaces an empty one of CONNECT. @throws {PacketError} if the will is refused */
+  constructor(context: BrokerContext, account: MqttAccount, device: Device, connect: Connect, clientId: string) {
+    const { version, cleanStart, keepAliveS, properties } = connect;
+    const mostS = version === 5 ? Math.ceil(context.options().maxKeepAliveMs / 1000) : Infinity;
+    this.#context = context;
+    this.#account = account;
+    this.#device = device;
+    this.keepAliveS = mostS > 0xffff ? keepAliveS : Math.min(keepAliveS || mostS, mostS);
+    const expiryS = version === 5 ? (properties.sessionExpiryS ?? 0) : cleanStart ? 0 : NEVER_S;
+    this.#arrival = { clientId, version, user: device.rights.user, expiryS, will: this.#willOf(connect) };
+  }
+
+  get claim(): Claim | undefined {
+    return this.session?.claim;
+  }
+
+  /** Resolves when the end of the connection is stored. `accept` sends CONNACK. */
+  async run(connect: Connect, accept: (acceptance: Acceptance) => void): Promise<void> {
+    const closed = new Promise<void>((resolve) => (this.#closed = resolve));
+    const terms = this.#terms(connect);
+    const { cleanStart } = connect;
+    const window = Math.min(connect.properties.receiveMaximum ?? Infinity, this.#context.options().maxAckPending);
+    const serve = async (): Promise<void> => {
+      if (this.#device.closed) return;
+      const { claim, isPresent } = await this.#account.sessions.open(this.#arrival, cleanStart);
+      const session = new LiveSession(this.#context, this.#account, this.#device, { claim, window });
+      this.session = session;
+      await session
+        .resume(() => {
+          this.intake = new Intake(this.#context, this.#account, this.#device, session);
+          accept({ reason: REASON.success, sessionPresent: isPresent, properties: terms });
+        })
+        .catch(this.#failed);
+      await closed;
+      await this.#storeEnd(session);
+    };
+    await this.#account.sessions
+      .occupy(shortHash(this.#arrival.clientId), this, REASON.takenOver, serve)
+      .catch(this.#failed);
+  }
+
+  evict(code: number): void {
+    if (this.#device.closed) return;
+    if (code === REASON.takenOver) this.#context.counters.takeovers++;
+    this.#device.end({ code, reason: code === REASON.takenOver ? 'Duplicate Client ID' : 'Kicked' });
+  }
+
+  /** Takes the client's DISCONNECT. Any reason but success leaves the will in force. @throws {PacketError} */
+  disconnected(reason: number, { sessionExpiryS }: Properties): void {
+    const { record } = this.claim!;
+    if (record.expiryS === 0 && (sessionExpiryS ?? 0) !== 0)
+      throw new PacketError(REASON.protocolError, 'DISCONNECT gives an expiry to a session that had none');
+    record.expiryS = sessionExpiryS ?? record.expiryS;
+    if (reason === REASON.success) record.will = undefined;
+  }
+
+  rightsChanged(): void {
+    const record = this.claim?.record;
+    const subject = record?.will?.message.subject;
+    if (subject !== undefined && this.#device.rights.permissions?.mayPublish(byteString(subject)) === false)
+      record!.will = undefined;
+    this.intake?.forgetLastTopic();
+    this.session?.rightsChanged();
+  }
+
+  /** Call it when the connection has ended. */
+  closed(): void {
+    this.session?.deliveries?.stop();
+    this.intake?.forgetLastTopic();
+    this.#closed?.();
+  }
+
+  readonly #failed = (error: unknown): void => {
+    const failure = asStoreError(error);
+    if (failure.code === API_CODE.streamNotFound) this.#account.streams.forget();
+    this.#device.storeFailed(failure);
+  };
+
+  async #storeEnd(session: LiveSession): Promise<void> {
+    const { claim } = session;
+    const sinceMs = wallMs(this.#context);
+    await this.intake?.idle();
+    await session.close();
+    Object.assign(claim.record, { connected: false, sinceMs });
+    // The will belongs to a connection that was accepted.
+    if (this.intake === undefined) claim.record.will = undefined;
+    for (;;) {
+      const failure = await this.#account.sessions.close(claim, this.intake?.hasDoubts === true).catch(asStoreError);
+      if (failure === undefined || failure instanceof Superseded || this.#account.link.isClosed) return;
+      if (!failure.isPassing) {
+        this.#context.logger.warn({ client: claim.record.clientId, reason: failure.message }, 'mqtt.sessionNotStored');
+        return;
+      }
+      await delay(this.#context, RETRY_MS);
+    }
+  }
+
+  /** Version 3.1.1 has no answer for a forbidden will, which is dropped like a forbidden publish. */
+  #willOf({ will, version }: Connect): Will | undefined {
+    if (will === undefined) return undefined;
+    const { topic, payload, qos, retain, properties } = will;
+    if (qos === 2 && this.#context.options().rejectQos2Publish)
+      throw new PacketError(REASON.qosNotSupported, 'a will of QoS 2 is refused by reject_qos2_publish');
+    const envelope = { qos, retain, properties: forwarded(properties) };
+    const source = new Source('client', this.#account.link.account, this.#device);
+    const { message, reason } = admitted({ topic, envelope, payload }, this.#device, source, this.#context);
+    if (reason !== REASON.success && version === 5)
+      throw new PacketError(reason, 'no permission for the topic of the will');
+    return message && { message, delayS: properties.willDelayS ?? 0 };
+  }
+
+  /** The properties of CONNACK. What they leave out has the standard's default, which is "available". */
+  #terms({ clientId, keepAliveS }: Connect): Properties {
+    const { expiryS } = this.#arrival;
+    const mostS = Math.ceil(maxExpiryMs(this.#context) / 1000);
+    return {
+      receiveMaximum: RECEIVE_MAXIMUM,
+      topicAliasMaximum: MAX_TOPIC_ALIASES,
+      maximumPacketBytes: this.#device.maxPayload,
+      maximumQos: this.#context.options().rejectQos2Publish ? 1 : undefined,
+      assignedClientId: clientId === '' ? this.#arrival.clientId : undefined,
+      serverKeepAliveS: this.keepAliveS === keepAliveS ? undefined : this.keepAliveS,
+      sessionExpiryS: expiryS > mostS ? mostS : undefined,
+    };
+  }
+}

@@ -1,0 +1,210 @@
+/**
+ * Owns where a published message goes, whether a device, a will or a NATS client is its publisher:
+ *
+ *     any QoS      ─▶ the router: NATS subscribers, sessions' subscriptions of QoS 0, users' streams
+ *     QoS 1 and 2  ─▶ `$MQTT_msgs`, here and in each account that imports the subject
+ *     retain flag  ─▶ `$MQTT_rmsgs`
+ *
+ * With QoS 1 and 2 it is published once all of these streams have acknowledged it, the users' own included.
+ */
+import { byteString, fromByteString } from '../../../base/byte-string.ts';
+import { withHeader } from '../../../base/headers/header-block.ts';
+import { Message } from '../../../protocol/index.ts';
+import { certificateOf, encodeHeaders, type TopicMessage } from '../../../mqtt/index.ts';
+import { type MatchResult, Source, streamsIn } from '../../router/index.ts';
+import type { Publisher } from '../../router/types.ts';
+import type { BrokerContext } from '../context.ts';
+import type { RetainedMessages } from '../store/retained.ts';
+import { StoreError } from '../store/store-error.ts';
+import type { Awaiting, Stored, StreamLink } from '../store/stream-link.ts';
+import { MESSAGE_PREFIX } from '../store/streams.ts';
+import { ResponseRoutes } from './response-routes.ts';
+
+const MESSAGE_ID = 'Nats-Msg-Id';
+
+export interface Author {
+  readonly user: string;
+  /** Undefined: the message has no connection. */
+  readonly publisher?: Publisher | undefined;
+}
+
+/** Gathers the answers of the streams to one message. The first failure counts. */
+export class Receipts implements Awaiting {
+  failure: StoreError | undefined;
+  /** True if `$MQTT_msgs` had the message already. */
+  isDuplicate = false;
+  #open = 1;
+  readonly #settled: (receipts: Receipts) => void;
+
+  /** `settled` is called once, possibly during `Dispatch.publish`. */
+  constructor(settled: (receipts: Receipts) => void) {
+    this.#settled = settled;
+  }
+
+  /** Expects one further answer. */
+  expecting(): this {
+    this.#open++;
+    return this;
+  }
+
+  answered(outcome?: object): void {
+    if (outcome instanceof StoreError) this.failure ??= outcome;
+    if (--this.#open === 0) this.#settled(this);
+  }
+}
+
+export interface DispatchParts {
+  readonly link: StreamLink;
+  readonly retained: RetainedMessages;
+  /** Undefined: the account has no sessions. */
+  readonly linkOf: (account: string) => StreamLink | undefined;
+}
+
+export class Dispatch {
+  readonly responses: ResponseRoutes;
+  readonly #context: BrokerContext;
+  readonly #parts: DispatchParts;
+  /** Nobody waits for a message of QoS 0, so a failure to retain it is only logged. */
+  readonly #unawaited: Awaiting;
+
+  constructor(context: BrokerContext, parts: DispatchParts) {
+    this.#context = context;
+    this.#parts = parts;
+    this.responses = new ResponseRoutes(context, parts.link.account.name, (message) => {
+      this.#route(message, undefined, 'all');
+    });
+    let loggedMs = -Infinity;
+    this.#unawaited = {
+      answered: (outcome) => {
+        if (!(outcome instanceof StoreError)) return;
+        context.counters.storeFailures++;
+        if (context.runtime.monotonicMs() - loggedMs < context.options().apiTimeoutMs) return;
+        loggedMs = context.runtime.monotonicMs();
+        context.logger.warn({ account: parts.link.account.name, reason: outcome.message }, 'mqtt.notRetained');
+      },
+    };
+  }
+
+  /** Copies what it keeps. Without `receipts`, the message must have QoS 0. */
+  publish(message: TopicMessage, author: Author, receipts?: Receipts): void {
+    const isStored = message.envelope.qos > 0;
+    this.#route(message, author.publisher, isStored ? 'subscribers' : 'all');
+    if (isStored) this.#store(message, author, receipts!, undefined);
+    this.#retain(message, author, receipts);
+    receipts?.answered();
+  }
+
+  /** Like `publish`. @throws {StoreError} */
+  async published(message: TopicMessage, author: Author): Promise<void> {
+    const { failure } = await new Promise<Receipts>((resolve) => {
+      this.publish(message, author, new Receipts(resolve));
+    });
+    if (failure !== undefined) throw failure;
+  }
+
+  /**
+   * Publishes a message that may have been published before with the same id. Streams then keep only the first, and
+   * subscribers get it only if the streams didn't have it. @throws {StoreError}
+   */
+  async publishOnce(message: TopicMessage, author: Author, messageId: string): Promise<void> {
+    const { failure, isDuplicate } = await new Promise<Receipts>((resolve) => {
+      const receipts = new Receipts(resolve);
+      this.#store(message, author, receipts, messageId);
+      this.#retain(message, author, receipts);
+      receipts.answered();
+    });
+    if (!isDuplicate && failure?.isPassing !== true) this.#route(message, author.publisher, 'subscribers');
+    if (failure !== undefined) throw failure;
+  }
+
+  #route(
+    { subject, envelope, payload }: TopicMessage,
+    publisher: Publisher | undefined,
+    to: 'all' | 'subscribers',
+  ): void {
+    const { path } = this.#context.router;
+    const { account } = this.#parts.link;
+    const reply = this.responses.replyFor(envelope.properties);
+    const message = messageOf(subject, reply, encodeHeaders(envelope, 'live'), payload);
+    const source = new Source('server', account, publisher);
+    if (to === 'all' && reply === '') {
+      path.publish(source, message);
+      return;
+    }
+    const match = account.match(message.buffer, 0, message.subjectEnd);
+    path.deliver(source.passingStreams(), match, message);
+    if (to === 'subscribers') return;
+    // A stream would send its acknowledgement to the response topic.
+    message.replyEnd = message.replyStart;
+    for (const stream of streamsIn(match)) stream.capture(message, publisher ?? account.ownPublisher);
+  }
+
+  #store(message: TopicMessage, { publisher }: Author, receipts: Receipts, messageId: string | undefined): void {
+    const { subject, envelope, payload } = message;
+    const { link, linkOf } = this.#parts;
+    const bytes = Buffer.from(subject);
+    this.#toUsersStreams(link.account.match(bytes, 0, bytes.length), message, { publisher, receipts, messageId });
+    const headers = encodeHeaders(
+      envelope,
+      'stored',
+      messageId === undefined ? undefined : [`${MESSAGE_ID}:${messageId}`],
+    );
+    const request = { subject: MESSAGE_PREFIX + subject, headers, payload, publisher, isShared: true, isBulk: true };
+    link.send(request, messageId === undefined ? receipts.expecting() : notingDuplicate(receipts.expecting()));
+    for (const [account, local] of link.account.streamImports.importsOf(byteString(subject))) {
+      const id = messageId === undefined ? undefined : [`${MESSAGE_ID}:${messageId} ${fromByteString(local)}`];
+      const copy = { subject: MESSAGE_PREFIX + fromByteString(local), headers: encodeHeaders(envelope, 'stored', id) };
+      linkOf(account)?.send({ ...request, ...copy }, receipts.expecting());
+    }
+  }
+
+  #toUsersStreams(
+    match: MatchResult,
+    { subject, envelope, payload }: TopicMessage,
+    terms: { publisher: Publisher | undefined; receipts: Receipts; messageId: string | undefined },
+  ): void {
+    const { link } = this.#parts;
+    const { publisher, receipts, messageId } = terms;
+    for (const to of streamsIn(match)) {
+      const own = encodeHeaders(envelope, 'live');
+      // The first header of a name counts, so a device's own id wins.
+      const headers = messageId === undefined ? own : withHeader(own, `${MESSAGE_ID}:${messageId}`);
+      if (to.acknowledges !== false)
+        link.send({ subject, headers, payload, to, publisher, isBulk: true }, receipts.expecting());
+      else to.capture(messageOf(subject, '', headers, payload), publisher ?? link.account.ownPublisher);
+    }
+  }
+
+  /** As in the reference server, a Sparkplug birth is retained as its certificate, and only if it has no retain flag. */
+  #retain(message: TopicMessage, author: Author, receipts: Receipts | undefined): void {
+    const { envelope } = message;
+    const certificate = certificateOf(message.subject);
+    if (certificate === undefined) {
+      if (envelope.retain) this.#parts.retained.put(message, author, receipts?.expecting() ?? this.#unawaited);
+    } else if (!envelope.retain) {
+      const copy = { ...message, subject: certificate, envelope: { ...envelope, retain: true } };
+      this.publish(copy, author, receipts?.expecting());
+    }
+  }
+}
+
+function notingDuplicate(receipts: Receipts): Awaiting {
+  return {
+    answered: (outcome) => {
+      receipts.isDuplicate = (outcome as Stored).duplicate === true;
+      receipts.answered(outcome);
+    },
+  };
+}
+
+function messageOf(subject: string, reply: string, headers: Buffer, payload: Buffer): Message {
+  const buffer = Buffer.allocUnsafe(Buffer.byteLength(subject + reply) + headers.length + payload.length);
+  const replyStart = buffer.write(subject);
+  const headersStart = replyStart + buffer.write(reply, replyStart);
+  const payloadStart = headersStart + headers.copy(buffer, headersStart);
+  const message = new Message();
+  message.setSubject(buffer, 0, replyStart);
+  message.setReply(buffer, replyStart, headersStart);
+  message.setBody(buffer, headersStart, payloadStart, payloadStart + payload.copy(buffer, payloadStart));
+  return message;
+}

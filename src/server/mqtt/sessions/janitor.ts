@@ -1,0 +1,183 @@
+/**
+ * Owns the work on sessions that have no connection: delayed wills, expiry, the sessions of failed nodes, the limit of
+ * what waits, and consumers that a failure has left behind. It runs on every node, and the records' conditional writes
+ * let only one of them do each job.
+ */
+import type { Timer } from '../../../base/runtime.ts';
+import { type Absence, endsAtMs, REASON, willDueAtMs } from '../../../mqtt/index.ts';
+import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
+import type { ConsumerInfo } from '../store/consumers.ts';
+import { asStoreError } from '../store/store-error.ts';
+import { MESSAGES } from '../store/streams.ts';
+import { loadRecord } from './claim.ts';
+import { type Entry, entryOf } from './directory.ts';
+import { trimQueue } from './queue-limit.ts';
+import type { Sessions, SessionStores } from './sessions.ts';
+
+const ROUND_MS = 1500;
+/** An owner has failed if it is out of reach in so many rounds in a row, while the records are within reach. */
+const ROUNDS_UNTIL_FAILED = 4;
+const ROUNDS_PER_SWEEP = 10;
+const SWEEPS_PER_SEARCH = 20;
+const SESSIONS_AT_ONCE = 64;
+/** A deadline that is this near gets a timer on the node that set it, which the rounds of other nodes leave time for. */
+const NEAR_MS = 60_000;
+
+export class Janitor {
+  readonly #context: BrokerContext;
+  readonly #stores: SessionStores;
+  readonly #sessions: Sessions;
+  readonly #place: { readonly hasRecords: () => boolean; readonly isAlone: boolean };
+  /** For each owner that is out of reach: in how many rounds in a row. */
+  #missed = new Map<string, number>();
+  readonly #nearTimers = new Map<string, Timer>();
+  #timer: Timer | undefined;
+  #rounds = 0;
+  #isSweeping = false;
+  #isStopped = false;
+
+  /** `isAlone`: no other node writes records. */
+  constructor(
+    context: BrokerContext,
+    stores: SessionStores,
+    sessions: Sessions,
+    place: { readonly hasRecords: () => boolean; readonly isAlone: boolean },
+  ) {
+    this.#context = context;
+    this.#stores = stores;
+    this.#sessions = sessions;
+    this.#place = place;
+    sessions.onAbsent = (hash, record) => {
+      this.#watchDeadline(hash, record);
+    };
+    this.#roundAfter(0);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    for (const timer of this.#nearTimers.values()) timer.cancel();
+  }
+
+  #roundAfter(delayMs: number): void {
+    if (this.#isStopped) return;
+    this.#timer = this.#context.runtime.after(delayMs, () => {
+      void this.#round()
+        .catch((error: unknown) => {
+          this.#missed.clear();
+          this.#failed(error);
+        })
+        .then(() => {
+          // The random part keeps the nodes from trying the same session at the same time.
+          this.#roundAfter(ROUND_MS * (0.75 + this.#context.runtime.random() / 2));
+        });
+    });
+  }
+
+  async #round(): Promise<void> {
+    const { directory, dispatch } = this.#stores;
+    dispatch.responses.expire();
+    if (!this.#place.hasRecords()) return;
+    const isSweep = this.#rounds % ROUNDS_PER_SWEEP === 0;
+    if (isSweep || !this.#place.isAlone) await directory.sync();
+    if (isSweep) void this.#sweep((this.#rounds / ROUNDS_PER_SWEEP) % SWEEPS_PER_SEARCH === 1);
+    this.#rounds++;
+    this.#noteMissedOwners();
+    const dueByMs = wallMs(this.#context) - ROUND_MS / 2;
+    const due: string[] = [];
+    for (const [hash, entry] of directory.entries) if (this.#needsWork(hash, entry, dueByMs)) due.push(hash);
+    while (due.length > 0 && !this.#isStopped) {
+      const at = Math.floor(this.#context.runtime.random() * Math.ceil(due.length / SESSIONS_AT_ONCE));
+      await Promise.all(due.splice(at * SESSIONS_AT_ONCE, SESSIONS_AT_ONCE).map((hash) => this.#review(hash)));
+    }
+  }
+
+  #noteMissedOwners(): void {
+    const owners = new Set<string>();
+    for (const { owner } of this.#stores.directory.entries.values()) if (owner !== undefined) owners.add(owner);
+    const missed = [...owners].filter((owner) => !this.#sessions.owners.isReachable(owner));
+    this.#missed = new Map(missed.map((owner) => [owner, (this.#missed.get(owner) ?? 0) + 1]));
+  }
+
+  /** Records of the reference server are left alone: one behind a leaf link may be serving their clients. */
+  #needsWork(hash: string, entry: Entry, dueByMs: number): boolean {
+    const { key, owner } = entry;
+    if (key === '' && owner === undefined) return false;
+    if (owner === undefined) return this.#dueAtMs(entry) <= dueByMs && !this.#sessions.isOccupied(hash);
+    if (owner === this.#context.serverId) return !this.#sessions.isOccupied(hash);
+    const rounds = this.#place.isAlone ? 1 : ROUNDS_UNTIL_FAILED;
+    return (this.#missed.get(owner) ?? 0) >= rounds && !this.#sessions.isOccupied(hash);
+  }
+
+  #dueAtMs(absence: Absence): number {
+    const limitMs = maxExpiryMs(this.#context);
+    return Math.min(endsAtMs(absence, limitMs), willDueAtMs(absence, limitMs));
+  }
+
+  #watchDeadline(hash: string, absence: Absence): void {
+    const delayMs = this.#dueAtMs(absence) - wallMs(this.#context);
+    this.#nearTimers.get(hash)?.cancel();
+    this.#nearTimers.delete(hash);
+    if (delayMs > NEAR_MS || this.#isStopped) return;
+    const timer = this.#context.runtime.after(Math.max(0, delayMs) + 2, () => {
+      this.#nearTimers.delete(hash);
+      void this.#review(hash);
+    });
+    this.#nearTimers.set(hash, timer);
+  }
+
+  async #review(hash: string): Promise<void> {
+    try {
+      const { seq, record } = await loadRecord(this.#stores, hash);
+      if (record === undefined || !this.#needsWork(hash, entryOf(seq, record), wallMs(this.#context))) return;
+      const { owner = this.#context.serverId } = record;
+      if (owner !== this.#context.serverId && this.#sessions.owners.isReachable(owner)) return;
+      await this.#sessions.occupy(hash, {}, REASON.takenOver, () => this.#sessions.tidy(hash, seq, record));
+    } catch (error) {
+      this.#failed(error);
+    }
+  }
+
+  /** Listing the consumers is costly, so it is done only if a queue can be too long, or for a rare search. */
+  async #sweep(searchesOrphans: boolean): Promise<void> {
+    if (this.#isSweeping) return;
+    this.#isSweeping = true;
+    try {
+      const { streams, consumers } = this.#stores;
+      const { maxQueuedMessages } = this.#context.options();
+      const { state } = await streams.info(MESSAGES);
+      if (state.consumer_count === 0 || (state.messages <= maxQueuedMessages && !searchesOrphans)) return;
+      const unbound: ConsumerInfo[] = [];
+      for await (const info of consumers.list()) if (info.push_bound !== true) unbound.push(info);
+      if (searchesOrphans) await this.#removeOrphans(unbound);
+      for (const { name } of unbound.filter((info) => info.num_pending + info.num_ack_pending > maxQueuedMessages)) {
+        const info = this.#isStopped ? undefined : await consumers.info(name);
+        if (info !== undefined && info.push_bound !== true)
+          await trimQueue(this.#context, { link: streams.link, consumers }, info);
+      }
+    } catch (error) {
+      this.#failed(error);
+    } finally {
+      this.#isSweeping = false;
+    }
+  }
+
+  /** The consumers were listed before the records are read, so the record of each one that is in use is among them. */
+  async #removeOrphans(listed: readonly ConsumerInfo[]): Promise<void> {
+    const { consumers, directory } = this.#stores;
+    await directory.sync();
+    const used = new Set([...directory.entries.values()].flatMap(({ key, shares }) => [key, ...shares]));
+    for (const { name, config } of listed) {
+      const key = consumers.keyOf(name)!;
+      if (used.has(key)) continue;
+      if (config.deliver_group !== undefined) await this.#sessions.dropShareIfUnused(key);
+      else if ((await loadRecord(this.#stores, key.split('-')[0]!)).record?.key !== key) await consumers.remove(name);
+    }
+  }
+
+  /** The next round tries again. */
+  #failed(error: unknown): void {
+    const fields = { account: this.#stores.streams.link.account.name, reason: asStoreError(error).message };
+    this.#context.logger.debug(fields, 'mqtt.upkeepDeferred');
+  }
+}

@@ -1,0 +1,252 @@
+/**
+ * Owns the life of sessions in one account: taking one for a connection, and all that follows the connection's end.
+ *
+ * A node first writes itself into the record as its owner, and then does what is due. If it fails halfway, the record
+ * still names the work, and another node finishes it (janitor.ts). A record exists before the consumer that it names,
+ * and is deleted after it.
+ */
+import { randomToken } from '../../../base/random-token.ts';
+import { waitAtMost } from '../../../base/runtime.ts';
+import { shortHash } from '../../../base/short-hash.ts';
+import {
+  endsAtMs,
+  type Filter,
+  newRecord,
+  REASON,
+  type SessionRecord,
+  shareKey,
+  storedShares,
+  willDueAtMs,
+} from '../../../mqtt/index.ts';
+import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
+import type { Dispatch } from '../publish/dispatch.ts';
+import type { Consumers } from '../store/consumers.ts';
+import type { HeldMessages } from '../store/held-messages.ts';
+import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
+import { Claim, type Loaded, loadRecord, NO_RECORD, type Records, Superseded } from './claim.ts';
+import { Owners } from './owners.ts';
+import { progressOf, removeFormerConsumers } from './reference-session.ts';
+
+const TOKEN_LENGTH = 8;
+const MAX_ATTEMPTS = 8;
+
+export interface SessionStores extends Records {
+  readonly consumers: Consumers;
+  readonly held: HeldMessages;
+  readonly dispatch: Dispatch;
+}
+
+/** Works on one session on this node, as a connection or the janitor does. */
+export interface Tenant {
+  /** Undefined until it has taken the record. */
+  readonly claim?: Claim | undefined;
+  /** Asks it to finish. `reason` is for its client. */
+  evict?(reason: number): void;
+}
+
+interface Tenancy {
+  readonly tenant: Tenant;
+  readonly left: Promise<unknown>;
+}
+
+export type Arrival = Pick<SessionRecord, 'clientId' | 'version' | 'user' | 'expiryS' | 'will'>;
+
+export class Sessions {
+  readonly owners: Owners;
+  /** Is called when a session has become absent on this node. */
+  onAbsent: ((hash: string, record: SessionRecord) => void) | undefined;
+  readonly #context: BrokerContext;
+  readonly #stores: SessionStores;
+  /** The last tenant of each session, who waits for the earlier ones. */
+  readonly #tenancies = new Map<string, Tenancy>();
+
+  constructor(context: BrokerContext, stores: SessionStores) {
+    this.#context = context;
+    this.#stores = stores;
+    this.owners = new Owners(context, stores.streams.link, async (hash, reason) => {
+      const tenancy = this.#tenancies.get(hash);
+      tenancy?.tenant.evict?.(reason === REASON.administrativeAction ? reason : REASON.takenOver);
+      await tenancy?.left;
+    });
+    stores.directory.onRead = (hash, seq, record) => {
+      const tenant = this.#tenancies.get(hash)?.tenant;
+      if (tenant?.claim !== undefined && seq > tenant.claim.seq && record.claim !== tenant.claim.record.claim)
+        tenant.evict?.(REASON.takenOver);
+    };
+  }
+
+  isOccupied(hash: string): boolean {
+    return this.#tenancies.has(hash);
+  }
+
+  /** Resolves when all present tenants have left. */
+  async vacated(): Promise<void> {
+    await Promise.all(Array.from(this.#tenancies.values(), ({ left }) => left));
+  }
+
+  /** Evicts the session's tenant on this node with `reason`, and then runs `task` as the only one. @throws {StoreError} */
+  async occupy<T>(hash: string, tenant: Tenant, reason: number, task: () => Promise<T>): Promise<T> {
+    const before = this.#tenancies.get(hash);
+    const work = this.#afterTenant(before).then(task);
+    const tenancy = { tenant, left: Promise.allSettled([before?.left, work]).then(() => undefined) };
+    this.#tenancies.set(hash, tenancy);
+    void tenancy.left.then(() => {
+      if (this.#tenancies.get(hash) === tenancy) this.#tenancies.delete(hash);
+    });
+    before?.tenant.evict?.(reason);
+    return work;
+  }
+
+  async #afterTenant(before: Tenancy | undefined): Promise<void> {
+    if (before === undefined) return;
+    const state = { hasLeft: false };
+    const left = before.left.then(() => void (state.hasLeft = true));
+    await waitAtMost(this.#context.runtime, 2 * this.#context.options().apiTimeoutMs, left);
+    if (!state.hasLeft) throw new StoreError(API_CODE.unavailable, 'the end of the last connection is not stored yet');
+  }
+
+  /** Takes the session for a connection that occupies it. @throws {StoreError} */
+  async open(arrival: Arrival, isCleanStart: boolean): Promise<{ claim: Claim; isPresent: boolean }> {
+    const hash = shortHash(arrival.clientId);
+    await this.#stores.streams.ensure();
+    for (let attempt = 1; ; attempt++) {
+      // Most new clients have no record. If the directory is wrong about that, the write fails.
+      const isKnown = attempt > 1 || this.#stores.directory.entries.has(hash);
+      try {
+        const loaded = isKnown ? await this.#loadReleased(hash, REASON.takenOver) : NO_RECORD;
+        return await this.#open(hash, loaded, arrival, isCleanStart);
+      } catch (error) {
+        if (!(error instanceof Superseded) || attempt === MAX_ATTEMPTS) throw error;
+      }
+    }
+  }
+
+  async #open(hash: string, { seq, record }: Loaded, arrival: Arrival, isCleanStart: boolean) {
+    if (record !== undefined && record.clientId !== arrival.clientId)
+      throw new StoreError(0, 'the session of another client id has the same hash');
+    const claim = this.#claim(hash, seq, record ?? newRecord(arrival.clientId, ''));
+    const former = claim.record;
+    if (isCleanStart) former.expiryS = 0;
+    const hasEnded = await this.#doWhatIsDue(claim);
+    const key = `${hash}-${randomToken(this.#context.runtime, TOKEN_LENGTH)}`;
+    const { owner, server, claim: id } = former;
+    const kept = hasEnded ? newRecord(arrival.clientId, key) : former;
+    const taken = kept.key === '' ? { ...(await progressOf(former, this.#stores)), key } : {};
+    const sinceMs = wallMs(this.#context);
+    claim.record = { ...kept, ...taken, ...arrival, owner, server, claim: id, connected: true, sinceMs };
+    const { isOutboxFinal } = claim.record;
+    claim.record.isOutboxFinal = false;
+    await claim.save();
+    claim.record.isOutboxFinal = isOutboxFinal;
+    if (hasEnded) await this.leaveShares(former.filters);
+    return { claim, isPresent: !hasEnded };
+  }
+
+  /**
+   * Does what follows the end of a connection, whose last state the record has. `hasDoubts`: the release of a message
+   * of QoS 2 may have been cut short. @throws {StoreError}
+   */
+  async close(claim: Claim, hasDoubts: boolean): Promise<void> {
+    const { record } = claim;
+    if (await this.#doWhatIsDue(claim)) {
+      await claim.remove();
+      await this.leaveShares(record.filters);
+      return;
+    }
+    if (hasDoubts && record.heldAs !== undefined) await this.#stores.held.removePublished(record.heldAs);
+    record.owner = undefined;
+    await claim.save();
+    this.onAbsent?.(claim.hash, record);
+  }
+
+  /** Takes an occupied session whose owner has failed, or for which something is due, and closes it. */
+  async tidy(hash: string, seq: number, record: SessionRecord): Promise<void> {
+    const hasDoubts = record.owner !== undefined;
+    await this.close(this.#claim(hash, seq, record), hasDoubts);
+  }
+
+  /** Ends a session, and closes its connection on any node. False: there is none. @throws {StoreError} */
+  remove(clientId: string): Promise<boolean> {
+    const hash = shortHash(clientId);
+    const wasHere = this.isOccupied(hash);
+    return this.occupy(hash, {}, REASON.administrativeAction, async () => {
+      const existed = wasHere || (await loadRecord(this.#stores, hash)).record !== undefined;
+      const { seq, record } = await this.#loadReleased(hash, REASON.administrativeAction);
+      if (record !== undefined) await this.close(this.#claim(hash, seq, { ...record, expiryS: 0 }), false);
+      return existed;
+    });
+  }
+
+  /** Call it after the record has ceased to name these filters. A failure leaves the work to the janitor. */
+  async leaveShares(filters: readonly Filter[]): Promise<void> {
+    for (const filter of storedShares(filters)) await this.dropShareIfUnused(shareKey(filter)).catch(asStoreError);
+  }
+
+  /** A session that joins meanwhile may have found the consumer, so its deletion is checked afterwards. */
+  async dropShareIfUnused(key: string): Promise<void> {
+    const { consumers } = this.#stores;
+    if ((await this.#anyMember(key)) !== undefined) return;
+    await consumers.remove(consumers.nameOf(key));
+    const filter = await this.#anyMember(key);
+    if (filter !== undefined) await consumers.putShare(filter);
+  }
+
+  async #anyMember(key: string): Promise<Filter | undefined> {
+    const { directory } = this.#stores;
+    await directory.sync();
+    for (const [hash] of [...directory.entries].filter(([, { shares }]) => shares.includes(key))) {
+      const { record } = await loadRecord(this.#stores, hash);
+      const filter = storedShares(record?.filters ?? []).find((each) => shareKey(each) === key);
+      if (filter !== undefined) return filter;
+    }
+    return undefined;
+  }
+
+  /** Loads the record, after its owner on another node has had the chance to close its connection. */
+  async #loadReleased(hash: string, reason: number): Promise<Loaded> {
+    const loaded = await loadRecord(this.#stores, hash);
+    const owner = loaded.record?.owner;
+    if (owner === undefined || owner === this.#context.serverId || !this.owners.isReachable(owner)) return loaded;
+    await this.owners.askToRelease(owner, hash, reason);
+    return loadRecord(this.#stores, hash);
+  }
+
+  /** If the record says that a client is connected, its node has failed, or has not answered. */
+  #claim(hash: string, seq: number, record: SessionRecord): Claim {
+    const { runtime, serverId, serverName } = this.#context;
+    const sinceMs = record.connected ? wallMs(this.#context) : record.sinceMs;
+    const own = { owner: serverId, server: serverName, claim: randomToken(runtime, TOKEN_LENGTH) };
+    return new Claim(this.#stores, hash, seq, { ...record, ...own, connected: false, sinceMs });
+  }
+
+  /** Publishes the will if it is due. Returns true if the session has ended: all but its record is then gone. */
+  async #doWhatIsDue(claim: Claim): Promise<boolean> {
+    const { record } = claim;
+    const { consumers, held } = this.#stores;
+    // The clock of the node that wrote the time may be ahead.
+    const nowMs = Math.max(wallMs(this.#context), record.sinceMs);
+    const hasEnded = endsAtMs(record, maxExpiryMs(this.#context)) <= nowMs;
+    const isWillDue = willDueAtMs(record, maxExpiryMs(this.#context)) <= nowMs;
+    if (hasEnded) record.expiryS = 0;
+    const hasParts = record.hasConsumer || record.heldAs !== undefined || record.former.length > 0;
+    // This write keeps any other node from publishing the will too, and from resuming a session without its parts.
+    if (isWillDue || (hasEnded && hasParts && !claim.isStoredAsEnding)) await claim.save();
+    if (isWillDue) await this.#publishWill(record);
+    if (!hasEnded) return false;
+    await Promise.all([
+      record.hasConsumer ? consumers.remove(consumers.nameOf(record.key)) : undefined,
+      record.heldAs === undefined ? undefined : held.removeAll(record.heldAs),
+      removeFormerConsumers(record, consumers),
+    ]);
+    return true;
+  }
+
+  async #publishWill(record: SessionRecord): Promise<void> {
+    const { counters, logger } = this.#context;
+    const failure = await this.#stores.dispatch.published(record.will!.message, record).catch(asStoreError);
+    if (failure?.isPassing === true) throw failure;
+    if (failure !== undefined) logger.warn({ client: record.clientId, reason: failure.message }, 'mqtt.willRefused');
+    counters.wills++;
+    record.will = undefined;
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * Owns the messages of QoS 2 between their PUBLISH and their PUBREL, in `$MQTT_qos2in`. Each has an id that no other
+ * message ever has, by which the streams recognise a release that is repeated after a failure.
+ */
+import { headerValue } from '../../../base/headers/header-block.ts';
+import { NO_BYTES } from '../../../protocol/index.ts';
+import { decodeHeaders, encodeHeaders, type TopicMessage } from '../../../mqtt/index.ts';
+import type { Publisher } from '../../router/types.ts';
+import { API_CODE, asStoreError, tolerating } from './store-error.ts';
+import { HELD, HELD_PREFIX, MESSAGE_PREFIX, type StreamMessage, type Streams } from './streams.ts';
+
+const SUBJECT = 'Nmqtt-Subject';
+const MAPPED = 'Nmqtt-Mapped';
+const MESSAGE_ID = 'Nats-Msg-Id';
+
+export interface HeldMessage extends TopicMessage {
+  readonly seq: number;
+  readonly messageId: string;
+}
+
+export interface Holding {
+  /** `SessionRecord.heldAs`. */
+  readonly heldAs: string;
+  readonly packetId: number;
+  /** Begins with `claim`. */
+  readonly messageId: string;
+  /** Names the connection. */
+  readonly claim: string;
+  readonly dup: boolean;
+  readonly publisher: Publisher;
+}
+
+export class HeldMessages {
+  readonly #streams: Streams;
+
+  constructor(streams: Streams) {
+    this.#streams = streams;
+  }
+
+  /** Stores the message, unless one with its packet id is held. `payload` must stay valid. @throws {StoreError} */
+  async hold({ subject, envelope, payload }: TopicMessage, holding: Holding): Promise<void> {
+    const { heldAs, packetId, messageId, publisher } = holding;
+    const lines = [`${SUBJECT}:${subject}`, `${MESSAGE_ID}:${messageId}`, 'Nats-Expected-Last-Subject-Sequence:0'];
+    const headers = encodeHeaders(envelope, 'stored', lines);
+    const request = { subject: subjectOf(heldAs, packetId), headers, payload, publisher };
+    if ((await tolerating(this.#streams.link.store(request), API_CODE.wrongLastSequence)) !== undefined) return;
+    const held = await this.find(heldAs, packetId);
+    if (held !== undefined && (holding.dup || held.messageId.startsWith(holding.claim))) return;
+    // The client has finished with that id. An earlier connection's write has arrived late, or the client lost its state.
+    if (held !== undefined) await this.remove(held);
+    await this.#streams.link.store(request);
+  }
+
+  /** @throws {StoreError} */
+  async find(heldAs: string, packetId: number): Promise<HeldMessage | undefined> {
+    const stored = await this.#streams.get(HELD, { last_by_subj: subjectOf(heldAs, packetId) });
+    return stored && heldOf(stored);
+  }
+
+  /** @throws {StoreError} */
+  remove({ seq }: HeldMessage): Promise<void> {
+    return this.#streams.remove(HELD, seq);
+  }
+
+  /** @throws {StoreError} */
+  async removeAll(heldAs: string): Promise<void> {
+    const purge = this.#streams.link.call(`STREAM.PURGE.${HELD}`, { filter: subjectOf(heldAs, '*') });
+    await tolerating(purge, API_CODE.streamNotFound);
+  }
+
+  /**
+   * Removes the messages whose release was cut short after they were published. Their client may return later than the
+   * stream remembers ids. A stream reports a duplicate before it checks expectations, so asking stores nothing.
+   * @throws {StoreError}
+   */
+  async removePublished(heldAs: string): Promise<void> {
+    for await (const page of this.#streams.read(HELD, [subjectOf(heldAs, '*')])) {
+      await Promise.all(
+        page.map(heldOf).map(async (held) => {
+          const lines = [`${MESSAGE_ID}:${held.messageId}`, `Nats-Expected-Last-Sequence:${Number.MAX_SAFE_INTEGER}`];
+          const headers = encodeHeaders(held.envelope, 'stored', lines);
+          const asked = this.#streams.link.store({
+            subject: MESSAGE_PREFIX + held.subject,
+            headers,
+            payload: NO_BYTES,
+          });
+          const outcome = await asked.catch(asStoreError);
+          if (!(outcome instanceof Error)) await this.remove(held);
+          else if (outcome.isPassing) throw outcome;
+        }),
+      );
+    }
+  }
+}
+
+function subjectOf(heldAs: string, packetId: number | '*'): string {
+  return `${HELD_PREFIX}${heldAs}.${packetId}`;
+}
+
+/** The reference server writes the flags of the PUBLISH after its QoS, and no id. */
+function heldOf({ seq, storedMs, headers, payload }: StreamMessage): HeldMessage {
+  const envelope = decodeHeaders(headers, 'stored', 2);
+  const flags = Number.parseInt(headerValue(headers, 'Nmqtt-Pub')?.slice(1) ?? '', 16);
+  return {
+    seq,
+    messageId: headerValue(headers, MESSAGE_ID) ?? `held-${seq}-${storedMs}`,
+    subject: headerValue(headers, MAPPED) ?? headerValue(headers, SUBJECT) ?? '',
+    envelope: { ...envelope, retain: envelope.retain || (flags & 1) === 1 },
+    payload,
+  };
+}

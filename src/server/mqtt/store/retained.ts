@@ -1,0 +1,120 @@
+/** Owns the retained messages in `$MQTT_rmsgs`: one for each subject, with the headers of the reference server. */
+import { headerValue } from '../../../base/headers/header-block.ts';
+import { hasWildcards } from '../../../base/subjects.ts';
+import {
+  decodeHeaders,
+  encodeHeaders,
+  type Filter,
+  headerLine,
+  type Qos,
+  type TopicMessage,
+  topicOfSubject,
+} from '../../../mqtt/index.ts';
+import type { Publisher } from '../../router/types.ts';
+import type { BrokerContext } from '../context.ts';
+import { API_CODE, asStoreError, StoreError } from './store-error.ts';
+import type { Awaiting, Stored } from './stream-link.ts';
+import { RETAINED, RETAINED_PREFIX, type StreamMessage, type Streams } from './streams.ts';
+
+const FLAGS = 'Nmqtt-RFlags';
+const SOURCE = 'Nmqtt-RSource';
+/** The mark of a deletion is removed at once, or after this time if its node fails first. */
+const MARK_TTL_S = 60;
+
+export interface RetainedMessage extends TopicMessage {
+  readonly seq: number;
+  readonly storedMs: number;
+  /** The user who published it. Empty: unknown. */
+  readonly user: string;
+}
+
+export class RetainedMessages {
+  readonly #context: BrokerContext;
+  readonly #streams: Streams;
+
+  constructor(context: BrokerContext, streams: Streams) {
+    this.#context = context;
+    this.#streams = streams;
+  }
+
+  /** Replaces the subject's retained message. An empty payload deletes it. */
+  put(
+    message: TopicMessage,
+    by: { readonly user: string; readonly publisher?: Publisher | undefined },
+    awaiting: Awaiting,
+  ): void {
+    const { subject, envelope, payload } = message;
+    const isDeletion = payload.length === 0;
+    const ttlS = isDeletion ? MARK_TTL_S : envelope.properties?.messageExpiryS;
+    const lines = [
+      headerLine('Nmqtt-RTopic', topicOfSubject(subject)),
+      `${FLAGS}:${isDeletion ? '-' : ''}${(envelope.qos << 1) | 1}`,
+      headerLine('Nmqtt-ROrigin', this.#context.serverName),
+      ...(by.user === '' ? [] : [headerLine(SOURCE, by.user)]),
+      ...(ttlS !== undefined && this.#streams.retainedHasTtl ? [`Nats-TTL:${Math.max(1, ttlS)}s`] : []),
+    ];
+    this.#streams.link.send(
+      {
+        subject: RETAINED_PREFIX + subject,
+        headers: encodeHeaders(envelope, 'stored', lines),
+        payload,
+        publisher: by.publisher,
+        isShared: true,
+        // With QoS 0 the publisher doesn't wait, so a repetition could replace a later message.
+        mayRepeat: envelope.qos > 0,
+        isBulk: !isDeletion,
+      },
+      isDeletion ? this.#removingMark(awaiting) : awaiting,
+    );
+  }
+
+  /** The mark is for reference servers that follow the stream. A full stream refuses it only if nothing was retained. */
+  #removingMark(awaiting: Awaiting): Awaiting {
+    return {
+      answered: (outcome) => {
+        if (!(outcome instanceof StoreError)) this.remove((outcome as Stored).seq).catch(asStoreError);
+        awaiting.answered(outcome instanceof StoreError && outcome.code === API_CODE.storeFailed ? {} : outcome);
+      },
+    };
+  }
+
+  /** @throws {StoreError} */
+  remove(seq: number): Promise<void> {
+    return this.#streams.remove(RETAINED, seq);
+  }
+
+  /** The sequence of the newest retained message. 0: there is none. @throws {StoreError} */
+  async lastSeq(): Promise<number> {
+    const { state } = await this.#streams.info(RETAINED);
+    return state.messages === 0 ? 0 : state.last_seq;
+  }
+
+  /** Undefined: it was replaced or deleted. @throws {StoreError} */
+  async bySeq(seq: number): Promise<RetainedMessage | undefined> {
+    const stored = await this.#streams.get(RETAINED, { seq });
+    return stored && retainedOf(stored)[0];
+  }
+
+  /** Yields the messages that match, in pages. Those after `lastSeq` may be left out. @throws {StoreError} */
+  async *matching({ subjects }: Pick<Filter, 'subjects'>, lastSeq: number): AsyncGenerator<RetainedMessage[]> {
+    const stored = subjects.map((subject) => RETAINED_PREFIX + subject);
+    if (!stored.some(hasWildcards)) {
+      const found = await this.#streams.get(RETAINED, { last_by_subj: stored[0]! });
+      if (found !== undefined && found.seq <= lastSeq) yield retainedOf(found);
+      return;
+    }
+    for await (const page of this.#streams.read(RETAINED, stored)) {
+      yield page.filter(({ seq }) => seq <= lastSeq).flatMap(retainedOf);
+      if (page.at(-1)!.seq >= lastSeq) return;
+    }
+  }
+}
+
+/** Empty for the mark of a deletion. */
+function retainedOf({ seq, storedMs, subject, headers, payload }: StreamMessage): RetainedMessage[] {
+  if (payload.length === 0) return [];
+  const flaggedQos = Math.min(2, (Number.parseInt(headerValue(headers, FLAGS) ?? '', 16) >> 1) & 3) as Qos;
+  const envelope = decodeHeaders(headers, 'stored', flaggedQos);
+  const user = headerValue(headers, SOURCE) ?? '';
+  return [{ seq, storedMs, subject: subject.slice(RETAINED_PREFIX.length), envelope, payload, user }];
+}

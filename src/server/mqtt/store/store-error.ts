@@ -1,0 +1,48 @@
+/** Owns the failures of the broker's requests to its streams. */
+
+/** The codes of the JetStream API that the broker tells apart. */
+export const API_CODE = {
+  noPlacement: 10005,
+  unavailable: 10008,
+  consumerNotFound: 10014,
+  messageNotFound: 10037,
+  sequenceNotFound: 10043,
+  deleteFailed: 10057,
+  streamExists: 10058,
+  streamNotFound: 10059,
+  wrongLastSequence: 10071,
+  noReplicas: 10074,
+  storeFailed: 10077,
+} as const;
+
+export class StoreError extends Error {
+  /** `unavailable` also stands for no answer in time: the request may then have been carried out. */
+  readonly code: number;
+
+  constructor(code: number, message: string) {
+    super(message);
+    this.name = 'StoreError';
+    this.code = code;
+  }
+
+  /** False if a stream has refused, so that trying again at once is of no use. */
+  get isPassing(): boolean {
+    return this.code === API_CODE.unavailable;
+  }
+}
+
+/** Resolves with undefined in place of these errors. */
+export async function tolerating<T>(work: Promise<T>, ...codes: number[]): Promise<T | undefined> {
+  try {
+    return await work;
+  } catch (error) {
+    if (error instanceof StoreError && codes.includes(error.code)) return undefined;
+    throw error;
+  }
+}
+
+/** For `catch`: returns a failure of the store, and throws any other error on, because that is a bug. */
+export function asStoreError(error: unknown): StoreError {
+  if (error instanceof StoreError) return error;
+  throw error;
+}

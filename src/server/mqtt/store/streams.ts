@@ -1,0 +1,277 @@
+/** Owns the broker's five streams in one account: their names, their creation, and reading single messages. */
+import { fromByteString } from '../../../base/byte-string.ts';
+import { randomToken } from '../../../base/random-token.ts';
+import { parseDelivery } from '../../../mqtt/index.ts';
+import type { MessageInPlace } from '../../router/types.ts';
+import { type BrokerContext, delay } from '../context.ts';
+import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
+import type { StreamLink } from './stream-link.ts';
+import { SharedRun, Turns } from './turns.ts';
+
+export const SESSIONS = '$MQTT_sess';
+export const MESSAGES = '$MQTT_msgs';
+export const HELD = '$MQTT_qos2in';
+export const RELEASES = '$MQTT_out';
+export const RETAINED = '$MQTT_rmsgs';
+
+export const MESSAGE_PREFIX = '$MQTT.msgs.';
+export const HELD_PREFIX = '$MQTT.qos2.in.';
+export const RELEASE_PREFIX = '$MQTT.out.pubrel.';
+export const RETAINED_PREFIX = '$MQTT.rmsgs.';
+export const DELIVER_PREFIX = '$MQTT.sub.';
+
+export const NS_PER_MS = 1e6;
+/** How long a message of QoS 2 is recognised when its release is repeated after a failure. */
+const DUPLICATE_WINDOW_MS = 120_000;
+const PAGES_AT_ONCE = 16;
+const PAGE_MESSAGES = 4096;
+const PAGE_HEARTBEAT_MS = 1000;
+const MEMORY_POLL_MS = 20;
+
+export interface StreamMessage {
+  readonly seq: number;
+  /** Time of day. */
+  readonly storedMs: number;
+  readonly subject: string;
+  readonly headers: Buffer;
+  readonly payload: Buffer;
+}
+
+export interface StreamInfo {
+  readonly config: { readonly subjects?: string[]; readonly allow_msg_ttl?: boolean; readonly num_replicas: number };
+  readonly state: { readonly messages: number; readonly last_seq: number; readonly consumer_count: number };
+  readonly cluster?: { readonly leader?: string };
+}
+
+export interface StreamPlace {
+  /** The domain in the subjects of sessions. Undefined: there is none. */
+  readonly domain: string | undefined;
+  /** The number of replicas that the cluster suggests. Undefined: the streams are in another one. */
+  readonly replicas: () => number | undefined;
+}
+
+export class Streams {
+  readonly link: StreamLink;
+  readonly domain: string | undefined;
+  readonly sessionPrefix: string;
+  /** Whether the stream of retained messages removes those that expire. */
+  retainedHasTtl = false;
+  /** True once all streams are known to exist. */
+  isEnsured = false;
+  readonly #context: BrokerContext;
+  readonly #place: StreamPlace;
+  readonly #infos = new Map<string, SharedRun<StreamInfo>>();
+  readonly #pages = new Turns(PAGES_AT_ONCE);
+  #ensured: Promise<void> | undefined;
+
+  constructor(context: BrokerContext, link: StreamLink, place: StreamPlace) {
+    this.link = link;
+    this.domain = place.domain;
+    this.sessionPrefix = place.domain === undefined ? '$MQTT.sess.' : `$MQTT.sess.${place.domain}.`;
+    this.#context = context;
+    this.#place = place;
+    link.onUnheard = () => {
+      if (!this.isEnsured) return;
+      this.forget();
+      this.ensure().catch(asStoreError);
+    };
+  }
+
+  /** Creates the streams that don't exist. Existing ones are used as they are. @throws {StoreError} */
+  ensure(): Promise<void> {
+    return (this.#ensured ??= this.#ensureAll().catch((error: unknown) => {
+      this.#ensured = undefined;
+      throw error;
+    }));
+  }
+
+  /** Call it when a stream has turned out to be missing. */
+  forget(): void {
+    if (this.isEnsured) this.#ensured = undefined;
+    this.isEnsured = false;
+  }
+
+  /** The stream as it is at some time after the call. @throws {StoreError} */
+  info(stream: string): Promise<StreamInfo> {
+    const shared = this.#infos.get(stream) ?? new SharedRun(() => this.#infoFromLeader(stream));
+    this.#infos.set(stream, shared);
+    return shared.run();
+  }
+
+  /** @throws {StoreError} */
+  async get(stream: string, selector: { seq: number } | { last_by_subj: string }): Promise<StreamMessage | undefined> {
+    type Answer = { message: { seq: number; time: string; subject: string; hdrs?: string; data?: string } };
+    const answer = await tolerating(
+      this.link.call<Answer>(`STREAM.MSG.GET.${stream}`, selector),
+      API_CODE.messageNotFound,
+    );
+    if (answer === undefined) return undefined;
+    const { seq, time, subject, hdrs = '', data = '' } = answer.message;
+    const [headers, payload] = [Buffer.from(hdrs, 'base64'), Buffer.from(data, 'base64')];
+    return { seq, storedMs: Date.parse(time), subject, headers, payload };
+  }
+
+  /** Removes a message, unless it is gone already. @throws {StoreError} */
+  async remove(stream: string, seq: number): Promise<void> {
+    const { messageNotFound, sequenceNotFound, deleteFailed } = API_CODE;
+    const removal = this.link.call(`STREAM.MSG.DELETE.${stream}`, { seq, no_erase: true });
+    await tolerating(removal, messageNotFound, sequenceNotFound, deleteFailed);
+  }
+
+  /**
+   * Reads the messages that match, oldest first, in pages of about a MiB. Nothing is read while the caller works on a
+   * page. @throws {StoreError}
+   */
+  async *read(stream: string, subjects: readonly string[], fromSeq = 1): AsyncGenerator<StreamMessage[]> {
+    for (let seq = fromSeq; ;) {
+      const start = seq;
+      const page = await this.#pages.run(() => this.#readPage(stream, subjects, start));
+      const last = page.messages.at(-1);
+      if (last !== undefined) yield page.messages;
+      if (page.isLast || last === undefined) return;
+      seq = last.seq + 1;
+    }
+  }
+
+  /** A direct consumer exists only on the leader, and costs no write. Its flow control bounds the page. */
+  async #readPage(stream: string, subjects: readonly string[], fromSeq: number): Promise<Page> {
+    const { runtime, router, memoryBudget } = this.#context;
+    while (memoryBudget.shares.output.isLow) await delay(this.#context, MEMORY_POLL_MS);
+    const name = randomToken(runtime, 12);
+    const page = new Page();
+    const unsubscribe = router.subscribeInPlace(this.link.account.name, DELIVER_PREFIX + name, page);
+    const timeoutMs = this.#context.options().apiTimeoutMs;
+    const config = {
+      name,
+      deliver_subject: DELIVER_PREFIX + name,
+      filter_subjects: subjects,
+      deliver_policy: 'by_start_sequence',
+      opt_start_seq: fromSeq,
+      ack_policy: 'none',
+      direct: true,
+      flow_control: true,
+      idle_heartbeat: PAGE_HEARTBEAT_MS * NS_PER_MS,
+      inactive_threshold: timeoutMs * NS_PER_MS,
+    };
+    try {
+      type Created = { num_pending: number; delivered: { consumer_seq: number } };
+      const created = await this.link.call<Created>(`CONSUMER.CREATE.${stream}.${name}`, {
+        stream_name: stream,
+        config,
+      });
+      if (created.num_pending + created.delivered.consumer_seq === 0) page.end(true);
+      const timer = runtime.after(timeoutMs, () => {
+        page.end(false);
+      });
+      await page.ended;
+      timer.cancel();
+    } finally {
+      unsubscribe();
+      this.link.call(`CONSUMER.DELETE.${stream}.${name}`).catch(asStoreError);
+    }
+    if (page.isLast || page.messages.length > 0) return page;
+    throw new StoreError(API_CODE.unavailable, `no message from ${stream} in time`);
+  }
+
+  async #infoFromLeader(stream: string): Promise<StreamInfo> {
+    const info = await this.link.call<StreamInfo>(`STREAM.INFO.${stream}`);
+    if (info.cluster === undefined || (info.cluster.leader ?? '') !== '') return info;
+    throw new StoreError(API_CODE.unavailable, `${stream} has no leader`);
+  }
+
+  async #ensureAll(): Promise<void> {
+    const { maxMessageAgeMs, maxRetainedMessages } = this.#context.options();
+    const maxAgeMs = Number.isFinite(maxMessageAgeMs) ? maxMessageAgeMs : 0;
+    const [retained] = await Promise.all([
+      this.#ensureStream(RETAINED, RETAINED_PREFIX, {
+        max_msgs_per_subject: 1,
+        max_msgs: Number.isFinite(maxRetainedMessages) ? maxRetainedMessages : -1,
+        discard: 'new',
+        allow_msg_ttl: true,
+      }),
+      this.#ensureStream(SESSIONS, this.sessionPrefix, { max_msgs_per_subject: 1 }),
+      this.#ensureStream(MESSAGES, MESSAGE_PREFIX, {
+        retention: 'interest',
+        max_age: maxAgeMs * NS_PER_MS,
+        ...(maxAgeMs > 0 && maxAgeMs < DUPLICATE_WINDOW_MS && { duplicate_window: maxAgeMs * NS_PER_MS }),
+      }),
+      this.#ensureStream(HELD, HELD_PREFIX, { max_msgs_per_subject: 1, discard: 'new', discard_new_per_subject: true }),
+      this.#ensureStream(RELEASES, '$MQTT.out.', { retention: 'interest' }),
+    ]);
+    this.retainedHasTtl = retained.config.allow_msg_ttl === true;
+    this.isEnsured = true;
+  }
+
+  async #ensureStream(name: string, prefix: string, settings: object): Promise<StreamInfo> {
+    const info =
+      (await tolerating(this.link.call<StreamInfo>(`STREAM.INFO.${name}`), API_CODE.streamNotFound)) ??
+      (await this.#create({ name, subjects: [`${prefix}>`], storage: 'file', ...settings })) ??
+      (await this.link.call<StreamInfo>(`STREAM.INFO.${name}`));
+    if ((info.config.subjects ?? []).length === 0)
+      throw new StoreError(API_CODE.unavailable, `${name} has no subjects, as during an import`);
+    const { streamReplicas = info.config.num_replicas } = this.#context.options();
+    if (streamReplicas !== info.config.num_replicas) {
+      const fields = {
+        account: this.link.account.name,
+        stream: name,
+        replicas: info.config.num_replicas,
+        streamReplicas,
+      };
+      this.#context.logger.warn(fields, 'mqtt.replicasDiffer');
+    }
+    return info;
+  }
+
+  /** Undefined: another node was faster, with other settings. */
+  async #create(config: { name: string; subjects: string[]; storage: string }): Promise<StreamInfo | undefined> {
+    const create = (replicas: number): Promise<StreamInfo | undefined> =>
+      tolerating(
+        this.link.call<StreamInfo>(`STREAM.CREATE.${config.name}`, { ...config, num_replicas: replicas }),
+        API_CODE.streamExists,
+      );
+    const replicas = this.#context.options().streamReplicas ?? this.#place.replicas();
+    if (replicas !== undefined) return create(replicas);
+    return (await tolerating(create(3), API_CODE.noReplicas, API_CODE.noPlacement)) ?? create(1);
+  }
+}
+
+/** Collects consecutive deliveries of a consumer without acks. */
+class Page {
+  readonly pendingBytes = 0;
+  readonly messages: StreamMessage[] = [];
+  /** True if no further message matches. */
+  isLast = false;
+  readonly ended: Promise<void>;
+  #resolve: (() => void) | undefined;
+
+  constructor() {
+    this.ended = new Promise((resolve) => (this.#resolve = resolve));
+  }
+
+  receive(message: MessageInPlace): void {
+    if (this.#resolve === undefined) return;
+    const { buffer, headersStart, payloadStart, payloadEnd } = message;
+    const delivery = parseDelivery(message.replyBuffer.toString('latin1', message.replyStart, message.replyEnd));
+    if (delivery?.consumerSeq !== this.messages.length + 1) {
+      // A request of flow control, a gap, or a heartbeat, which tells whether the consumer has delivered anything.
+      this.end(buffer.subarray(headersStart, payloadStart).includes('Nats-Last-Consumer: 0\r\n'));
+      return;
+    }
+    const body = Buffer.from(buffer.subarray(headersStart, payloadEnd));
+    this.messages.push({
+      seq: delivery.seq,
+      storedMs: delivery.storedMs,
+      subject: fromByteString(message.subjectBuffer.toString('latin1', message.subjectStart, message.subjectEnd)),
+      headers: body.subarray(0, payloadStart - headersStart),
+      payload: body.subarray(payloadStart - headersStart),
+    });
+    if (delivery.waiting === 0 || this.messages.length === PAGE_MESSAGES) this.end(delivery.waiting === 0);
+  }
+
+  end(isLast: boolean): void {
+    if (this.#resolve === undefined) return;
+    this.isLast = isLast;
+    this.#resolve();
+    this.#resolve = undefined;
+  }
+}
