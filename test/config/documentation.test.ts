@@ -144,6 +144,7 @@ const SURROUNDINGS: Readonly<Record<string, (option: string) => string>> = {
   'jetstream.limits.batch': (option) => `jetstream { store_dir: "/s"\nlimits { batch { ${option} } } }`,
   cluster: (option) => `cluster { port: 6222\n${option} }`,
   websocket: (option) => `websocket { port: 8080, no_tls: true\n${option} }`,
+  mqtt: (option) => `mqtt { port: 1883\n${option} }`,
   leafnodes: (option) => `leafnodes { port: 7422\n${option} }`,
 };
 /** Values of all kinds: the first one that an option takes, and that changes something, shows whether a reload takes it. */

@@ -137,8 +137,8 @@ test('an invalid cipher or key is refused, and not printed', () => {
   assert.deepEqual(problemsOf('jetstream { key: 4711 }'), ['1:13: jetstream.key: expected a string, got an integer']);
 });
 
-test('MQTT, gateways and TPM are refused with advice', () => {
-  for (const name of ['mqtt', 'gateway', 'jetstream.tpm']) {
+test('gateways and TPM are refused with advice', () => {
+  for (const name of ['gateway', 'jetstream.tpm']) {
     const [first, inner] = name.split('.');
     const content = first === 'gateway' ? 'name: east, gateways: [{ name: west }]' : `${inner ?? 'port'}: 1`;
     const [problem, ...others] = problemsOf(`${first} { ${content} }`);
