@@ -1,8 +1,9 @@
 /**
  * Runs seeds of the simulation of whole servers, and prints a command that replays each failure:
  *
- *     npm run sim:servers -- [--seeds N] [--from M] [--verbose] [--traffic] [--plant BUG]
+ *     npm run sim:servers -- [--seeds N] [--from M] [--verbose] [--traffic] [--devices] [--plant BUG]
  *
+ * With `--devices`, every seed has MQTT devices in place of its other workloads.
  * With `--plant`, the servers have one of the bugs in planted-bugs.ts, and the run ends at the first failure.
  */
 import { parseArgs } from 'node:util';
@@ -18,6 +19,7 @@ const { values } = parseArgs({
     seeds: { type: 'string', default: '200' },
     from: { type: 'string', default: '1' },
     verbose: { type: 'boolean', default: false },
+    devices: { type: 'boolean', default: false },
     plant: { type: 'string' },
     traffic: { type: 'boolean', default: false },
   },
@@ -39,7 +41,7 @@ function prepare({ history }: World): void {
 }
 
 async function runSeed(seed: number): Promise<void> {
-  const plan = planOf(seed);
+  const plan = { ...planOf(seed), ...(values.devices && { hasDevices: true, workloads: [] }) };
   const history = await simulateServers(plan, prepare);
   for (const [what, count] of history.counts) counts.set(what, (counts.get(what) ?? 0) + count);
   for (const [what, each] of history.durations) durations.set(what, [...(durations.get(what) ?? []), ...each]);
@@ -49,7 +51,7 @@ async function runSeed(seed: number): Promise<void> {
     failed.push(seed);
     console.log(`seed ${seed}: ${history.violations[0]}`);
     console.log(
-      `  replay: npm run sim:servers -- --seeds 1 --from ${seed} --verbose${bug ? ` --plant ${values.plant}` : ''}`,
+      `  replay: npm run sim:servers -- --seeds 1 --from ${seed} --verbose${values.devices ? ' --devices' : ''}${bug ? ` --plant ${values.plant}` : ''}`,
     );
   }
 }

@@ -11,6 +11,7 @@ import { Stage } from './stage.ts';
 import { bucket } from './workloads/bucket.ts';
 import { consumers } from './workloads/consumers.ts';
 import { coreMessages } from './workloads/core-messages.ts';
+import { devices } from './workloads/devices.ts';
 import { jobQueue } from './workloads/job-queue.ts';
 import { newStream, passingStreams } from './workloads/new-streams.ts';
 import { observer } from './workloads/observer.ts';
@@ -23,6 +24,9 @@ const FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
 /** Time for what no client waits for: the last entries on followers, and requests whose clients have given up. */
 const SETTLING_MS = 10_000;
 
+const SEEDS_PER_DEVICE_RUN = 7;
+const FIRST_DEVICE_SEED = 5;
+
 type FaultName = keyof typeof FAULTS;
 
 export interface Plan {
@@ -32,6 +36,8 @@ export interface Plan {
   readonly delayMs: number;
   readonly syncMs: number;
   readonly workloads: readonly (keyof typeof WORKLOADS)[];
+  /** Whether the nodes are MQTT brokers too, with the workload of devices. */
+  readonly hasDevices: boolean;
   readonly drills: readonly DrillName[];
   /** The faults of a storm overlap. The next storm begins when they have ended. */
   readonly storms: readonly (readonly FaultName[])[];
@@ -53,6 +59,7 @@ export function planOf(seed: number): Plan {
     delayMs: random.pick([0.1, 0.5, 4]),
     syncMs: random.pick([0.3, 2, 8]),
     workloads: some(namesOf(WORKLOADS), 1, 3),
+    hasDevices: seed % SEEDS_PER_DEVICE_RUN === FIRST_DEVICE_SEED,
     // After a node has failed, the others are more patient with it for a while. So only one failure is timed.
     drills: random.pick<DrillName[]>([[], [], ['stepDown'], [failure], ['stepDown', 'stepDown', failure]]),
     storms: Array.from({ length: random.integer(1, 4) }, storm),
@@ -61,7 +68,7 @@ export function planOf(seed: number): Plan {
 
 /** `prepare` is called before the first event. */
 export async function simulateServers(plan: Plan, prepare?: (world: World) => void): Promise<History> {
-  const world = new World(plan);
+  const world = new World({ ...plan, mqtt: plan.hasDevices ? '' : undefined });
   world.network.delayMs = plan.delayMs;
   for (const node of world.nodes) node.volume.syncMs = plan.syncMs;
   prepare?.(world);
@@ -75,6 +82,7 @@ async function play(stage: Stage, plan: Plan): Promise<void> {
   await stage.healthy();
   const drills = await Drills.setUp(stage);
   const workloads = [newStream, observer, ...plan.workloads.map((name) => WORKLOADS[name])];
+  if (plan.hasDevices) workloads.push(devices);
   const checks = await Promise.all(workloads.map((start) => start(stage)));
   for (const name of plan.drills) await drills.run(name);
   const storm = new Storm(stage);

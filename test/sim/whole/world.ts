@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorWithClass } from '../../../src/base/error-text.ts';
 import { loadClusteredCode } from '../../../src/cluster/index.ts';
+import { loadMqtt } from '../../../src/server/assembly/mqtt-loader.ts';
 import { Random } from '../random.ts';
 import { VirtualTime } from '../virtual-time.ts';
 import { History } from './history.ts';
@@ -10,6 +11,7 @@ import { Process } from './machine/process.ts';
 import { ServerNode, STORE_DIRECTORY } from './server-node.ts';
 
 export const CLIENT_PORT = 4222;
+export const MQTT_PORT = 1883;
 const CLUSTER_PORT = 6222;
 const CLIENTS_HOST = '192.0.2.100';
 /** No script may take longer, in virtual time. */
@@ -24,6 +26,10 @@ export interface WorldOptions {
   readonly nodes: number;
   /** Further settings in the `jetstream` block. */
   readonly jetstream?: string;
+  /** Gives the nodes an MQTT listener, with these further settings. */
+  readonly mqtt?: string | undefined;
+  /** Further accounts. */
+  readonly accounts?: string;
 }
 
 export class World {
@@ -42,7 +48,7 @@ export class World {
     const hosts = Array.from({ length: options.nodes }, (_, at) => `192.0.2.${at + 1}`);
     this.nodes = hosts.map((host, at) => {
       const name = `n${at + 1}`;
-      const config = configOf({ name, host, hosts, jetstream: options.jetstream ?? '' });
+      const config = configOf({ name, host, hosts }, options);
       return new ServerNode({ name, host, config }, this, this.random.fork());
     });
   }
@@ -82,7 +88,7 @@ export class World {
   /** Runs `script` on the virtual clock, until it ends or a promise is broken. Any exception counts as a violation. */
   async run(script: () => Promise<void>): Promise<void> {
     // Virtual time doesn't wait for the module loader.
-    await loadClusteredCode();
+    await Promise.all([loadClusteredCode(), loadMqtt()]);
     const { history } = this;
     const failed = (error: unknown): void => {
       if (error instanceof Overdue) history.violation(error.message);
@@ -112,8 +118,9 @@ export class World {
 
 class Overdue extends Error {}
 
-function configOf(node: { name: string; host: string; hosts: readonly string[]; jetstream: string }): string {
-  const { name, host, hosts, jetstream } = node;
+function configOf(node: { name: string; host: string; hosts: readonly string[] }, options: WorldOptions): string {
+  const { name, host, hosts } = node;
+  const { jetstream = '', mqtt, accounts = '' } = options;
   const routes = hosts.map((each) => `"nats://${each}:${CLUSTER_PORT}"`).join(', ');
   const cluster = `cluster {
     name: simulated, listen: "${host}:${CLUSTER_PORT}", routes: [${routes}]
@@ -126,7 +133,9 @@ function configOf(node: { name: string; host: string; hosts: readonly string[]; 
       ${jetstream}
     }
     ${hosts.length > 1 ? cluster : ''}
+    ${mqtt === undefined ? '' : `mqtt { listen: "${host}:${MQTT_PORT}"\n${mqtt}\n}`}
     accounts {
+      ${accounts}
       APP { jetstream: enabled, users: [{ user: app, password: secret }] }
       SYS { users: [{ user: operator, password: secret }] }
     }

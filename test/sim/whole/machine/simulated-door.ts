@@ -1,10 +1,11 @@
 /** Owns the simulator's twin of the TCP listener for clients. It gives each connection to the front end as a stream. */
 import { Duplex } from 'node:stream';
+import type { Client } from '../../../../src/server/client/client.ts';
 import type { AcceptConnection, ClientDoor } from '../../../../src/server/client/front-end.ts';
 import type { Network, Socket } from './network.ts';
 import type { Process } from './process.ts';
 
-export function simulatedDoor(network: Network, process: Process, accept: AcceptConnection): ClientDoor {
+export function simulatedDoor(network: Network, process: Process, accept: AcceptConnection<Client>): ClientDoor {
   let stopListening: (() => void) | undefined;
   let remotePort = 40_000;
   const door = {

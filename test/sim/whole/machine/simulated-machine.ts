@@ -32,6 +32,7 @@ export function simulatedMachine({ process, network, volume, writesCanSync }: Ma
       resolve: (host) => Promise.resolve([host]),
     },
     createClientDoor: (accept) => simulatedDoor(network, process, accept),
+    createMqttDoor: (accept) => simulatedDoor(network, process, accept),
     memory: STEADY_MEMORY,
     createIdentity: () => identityOf(process),
   };
