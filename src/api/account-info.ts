@@ -18,7 +18,9 @@ export const ACCOUNT_INFO: Endpoint = {
     const usage = await backend.accountUsage(account);
     const configs = backend.catalogue.streams(account).map(assignedConfig);
     const limits = backend.accountLimits(account)!;
-    const tiers = Object.entries(limits.tiers ?? {}).map(([name, own]) => {
+    // A tier that the account has lost is shown without limits, as long as it has streams.
+    const used = Object.fromEntries(configs.map(({ numReplicas }) => [tierName(numReplicas), limits]));
+    const tiers = Object.entries({ ...used, ...limits.tiers }).map(([name, own]) => {
       const inTier = configs.filter(({ numReplicas }) => tierName(numReplicas) === name);
       return [name, usageJson(usage.tiers?.[name] ?? NO_USAGE, inTier, own)] as const;
     });

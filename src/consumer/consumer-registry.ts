@@ -48,6 +48,7 @@ import {
   allowedReplicas,
   checkConsumerUpdate,
   consumerConfigsEqual,
+  consumerReplicas,
   overlapRefusal,
   withPause,
 } from './config/index.ts';
@@ -141,11 +142,21 @@ export class ConsumerRegistry {
     return this.#registrations.values();
   }
 
+  countByReplicas(counts: (registration: Registration) => boolean = () => true): ReadonlyMap<number, number> {
+    const found = new Map<number, number>();
+    for (const registration of this.#registrations.values()) {
+      const replicas = consumerReplicas(registration.replicated.config, this.#host.config);
+      if (counts(registration)) found.set(replicas, (found.get(replicas) ?? 0) + 1);
+    }
+    return found;
+  }
+
   othersThan(name: string): OtherConsumers {
     const isCounted = this.#registrations.get(name)?.replicated.config.sourcing === false;
     const isRival = ({ replicated }: Registration): boolean => replicated.name !== name && !replicated.config.sourcing;
     return {
       count: this.#registrations.size - this.#sourcing - (isCounted ? 1 : 0),
+      countWith: (replicas) => this.countByReplicas(isRival).get(replicas) ?? 0,
       overlap: (filters) => this.index.someOverlapping(filters, isRival),
     };
   }

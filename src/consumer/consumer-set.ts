@@ -221,6 +221,10 @@ class StreamConsumers implements ConsumerSet {
     return this.#term?.find(name)?.inspect(limit);
   }
 
+  countByReplicas(): ReadonlyMap<number, number> {
+    return this.#registry.countByReplicas();
+  }
+
   othersThan(name: string): OtherConsumers {
     return this.#registry.othersThan(name);
   }

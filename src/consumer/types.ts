@@ -283,6 +283,8 @@ export type ConsumerWork = 'deliveries' | 'removals' | 'progress';
 /** The consumers of a stream, except one that is being checked and those of mirrors and sources. */
 export interface OtherConsumers {
   readonly count: number;
+  /** How many of them have this number of replicas. It visits each. */
+  countWith(replicas: number): number;
   /** True if one of them gets a subject that one of `filters` matches. No filters: any subject. */
   overlap(filters: readonly string[]): boolean;
 }
@@ -333,6 +335,8 @@ export interface ConsumerSet extends ConsumerMachine {
   announceRedrive(ids: readonly string[]): Promise<void>;
   redriveState(id: string): RedriveState | undefined;
   othersThan(name: string): OtherConsumers;
+  /** The number of consumers by their number of replicas. */
+  countByReplicas(): ReadonlyMap<number, number>;
   /** Names of all consumers except direct ones, sorted bytewise. */
   names(): readonly string[];
 

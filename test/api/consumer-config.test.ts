@@ -17,7 +17,7 @@ const STREAM = { ...toStreamConfigRequest({ name: 'S', subjects: ['s.>'] }), num
 
 const CONTEXT: ConsumerContext = {
   stream: STREAM,
-  others: { count: 0, overlap: () => false },
+  others: { count: 0, countWith: () => 0, overlap: () => false },
   existing: undefined,
   clustered: true,
   serverMaxAckPending: 0,

@@ -12,7 +12,7 @@ const operator = new TestOperator();
 const [tiered, crowded] = [createAccount(), createAccount()];
 const TIERS = {
   R1: { disk_storage: 10_000, streams: 2, consumer: -1, max_ack_pending: 5 },
-  R3: { disk_storage: 20_000, streams: -1, consumer: -1, max_bytes_required: true },
+  R3: { disk_storage: 20_000, streams: -1, consumer: 1, max_bytes_required: true },
 };
 const connections: NatsConnection[] = [];
 let servers: Servers;
@@ -48,7 +48,9 @@ interface Answer {
   readonly error?: { readonly err_code: number };
   readonly config?: { readonly max_ack_pending: number };
   readonly limits?: { readonly max_storage: number };
-  readonly tiers?: Readonly<Record<string, Answer & { readonly streams: number; readonly storage: number }>>;
+  readonly tiers?: Readonly<
+    Record<string, Answer & { readonly streams: number; readonly consumers: number; readonly storage: number }>
+  >;
 }
 
 test('each tier has its own streams, reservations, rules and storage', async () => {
@@ -72,6 +74,15 @@ test('each tier has its own streams, reservations, rules and storage', async () 
   const durable = { stream_name: 'ONE', config: { durable_name: 'c', ack_policy: 'explicit' } };
   assert.equal((await ask('$JS.API.CONSUMER.CREATE.ONE.c', durable)).config?.max_ack_pending, 5);
 
+  const consumerRefusal = async (name: string, replicas: number): Promise<number | undefined> => {
+    const body = { stream_name: 'THREE', config: { durable_name: name, num_replicas: replicas } };
+    return (await ask(`$JS.API.CONSUMER.CREATE.THREE.${name}`, body)).error?.err_code;
+  };
+  assert.equal(await consumerRefusal('single', 1), undefined);
+  assert.equal(await consumerRefusal('replicated', 3), undefined);
+  assert.equal(await consumerRefusal('second', 3), 10026);
+  assert.equal(await consumerRefusal('another', 1), undefined);
+
   assert.equal((await ask('THREE', 'x'.repeat(14_000))).error, undefined);
   assert.equal((await ask('FREE', 'x'.repeat(9000))).error, undefined);
   assert.equal((await ask('FREE', 'x'.repeat(2000))).error?.err_code, 10002);
@@ -81,12 +92,18 @@ test('each tier has its own streams, reservations, rules and storage', async () 
   });
   assert.equal(limits?.max_storage, 0);
   assert.deepEqual(
-    Object.entries(tiers).map(([name, tier]) => [name, tier.streams, tier.limits?.max_storage]),
+    Object.entries(tiers).map(([name, tier]) => [name, tier.streams, tier.consumers, tier.limits?.max_storage]),
     [
-      ['R1', 2, 10_000],
-      ['R3', 1, 20_000],
+      ['R1', 2, 3, 10_000],
+      ['R3', 1, 1, 20_000],
     ],
   );
+
+  // The tier is filled to its last byte, and a purge makes room at once, although other nodes report only at intervals.
+  assert.equal(await refusal('UPDATE', 'THREE', { num_replicas: 3, max_bytes: 20_000, discard: 'new' }), undefined);
+  await ask('$JS.API.STREAM.PURGE.THREE');
+  for (let sent = 0; sent < 20; sent++)
+    assert.equal((await ask('THREE', 'x'.repeat(965))).error, undefined, String(sent));
 });
 
 test('the connection limit counts the clients of all nodes, and a lower one disconnects the newest', async () => {

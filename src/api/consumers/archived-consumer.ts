@@ -100,7 +100,7 @@ export function readArchivedConsumer(
   // The backup may be restored with another number of replicas.
   const fitted = { ...config, num_replicas: allowedReplicas(config.num_replicas ?? 0, at.stream.config) };
   const request = toConsumerConfigRequest(fitted, { name, generatedName: (config.name ?? '') === '' });
-  const surroundings = surroundingsOf(at, name, undefined);
+  const surroundings = surroundingsOf(at, request, undefined);
   const plain = normaliseConsumerConfig(request, surroundings, false);
   if (!plain.ok) return { ok: false, problem: `consumer ${name}: ${plain.error.description}` };
   const normalised = withJobSettings(plain.config, {

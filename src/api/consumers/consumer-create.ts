@@ -26,6 +26,7 @@ import {
   checkConsumerUpdate,
   checkSharing,
   consumerConfigsEqual,
+  consumerReplicas,
   isSourcing,
   jobSettingsOf,
   normaliseConsumerConfig,
@@ -148,7 +149,7 @@ async function create(call: StreamCall): Promise<Answer> {
   const existing = consumers.info(asked.name);
   const request =
     existing === undefined ? asked : { ...asked, ...startOf(existing, asked), ...keptOf(existing, sourcing) };
-  const surroundings = surroundingsOf(call, request.name, existing?.config);
+  const surroundings = surroundingsOf(call, request, existing?.config);
   const plain = normaliseConsumerConfig(request, surroundings, body.value.pedantic ?? false);
   if (!plain.ok) return failure(plain.error);
   const normalised = withJobSettings(plain.config, {
@@ -223,21 +224,25 @@ function unusedName(call: StreamCall, prefix: string): string {
 /** Returns what a consumer's configuration is checked against. */
 export function surroundingsOf(
   call: Pick<StreamCall, 'backend' | 'account' | 'stream' | 'consumers'>,
-  name: string,
+  config: Pick<ConsumerConfig, 'name' | 'numReplicas' | 'durableName'>,
   existing: ConsumerConfig | undefined,
 ): ConsumerContext {
   const { backend, consumers, stream } = call;
   const limits = backend.accountLimits(call.account);
-  const account = limits && limitsFor(limits, stream.config.numReplicas);
+  const replicas = consumerReplicas(config, stream.config);
+  const ownTier = limits?.tiers && limitsFor(limits, replicas);
+  // Differs from the reference server, which refuses a consumer without a tier: an ephemeral one has one replica.
+  const account = ownTier ?? (limits && limitsFor(limits, stream.config.numReplicas));
   const hasOwnLimit = stream.config.maxConsumers > 0 || (account?.maxConsumers ?? 0) > 0;
   return {
     stream: stream.config,
-    others: consumers.othersThan(name),
+    others: consumers.othersThan(config.name),
     existing,
     clustered: backend.clustered,
     serverMaxAckPending: backend.serverLimits.maxAckPending,
     accountMaxAckPending: account?.maxAckPending ?? 0,
     accountMaxConsumers: (hasOwnLimit ? account?.maxConsumers : backend.serverLimits.defaultMaxConsumers) ?? 0,
+    tierReplicas: ownTier && replicas,
     maxRequestBatch: backend.serverLimits.maxRequestBatch,
   };
 }

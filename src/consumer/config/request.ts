@@ -26,6 +26,8 @@ export interface ConsumerContext {
   readonly serverMaxAckPending: number;
   readonly accountMaxAckPending: number;
   readonly accountMaxConsumers: number;
+  /** Defined if that limit only counts the consumers with this number of replicas. */
+  readonly tierReplicas?: number | undefined;
   readonly maxRequestBatch: number;
 }
 

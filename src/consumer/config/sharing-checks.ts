@@ -59,9 +59,11 @@ export function overlapRefusal({ filterSubjects }: ConsumerConfig, others: Other
 
 function checkRoom(
   config: ConsumerConfig,
-  { stream, others, existing, accountMaxConsumers }: ConsumerContext,
+  { stream, others, existing, accountMaxConsumers, tierReplicas }: ConsumerContext,
 ): ApiError | undefined {
   if (existing !== undefined || isSourcing(config)) return undefined;
-  const limits = [stream.maxConsumers, accountMaxConsumers].filter((limit) => limit > 0);
-  return limits.some((limit) => others.count >= limit) ? MAX_CONSUMERS_REACHED : undefined;
+  if (stream.maxConsumers > 0 && others.count >= stream.maxConsumers) return MAX_CONSUMERS_REACHED;
+  if (accountMaxConsumers <= 0 || others.count < accountMaxConsumers) return undefined;
+  const isFull = tierReplicas === undefined || others.countWith(tierReplicas) >= accountMaxConsumers;
+  return isFull ? MAX_CONSUMERS_REACHED : undefined;
 }

@@ -112,7 +112,11 @@ export class StreamHolder {
           return assignment === undefined ? 1 : assignedConfig(assignment).numReplicas;
         };
         const seekRoom = (): boolean => this.#handover.seekRoom(group, storage);
-        return this.limits.gate({ account, group, storage, replicas, seekRoom });
+        const isLedHere = (): boolean => {
+          const status = this.#parts.streams.get(group)?.instance.status;
+          return status?.role === 'leader' && status.ready;
+        };
+        return this.limits.gate({ account, group, storage, replicas, isLedHere, seekRoom });
       },
       statusChanged: (group, status) => {
         cluster.groupStatusChanged(group, status);

@@ -70,10 +70,7 @@ export class AccountQuotas {
     this.#timer?.cancel();
   }
 
-  /**
-   * Returns why a stream of the account, led by this node, may not grow by `bytes` now. Every replica counts: what
-   * other nodes will store is added here until they report it.
-   */
+  /** Returns why a stream of the account, led by this node, may not grow by `bytes` now. Every replica counts. */
   shortage(
     account: string,
     storage: Storage,
@@ -88,8 +85,18 @@ export class AccountQuotas {
     if (limitBytes[storage] < 0) return undefined;
     const usedBytes = this.#options.totals.held(storage, account, tier) + elsewhere[storage];
     const roomBytes = (limitBytes[storage] - usedBytes) / replicas;
-    elsewhere[storage] += Math.max(0, Math.min(bytes, roomBytes)) * (replicas - 1);
     return bytes <= roomBytes ? undefined : { kind: 'refused', error: ACCOUNT_RESOURCES_EXCEEDED, roomBytes };
+  }
+
+  /** A stream that this node leads has grown by `bytes`, or shrunk. Its other replicas count here until they report it. */
+  ledStreamGrew(account: string, storage: Storage, bytes: number, replicas: number): void {
+    const quotas = this.#bounded.get(account);
+    const elsewhere = (quotas?.get(ALL_STREAMS) ?? quotas?.get(replicas))?.elsewhere;
+    if (elsewhere !== undefined) elsewhere[storage] = Math.max(0, elsewhere[storage] + bytes * (replicas - 1));
+  }
+
+  isBounded(account: string): boolean {
+    return this.#bounded.has(account);
   }
 
   /**

@@ -1,6 +1,6 @@
 /** Owns adding up an account's stored bytes and consumers over the replicas on all nodes. */
 import type { ClusterNode } from '../../../cluster/index.ts';
-import { sumOfUsage, tierName, type AccountUsage } from '../../../api/index.ts';
+import { NO_USAGE, sumOfUsage, tierName, type AccountUsage } from '../../../api/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
 import { summaryOf } from '../stream-summary.ts';
 
@@ -35,13 +35,17 @@ export class ClusterUsage {
     const parts: AccountUsage[] = [];
     for (const local of this.#streams.all()) {
       if (local.instance.account !== account) continue;
-      const { storage, bytes, leads, consumerCount } = summaryOf(local);
+      const { storage, bytes, leads } = summaryOf(local);
       const usage = {
         memoryBytes: storage === 'memory' ? bytes : 0,
         storageBytes: storage === 'file' ? bytes : 0,
-        consumers: leads ? consumerCount : 0,
+        consumers: 0,
       };
       parts.push({ ...usage, tiers: { [tierName(local.instance.config.numReplicas)]: usage } });
+      for (const [replicas, consumers] of leads ? local.consumers.countByReplicas() : []) {
+        const counted = { ...NO_USAGE, consumers };
+        parts.push({ ...counted, tiers: { [tierName(replicas)]: counted } });
+      }
     }
     return sumOfUsage(parts);
   }

@@ -45,13 +45,22 @@ export class StoreLimits {
     readonly group: GroupId;
     readonly storage: Storage;
     readonly replicas: () => number;
+    readonly isLedHere: () => boolean;
     /** Returns true if another member with room is about to lead the stream. */
     readonly seekRoom: () => boolean;
   }): StoreGate {
     const { account, group, storage } = stream;
-    const { pressureOf } = this.#options;
+    const { pressureOf, quotas } = this.#options;
+    const noteTotal = this.#options.totals.stream(account, storage, stream.replicas);
+    let heldBytes = 0;
     return {
-      holds: this.#options.totals.stream(account, storage, stream.replicas),
+      holds: (bytes) => {
+        noteTotal(bytes);
+        if (bytes !== heldBytes && quotas.isBounded(account) && stream.isLedHere()) {
+          quotas.ledStreamGrew(account, storage, bytes - heldBytes, stream.replicas());
+        }
+        heldBytes = bytes;
+      },
       isShortOfMemory: () => pressureOf(group) !== 'normal',
       shortage: (bytes) => {
         const pressure = pressureOf(group);
@@ -62,7 +71,7 @@ export class StoreLimits {
         if (isLow || (bytes > 0 && bytes > roomBytes)) {
           return stream.seekRoom() ? { kind: 'moving' } : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes };
         }
-        return this.#options.quotas.shortage(account, storage, { bytes, replicas: stream.replicas() });
+        return quotas.shortage(account, storage, { bytes, replicas: stream.replicas() });
       },
     };
   }
