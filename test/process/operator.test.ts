@@ -14,7 +14,13 @@ import {
   encodeUser,
 } from '@nats-io/jwt';
 import { createAccount, createOperator, createUser, fromPublic, type KeyPair } from '@nats-io/nkeys';
-import { connect, jwtAuthenticator, type NatsConnection, usernamePasswordAuthenticator } from '@nats-io/transport-node';
+import {
+  connect,
+  headers,
+  jwtAuthenticator,
+  type NatsConnection,
+  usernamePasswordAuthenticator,
+} from '@nats-io/transport-node';
 import { encodeClaims } from '../../src/base/nats-jwt.ts';
 import { createTestUser, TestOperator, type TestUser } from '../harness/operator.ts';
 import { PATIENT } from '../harness/patience.ts';
@@ -108,6 +114,39 @@ test('a client with more subscriptions than a lowered limit allows is disconnect
   await greedy.closed();
   await modest.flush();
   await modest.close();
+});
+
+test('claims can ask for the latency of a service, and a default domain applies to a signed account', async () => {
+  const [exporter, importer] = [createAccount(), createAccount()];
+  const shared = { name: 'api', subject: '$JS.far.API.INFO', type: 'service' } as const;
+  const limits = { mem_storage: 0, disk_storage: 0 };
+  const config = await operator.config({
+    [publicKey(exporter)]: await operator.account('SERVICE', exporter, {
+      exports: [{ ...shared, service_latency: { sampling: 'headers', results: 'took' } }],
+    }),
+    [publicKey(importer)]: await operator.account('CALLER', importer, {
+      limits,
+      imports: [{ ...shared, account: publicKey(exporter) }],
+    }),
+  });
+  const own = await startServers({ nodes: 1, config: `${config}\ndefault_js_domain { ${publicKey(importer)}: far }` });
+  const [service, client] = [
+    await login(await createTestUser(exporter), own),
+    await login(await createTestUser(importer), own),
+  ];
+  try {
+    const results: { status: number }[] = [];
+    service.subscribe(shared.subject, { callback: (_error, message) => void message.respond('from afar') });
+    service.subscribe('took', { callback: (_error, message) => void results.push(message.json()) });
+    await service.flush();
+    const traced = headers();
+    traced.set('B3', '1');
+    assert.equal((await client.request('$JS.API.INFO', '', { ...PATIENT, headers: traced })).string(), 'from afar');
+    assert.equal((await waitFor('the result', () => results[0])).status, 200);
+  } finally {
+    await Promise.all([service.close(), client.close()]);
+    await own.stop();
+  }
 });
 
 test('a service that may know its clients is told their claims, but no bearer token', async () => {

@@ -32,7 +32,15 @@ export function createLogins(
 ): Logins {
   const { operator: trusted, systemAccount } = options.security;
   const accounts = new AccountRegistry(options.security.accounts);
-  const operator = trusted && new OperatorMode({ ...parts, operator: trusted, systemAccount, registry: accounts });
+  const operator =
+    trusted &&
+    new OperatorMode({
+      ...parts,
+      operator: trusted,
+      systemAccount,
+      registry: accounts,
+      defaultDomains: options.defaultDomains,
+    });
   const doors = new Doors(options, {
     ...parts,
     accounts: operator?.signedAccounts,

@@ -8,6 +8,8 @@ import type { Position, Problems } from './problems.ts';
 /** Subjects that stay on their own side of a link, and what follows `$JS.<domain>.API.` in their place. */
 const SUBJECTS = { '$JS.API.>': '>', '$KV.>': '$KV.>', '$OBJ.>': '$OBJ.>' };
 
+const ACCOUNT_KEY = /^A[A-Z2-7]{55}$/;
+
 /** The domain for each account; empty for a server without a domain. */
 export type DefaultDomains = Readonly<Record<string, string>>;
 
@@ -22,17 +24,19 @@ export function withDefaultDomains(
   };
   for (const [name, domain] of Object.entries(domains)) {
     const account = security.accounts.find((each) => each.name === name);
-    if (account === undefined) fail(name, 'is not one of the accounts');
+    const isSigned = security.operator !== undefined && ACCOUNT_KEY.test(name);
+    if (account === undefined && !isSigned) fail(name, 'is not one of the accounts');
     else if (name === security.systemAccount) fail(name, 'is the system account, which has no JetStream');
     else if (domain !== '' && !/^[^.*>\s]+$/.test(domain)) fail(name, `has an invalid domain name "${domain}"`);
-    else if (domain !== '' && hasJetStream && account.jetStream !== undefined) {
+    else if (domain !== '' && hasJetStream && account?.jetStream !== undefined) {
       fail(name, 'has JetStream on this server, which its clients are to use');
     }
   }
-  return { ...security, accounts: security.accounts.map((account) => mapped(account, domains[account.name] ?? '')) };
+  return { ...security, accounts: security.accounts.map((account) => withDefaultDomain(account, domains)) };
 }
 
-function mapped(account: AccountOptions, domain: string): AccountOptions {
+export function withDefaultDomain(account: AccountOptions, domains: DefaultDomains): AccountOptions {
+  const domain = domains[account.name] ?? '';
   if (domain === '') return account;
   const added = Object.entries(SUBJECTS).map(([source, rest]) => ({
     source,

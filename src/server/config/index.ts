@@ -42,5 +42,6 @@ export type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls-options.ts
 export type { RouteAddress } from './readers.ts';
 export { CLUSTER_AUTH_TIMEOUT_MS } from './server-options.ts';
 export { parseSyslogAddress, type SyslogAddress, syslogAddressProblem } from './syslog-address.ts';
+export { type DefaultDomains, withDefaultDomain } from './default-domains.ts';
 export { Offers } from './offers.ts';
 export { configuredListeners, type ListenerName, LISTENERS, type ListenerTerms } from './listeners.ts';

@@ -7,7 +7,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
-import type { OperatorOptions } from '../config/index.ts';
+import type { DefaultDomains, OperatorOptions } from '../config/index.ts';
 import { type AccountClaims, provisionalAccount, readAccount } from '../claims/index.ts';
 import type { Doors, SignedAccounts } from '../login/index.ts';
 import { ClaimsInquiry } from './claims-inquiry.ts';
@@ -22,6 +22,7 @@ export interface OperatorModeOptions {
   readonly operator: OperatorOptions;
   readonly systemAccount: string;
   readonly registry: AccountRegistry;
+  readonly defaultDomains: DefaultDomains;
   readonly runtime: Runtime;
   readonly logger: Logger;
 }

@@ -8,7 +8,7 @@ import { untimely } from '../../base/nats-jwt.ts';
 import { isNkey } from '../../base/nkey.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
-import type { OperatorOptions } from '../config/index.ts';
+import { type DefaultDomains, type OperatorOptions, withDefaultDomain } from '../config/index.ts';
 import { type AccountClaims, type ReadAccount, readAccount, shareAccounts } from '../claims/index.ts';
 
 /** Longest delay for the next check: timers do not support much more. */
@@ -19,6 +19,8 @@ const RENEWAL_GAP_MS = 1000;
 export interface TrustedAccountsOptions {
   readonly operator: OperatorOptions;
   readonly registry: AccountRegistry;
+  /** They apply to accounts whose claims give them no JetStream. */
+  readonly defaultDomains: DefaultDomains;
   readonly runtime: Runtime;
   readonly logger: Logger;
   /** Finds the claims of an account that is not known yet, or whose claims have expired. */
@@ -142,10 +144,12 @@ export class TrustedAccounts {
   }
 
   #share(): void {
-    const { registry, runtime, logger, operator } = this.#options;
+    const { registry, runtime, logger, operator, defaultDomains } = this.#options;
     const nowSeconds = Math.floor(runtime.wallUs() / 1e6);
     const shared = shareAccounts(this.#accounts, { nowSeconds, systemAccount: operator.systemAccount });
-    for (const account of shared.accounts) registry.put(account);
+    for (const account of shared.accounts) {
+      registry.put(account.jetStream === undefined ? withDefaultDomain(account, defaultDomains) : account);
+    }
     for (const problem of shared.problems) {
       if (!this.#problems.includes(problem)) logger.warn({ problem }, 'account.notShared');
     }
