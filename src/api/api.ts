@@ -16,6 +16,7 @@ import type { NodeId } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
 import { headerValue } from '../base/headers/header-block.ts';
 import { silentLogger, type Logger } from '../base/logger.ts';
+import { waitAtMost } from '../base/runtime.ts';
 import { TREE_NODE_BYTES } from '../base/subjects.ts';
 import type { StreamAssignment } from '../cluster/index.ts';
 import { statusReply } from '../kv/index.ts';
@@ -30,6 +31,8 @@ import { assignedConfig } from './streams/stream-info-json.ts';
 
 /** Time limit for finding the leader and getting its answer. Clients wait 5 s by default. */
 const LEADER_TIMEOUT_MS = 4000;
+/** How long a call waits so as not to see messages that expired before their stream had this leader. */
+const EXPIRY_WAIT_MS = 1000;
 /** A request with more tokens than this asks for memory first. Its subjects are checked, compared and kept in trees. */
 const MANY_TOKENS = 4096;
 const TREES_PER_CALL = 2;
@@ -257,7 +260,12 @@ export class Api {
     if (early !== undefined) return failure(early);
     const name = call.args[0]!;
     const assignment = await this.#findStream(call.account, name);
-    if (assignment === undefined) return this.#missing();
+    if (assignment === undefined) {
+      const flaw = this.#backend.clustered ? undefined : endpoint.malformed?.(call);
+      return flaw === undefined ? this.#missing() : failure(flaw);
+    }
+    const expiring = this.#backend.replicas.localStream(call.account, name)?.stream.overdueExpiry;
+    if (expiring !== undefined) await waitAtMost(this.#backend.runtime, EXPIRY_WAIT_MS, expiring);
     const settling =
       endpoint.sees && this.#backend.replicas.localStream(call.account, name)?.consumers.settled(endpoint.sees);
     if (settling !== undefined) await settling;

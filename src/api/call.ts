@@ -61,6 +61,8 @@ export type Endpoint =
       readonly sees?: ConsumerWork;
       /** Checks that come before the stream is looked up. */
       precheck?(call: Call): ApiError | undefined;
+      /** The error of a malformed body. As in the reference server, it replaces "stream not found" on a standalone one. */
+      malformed?(call: Call): ApiError | undefined;
       handle(call: StreamCall): Promise<Answer> | Answer;
     });
 

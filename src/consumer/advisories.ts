@@ -1,6 +1,7 @@
 /** Owns the advisories about consumers (`$JS.EVENT.ADVISORY.CONSUMER.>`). */
 import { byteString } from '../base/byte-string.ts';
 import type { TimestampUs } from '../base/brand.ts';
+import { formatAsSent } from '../base/time/go-time.ts';
 import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { DeadMessage, Outlet } from './types.ts';
@@ -26,7 +27,12 @@ export interface AttemptFacts {
 export type Advisory =
   | { readonly kind: 'created' | 'deleted' }
   /** The consumer was paused until `untilUs`, or (`paused` false) delivers again. */
-  | { readonly kind: 'paused'; readonly paused: boolean; readonly untilUs: TimestampUs | undefined }
+  | {
+      readonly kind: 'paused';
+      readonly paused: boolean;
+      readonly untilUs: TimestampUs | undefined;
+      readonly sentTimes: readonly string[];
+    }
   | { readonly kind: 'naked'; readonly attempt: AttemptFacts }
   | { readonly kind: 'terminated'; readonly attempt: AttemptFacts; readonly reason: string }
   | { readonly kind: 'pinned'; readonly group: string; readonly pinId: string }
@@ -69,7 +75,10 @@ export class ConsumerAdvisories {
         this.#publish('DELETED', 'consumer_action', consumer, { action: 'delete' });
         return;
       case 'paused': {
-        const fields = { paused: advisory.paused, pause_until: formatRfc3339(advisory.untilUs ?? 0) };
+        const fields = {
+          paused: advisory.paused,
+          pause_until: formatAsSent(advisory.untilUs ?? (0 as TimestampUs), advisory.sentTimes),
+        };
         this.#publish('PAUSE', 'consumer_pause', consumer, fields);
         return;
       }

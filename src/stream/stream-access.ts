@@ -33,6 +33,10 @@ export class StreamAccess extends StreamReads implements StreamInstance {
     return this.roles.replica.state.appliedIndex;
   }
 
+  get overdueExpiry(): Promise<void> | undefined {
+    return this.roles.leader?.overdueExpiry;
+  }
+
   get originIdentity(): string {
     return this.roles.replica.state.origin;
   }

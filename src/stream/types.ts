@@ -240,6 +240,8 @@ export interface StreamInstance extends StreamReader {
   identity(): Promise<string>;
   /** For a mirror: identity of the stream that its messages come from; empty if unknown. */
   readonly originIdentity: string;
+  /** Defined while a new leader, or one with a new configuration, removes the messages that had expired before. */
+  readonly overdueExpiry: Promise<void> | undefined;
   /** True if all replicas support the operation `startAgain`. */
   readonly mayStartAgain: boolean;
   /** Position in a source. `index`: the source's name in message headers (source-positions.ts). */

@@ -16,6 +16,7 @@ import {
   stream,
 } from './scenario.ts';
 import type { Scenario, Step } from './scenario.ts';
+import { becomes } from './timed-steps.ts';
 
 const S2_IDENTIFIER = Buffer.from('ff060000' + Buffer.from('S2sTwO').toString('hex'), 'hex');
 const ACK_SUBJECT = /^\$JS\.SNAPSHOT\.ACK\.[^.]+\.[0-9A-Za-z]{22}\.(\d+)\.(\d+)$/;
@@ -143,7 +144,37 @@ const content = [
   answers('STREAM.MSG.DELETE.ARC', { seq: 5 }, { success: true }),
 ];
 
+const OUTDATED = new Backup();
+const SHORT_LIVED = { subjects: ['ARC.>'], max_age: 500e6 };
+
 const requests: readonly Scenario[] = [
+  scenario(
+    'a restored stream never shows the messages that expired in its backup',
+    ['ARC'],
+    [
+      stream('ARC', SHORT_LIVED),
+      messages(['ARC.a', '1']),
+      backsUp('ARC', OUTDATED),
+      becomes('ARC', { messages: 0 }),
+      deletes('ARC'),
+      restores('ARC', SHORT_LIVED, OUTDATED, {}),
+      answers('STREAM.INFO.ARC', '', { state: { messages: 0, last_seq: 1 } }),
+    ],
+  ),
+  scenario(
+    'a chunk without a reply subject ends its restore',
+    ['ARC'],
+    [
+      async (client) => {
+        const subject = await beginRestore(client, 'ARC', {});
+        client.publish(subject, S2_IDENTIFIER);
+        await waitFor('the restore has ended', async () => {
+          const [answer] = await client.request(subject, S2_IDENTIFIER, { timeoutMs: SILENCE_MS });
+          return answer?.headers.startsWith('NATS/1.0 503');
+        });
+      },
+    ],
+  ),
   scenario(
     'a snapshot request without a body is refused',
     ['ARC'],

@@ -449,13 +449,13 @@ const EVENTS: readonly Scenario[] = [
       C,
       d(),
       events.on(`${EVENT}.PAUSE.C.d`),
-      answers('CONSUMER.PAUSE.C.d', { pause_until: '2200-01-01T00:00:00Z' }, { paused: true }),
+      answers('CONSUMER.PAUSE.C.d', { pause_until: '2200-01-01T00:00:00.123456789Z' }, { paused: true }),
       events.hearsJson({
         type: 'io.nats.jetstream.advisory.v1.consumer_pause',
         stream: 'C',
         consumer: 'd',
         paused: true,
-        pause_until: '2200-01-01T00:00:00Z',
+        pause_until: '2200-01-01T00:00:00.123456789Z',
       }),
       answers('CONSUMER.PAUSE.C.d', '', { paused: false }),
       events.hearsJson({ paused: false }),
@@ -467,8 +467,8 @@ const EVENTS: readonly Scenario[] = [
     [
       C,
       events.on(`${EVENT}.PAUSE.C.d`),
-      d({ pause_until: '2200-01-01T00:00:00Z' }),
-      events.hearsJson({ paused: true, pause_until: '2200-01-01T00:00:00Z' }),
+      d({ pause_until: '2200-01-01T00:00:00.123456789Z' }),
+      events.hearsJson({ paused: true, pause_until: '2200-01-01T00:00:00.123456789Z' }),
     ],
   ),
   scenario(

@@ -499,13 +499,38 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
-    what: 'An empty transform, placement or republish is left out of the configuration that is shown. A single server looks up the stream before it reads the body of a request, as a cluster does.',
-    why: 'Settings without effect are not stored, and all servers check in the same order.',
+    what: 'An empty transform, placement or republish is left out of the configuration that is shown.',
+    why: 'Settings without effect are not stored.',
   },
   {
     topic: 'Consumers',
     what: 'In a cluster, CONSUMER.LIST of an unknown stream gives 10059, and CONSUMER.UNPIN reads its body before it looks up the consumer.',
     why: 'A single reference server does the same; clients need not know whether they talk to a cluster.',
+  },
+  {
+    topic: 'Streams',
+    what: 'A `republish` whose destination contains blanks or line ends is refused.',
+    why: 'The reference server accepts it, and then drops every message that it would republish.',
+  },
+  {
+    topic: 'Publishing',
+    what: 'A stream stores messages of more than 32 MiB, if `max_payload` allows them.',
+    why: "The reference server's file format has no room for them.",
+  },
+  {
+    topic: 'Publishing',
+    what: 'A publisher that outruns its stream is slowed down, and never gets `429 Too Many Requests`.',
+    why: 'The reference server drops the messages above `max_buffered_msgs`, also those of a publisher that reads no answers.',
+  },
+  {
+    topic: 'Streams',
+    what: 'A server whose store is encrypted with another key refuses to start.',
+    why: 'All streams share one store. The reference server starts without the streams that it can not read.',
+  },
+  {
+    topic: 'Streams',
+    what: 'A server accepts clients while it opens its streams. Calls wait for them; `/jsz` is complete when `/healthz` is ok.',
+    why: 'Core NATS need not wait for the largest stream.',
   },
   {
     topic: 'Streams',
@@ -629,8 +654,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: 'A consumer counts in the tier of its stream.',
-    why: 'A consumer is part of its stream and has no replicas of its own.',
+    what: "If an account has no tier for the replicas of a consumer, the limits of its stream's tier apply.",
+    why: 'The reference server refuses it, so an account with only the tier R3 can have no ephemeral consumers.',
   },
   {
     topic: 'Streams',

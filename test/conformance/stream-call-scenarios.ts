@@ -1,5 +1,7 @@
 /** Owns the expected answers to stream calls to which several rules apply at once. */
-import { ABSENT, answers, fails, onSingleServer, scenario, singleStream, stream } from './scenario.ts';
+import assert from 'node:assert/strict';
+import { waitFor } from '../harness/wait-for.ts';
+import { ABSENT, answers, fails, messages, onSingleServer, scenario, singleStream, stream } from './scenario.ts';
 import type { Scenario } from './scenario.ts';
 
 const C = stream('C', { subjects: ['c.>'] });
@@ -7,6 +9,42 @@ const BAD_NAME = `stream name is required and can not contain '.', '*', '>', '\\
 const MISMATCH = 'stream name in subject does not match request';
 
 export const STREAM_CALL_SCENARIOS: readonly Scenario[] = [
+  onSingleServer(
+    'a malformed body is reported before a missing stream',
+    [],
+    ['STREAM.INFO', 'STREAM.PURGE', 'STREAM.MSG.GET', 'STREAM.MSG.DELETE', 'CONSUMER.LIST', 'CONSUMER.NAMES'].map(
+      (call) => answers(`${call}.ABSENT`, '{"a', { error: { err_code: 10025 } }),
+    ),
+  ),
+  scenario(
+    'the audit advisories never contain a stored message',
+    ['AUDIT'],
+    [
+      stream('AUDIT'),
+      messages(['AUDIT', 'secret']),
+      async (client) => {
+        const audits = client.subscribe('$JS.EVENT.ADVISORY.API');
+        const gets = (): string[] =>
+          audits.received.map(({ payload }) => payload).filter((text) => text.includes('MSG.GET.AUDIT'));
+        for (const seq of [1, 2]) await client.request('$JS.API.STREAM.MSG.GET.AUDIT', JSON.stringify({ seq }));
+        assert.match(await waitFor('the advisory of the failed get', () => gets()[0]), /no message found/);
+        audits.close();
+      },
+    ],
+  ),
+  scenario(
+    'a delete marker that lives too briefly is the first error of a pedantic request',
+    [],
+    [
+      fails(
+        'STREAM.CREATE.BRIEF',
+        { name: 'BRIEF', subject_delete_marker_ttl: 5e6, pedantic: true },
+        500,
+        10052,
+        'subject delete marker TTL must be at least 1 second',
+      ),
+    ],
+  ),
   scenario(
     'an update is checked before its name is compared with the subject, a creation after that',
     ['C'],

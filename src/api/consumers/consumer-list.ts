@@ -2,7 +2,7 @@
 import { nanosToMs } from '../../base/time/go-duration.ts';
 import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ApiBackend } from '../backend.ts';
-import { clampOffset, decodeOptionalBody, failure, pageOf, success } from '../call.ts';
+import { clampOffset, decodeOptionalBody, failure, flawOf, pageOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';
 import { CONSUMERS_REQUEST, EMPTY_PAGE } from './consumer-names.ts';
@@ -16,6 +16,7 @@ export const CONSUMER_LIST: Endpoint = {
   sees: 'deliveries',
   onlyReads: true,
   failure: EMPTY_PAGE,
+  malformed: (call) => flawOf(decodeOptionalBody(call, CONSUMERS_REQUEST)),
 
   handle(call) {
     const body = decodeOptionalBody(call, CONSUMERS_REQUEST);

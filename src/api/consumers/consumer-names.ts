@@ -1,6 +1,6 @@
 /** Owns CONSUMER.NAMES: the names of a stream's consumers, sorted, in pages. */
 import { int } from '../../base/api-decoder.ts';
-import { clampOffset, decodeOptionalBody, failure, success } from '../call.ts';
+import { clampOffset, decodeOptionalBody, failure, flawOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 
 const NAMES_PER_PAGE = 1024;
@@ -14,6 +14,7 @@ export const CONSUMER_NAMES: Endpoint = {
   place: 'streamLeader',
   onlyReads: true,
   failure: EMPTY_PAGE,
+  malformed: (call) => flawOf(decodeOptionalBody(call, CONSUMERS_REQUEST)),
 
   handle(call) {
     const body = decodeOptionalBody(call, CONSUMERS_REQUEST);

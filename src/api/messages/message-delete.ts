@@ -7,7 +7,7 @@ import { BAD_REQUEST, messageDeleteFailed, sequenceNotFound, STREAM_SEALED } fro
 import type { ApiError } from '../../base/api-errors.ts';
 import type { Seq } from '../../base/brand.ts';
 import type { StreamInstance } from '../../stream/index.ts';
-import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
+import { decodeBody, failure, flawOf, isEmptyBody, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 
 const REQUEST = { rootType: 'JSApiMsgDeleteRequest', fields: { seq: uint64, no_erase: flag } } as const;
@@ -17,6 +17,7 @@ export const MESSAGE_DELETE: Endpoint = {
   responseType: 'stream_msg_delete_response',
   place: 'streamLeader',
   sees: 'removals',
+  malformed: (call) => (isEmptyBody(call.request.body) ? BAD_REQUEST : flawOf(decodeBody(call, REQUEST))),
 
   async handle(call) {
     if (isEmptyBody(call.request.body)) return failure(BAD_REQUEST);

@@ -4,7 +4,7 @@ import { withReadableSource } from '../../base/headers/added-headers.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { lookUpMessage } from '../../kv/index.ts';
 import type { StoredMessage } from '../../stream/index.ts';
-import { decodeBody, failure, isEmptyBody, success } from '../call.ts';
+import { decodeBody, failure, flawOf, isEmptyBody, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 import { GET_FIELDS, selectorOf } from './get-request.ts';
 import { base64 } from '../wire.ts';
@@ -17,6 +17,7 @@ export const MESSAGE_GET: Endpoint = {
   place: 'streamLeader',
   sees: 'removals',
   onlyReads: true,
+  malformed: (call) => (isEmptyBody(call.request.body) ? BAD_REQUEST : flawOf(decodeBody(call, REQUEST))),
 
   async handle(call) {
     if (isEmptyBody(call.request.body)) return failure(BAD_REQUEST);

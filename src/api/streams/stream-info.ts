@@ -4,7 +4,7 @@ import type { Seq } from '../../base/brand.ts';
 import { requestedFilter, type StreamReader, type SubjectFilter } from '../../stream/index.ts';
 import { INSUFFICIENT_RESOURCES, JETSTREAM_UNAVAILABLE } from '../../base/api-errors.ts';
 import { runInSlices } from '../../base/slices.ts';
-import { decodeOptionalBody, failure, success } from '../call.ts';
+import { decodeOptionalBody, failure, flawOf, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
 import { writeLongJson, type LongJson } from '../long-json.ts';
 import { alternatesJson, streamInfoJson } from './stream-info-json.ts';
@@ -32,6 +32,7 @@ export const STREAM_INFO: Endpoint = {
   sees: 'removals',
   onlyReads: true,
   failure: NO_PAGE,
+  malformed: (call) => flawOf(decodeOptionalBody(call, REQUEST)),
 
   async handle(call) {
     const body = decodeOptionalBody(call, REQUEST);

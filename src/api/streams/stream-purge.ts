@@ -5,7 +5,7 @@
 import { subjectText, uint64 } from '../../base/api-decoder.ts';
 import { BAD_REQUEST, purgeFailed, STREAM_SEALED } from '../../base/api-errors.ts';
 import { MAX_CHOSEN_SEQ } from '../../stream/index.ts';
-import { decodeOptionalBody, failure, success } from '../call.ts';
+import { decodeOptionalBody, failure, flawOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
 
 const REQUEST = {
@@ -18,6 +18,7 @@ export const STREAM_PURGE: Endpoint = {
   responseType: 'stream_purge_response',
   place: 'streamLeader',
   failure: { purged: 0 },
+  malformed: (call) => flawOf(decodeOptionalBody(call, REQUEST)),
 
   async handle(call) {
     const { stream } = call;

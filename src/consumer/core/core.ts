@@ -572,7 +572,8 @@ export class ConsumerCore {
   }
 
   #advisePause(): void {
-    this.#effects.advise({ kind: 'paused', paused: this.paused, untilUs: this.config.pauseUntilUs });
+    const { sentTimes } = this.ledger.replicated;
+    this.#effects.advise({ kind: 'paused', paused: this.paused, untilUs: this.config.pauseUntilUs, sentTimes });
   }
 
   /** Sends an advisory for each pending message below `seq` that the stream's limits are about to remove. */

@@ -214,7 +214,12 @@ export class LeaderTerm {
         if (!isOwn) return;
         advisories.publish(name, { kind: 'created' });
         if (!consumer.paused) return;
-        advisories.publish(name, { kind: 'paused', paused: true, untilUs: config.pauseUntilUs });
+        advisories.publish(name, {
+          kind: 'paused',
+          paused: true,
+          untilUs: config.pauseUntilUs,
+          sentTimes: registration.replicated.sentTimes,
+        });
         return;
       }
       case 'configured':

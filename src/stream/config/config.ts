@@ -125,10 +125,12 @@ function checkPedantically(request: StreamConfigRequest, limits: StreamConfigLim
 
 /** Settings that require others. */
 function checkImpliedPedantically(request: StreamConfigRequest): ApiError | undefined {
-  if (request.subjectDeleteMarkerTtlMs > 0 && !request.allowMsgTtl) {
+  // A shorter time has an error of its own.
+  const hasMarkers = request.subjectDeleteMarkerTtlMs >= MIN_DELETE_MARKER_TTL_MS;
+  if (hasMarkers && !request.allowMsgTtl) {
     return invalidStreamConfig('subject delete marker cannot be set if message TTLs are disabled');
   }
-  if (request.subjectDeleteMarkerTtlMs > 0 && !request.allowRollupHdrs) {
+  if (hasMarkers && !request.allowRollupHdrs) {
     return invalidStreamConfig('subject delete marker cannot be set if roll-ups are disabled');
   }
   return request.allowMsgSchedules && !request.allowRollupHdrs

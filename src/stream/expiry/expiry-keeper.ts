@@ -28,6 +28,9 @@ export class ExpiryKeeper {
   readonly #timer: WallTimer;
   #isBusy = false;
   #isOver = false;
+  /** Settles when the messages are gone that had expired when `reschedule` was called. Undefined: there are none. */
+  overdue: Promise<void> | undefined;
+  #endOverdue: (() => void) | undefined;
 
   constructor(options: UpkeepContext) {
     this.#state = options.state;
@@ -42,22 +45,37 @@ export class ExpiryKeeper {
     });
   }
 
-  /** Sets the timer. Call it when the leader is ready, and when messages were stored. */
+  /** Sets the timer. Call it when messages were stored. */
   schedule(): void {
     if (this.#isBusy || this.#isOver) return;
     const { nextUs } = this.#finder;
     if (nextUs !== Infinity) this.#timer.set(nextUs, this.#clock.nowUs());
   }
 
-  /** Sets the timer again because the limits changed. */
+  /**
+   * Call it when the leader is ready, and when the limits changed. Messages may have expired long ago, while the server
+   * was down or the stream was a backup, and those go at once.
+   */
   reschedule(): void {
     this.#timer.cancel();
-    this.schedule();
+    if (this.#isOver || this.#finder.nextUs > this.#clock.nowUs()) {
+      this.#caughtUp();
+      this.schedule();
+      return;
+    }
+    this.overdue ??= new Promise((resolve) => (this.#endOverdue = resolve));
+    if (!this.#isBusy) this.#timer.setAtOnce();
+  }
+
+  #caughtUp(): void {
+    this.#endOverdue?.();
+    this.overdue = this.#endOverdue = undefined;
   }
 
   /** The term is over. The next leader must find the messages whose removal is not committed. */
   end(): void {
     this.#isOver = true;
+    this.#caughtUp();
     this.#timer.cancel();
     this.#state.expiries.putBack();
   }
@@ -76,8 +94,12 @@ export class ExpiryKeeper {
     if (this.#isOver) return;
     this.#isBusy = false;
     this.#state.expiries.putBack();
-    if (isDone && isPartial) this.#timer.setAtOnce();
-    else this.schedule();
+    if (isDone && isPartial) {
+      this.#timer.setAtOnce();
+      return;
+    }
+    this.#caughtUp();
+    this.schedule();
   }
 
   async #remove(seqs: readonly number[]): Promise<void> {

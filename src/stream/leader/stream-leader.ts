@@ -129,8 +129,14 @@ export class StreamLeader {
       passTime: () => this.proposer.execute(ENTRY_BATCH, NO_MESSAGES),
     };
     this.#upkeep = new Upkeep(context, this.#newPurgeKeeper());
+    this.#upkeep.reschedule();
     this.#upkeep.schedule();
     this.#counters?.ready();
+  }
+
+  /** See `StreamInstance.overdueExpiry`. */
+  get overdueExpiry(): Promise<void> | undefined {
+    return this.#upkeep?.overdueExpiry;
   }
 
   /** Call this after the replica has applied entries. */

@@ -33,7 +33,12 @@ export class Upkeep {
     this.#ids.schedule();
   }
 
-  /** The configuration changed, so timers must be set again. */
+  /** See `StreamInstance.overdueExpiry`. */
+  get overdueExpiry(): Promise<void> | undefined {
+    return this.#expiry.overdue;
+  }
+
+  /** The leader is ready, or the configuration changed, so timers must be set again. */
   reschedule(): void {
     this.#expiry.reschedule();
     this.#schedules.schedule();

@@ -30,8 +30,8 @@ const ANSWER_TIMEOUT_MS = 10_000;
 /** How long a call waits for earlier publishes, which stay open while a stream has no quorum or no disk space. */
 const PUBLISH_TIMEOUT_MS = 1_000;
 const NEXT_PREFIX = Buffer.from('$JS.API.CONSUMER.MSG.NEXT.');
-/** The reference server does not report this call in its audit advisories. */
 const RESET_PREFIX = '$JS.API.CONSUMER.RESET.';
+const GET_PREFIX = '$JS.API.STREAM.MSG.GET.';
 const PURGE_PREFIX = '$JS.API.STREAM.PURGE.';
 /** Memory of an open request: its objects, and its bytes as buffer, text and parsed value. */
 const REQUEST_BYTES = 4 * 1024;
@@ -128,7 +128,7 @@ export class ApiGateway implements ServiceHandler {
           this.#seen.note(response.progress.group, response.progress.appliedIndex);
         }
         this.#publish(response, request, reply, publisher);
-        if (response.kind === 'json' && !subject.startsWith(RESET_PREFIX))
+        if (response.kind === 'json' && isAudited(subject, response.body))
           this.#advisories.apiCall(request, response.body, publisher);
       })
       .catch((error: unknown) => {
@@ -234,6 +234,11 @@ export class ApiGateway implements ServiceHandler {
   #publishRuns(runs: readonly Buffer[], account: string, reply: Buffer): void {
     for (const run of runs) this.#router.publishReplies(account, reply, 0, reply.length, run, run.length);
   }
+}
+
+/** As in the reference server, audit advisories leave out resets, and the answers that contain a stored message. */
+function isAudited(subject: string, answer: Buffer): boolean {
+  return subject.startsWith(GET_PREFIX) ? answer.includes('"error":') : !subject.startsWith(RESET_PREFIX);
 }
 
 function hasPrefix(buffer: Buffer, start: number, end: number, prefix: Buffer): boolean {

@@ -96,6 +96,10 @@ export class RestoreSession {
 
   #receive(message: ReceivedMessage): void {
     if (this.#ended) return;
+    if (message.reply === '') {
+      this.#end('each chunk needs a reply subject');
+      return;
+    }
     this.#waitingBytes += message.payload.length;
     this.#options.share.charge(message.payload.length);
     if (this.#waitingBytes > MAX_WAITING_BYTES || (this.#working && this.#options.share.isOverdrawn)) {
@@ -217,7 +221,6 @@ export class RestoreSession {
 
   #answer(reply: string, payload: Buffer): void {
     const { router, assignment } = this.#options;
-    if (reply === '') return;
     router.publish(assignment.account, { subject: reply, payload });
     router.flushSoon();
   }
