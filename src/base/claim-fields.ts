@@ -55,7 +55,7 @@ export const USER_TERMS: Fields = {
   locale: TEXT,
   bearer_token: FLAG,
   allowed_connection_types: TEXTS,
-  proxy_required: refused('flag', 'the user may only connect through a trusted proxy, and this server has none'),
+  proxy_required: refused('flag', 'proxy connection required, and this server has no trusted proxy'),
 };
 
 const EXPORT: Fields = {

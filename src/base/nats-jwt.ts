@@ -83,6 +83,11 @@ export function untimely({ expiresAt, notBefore }: Claims, nowSeconds: number): 
   return notBefore > nowSeconds ? 'claim is not yet valid' : undefined;
 }
 
+/** Returns the claims as their issuer wrote them, for monitoring. It checks nothing. */
+export function decodedPayload(jwt: string): JsonObject | undefined {
+  return parse(jwt.split('.')[1] ?? '');
+}
+
 function refused(reason: string): DecodedClaims {
   return { ok: false, reason };
 }

@@ -22,11 +22,19 @@ export interface Credentials {
   readonly nkey: string;
   readonly sig: string;
   readonly jwt: string;
-  /** Only very old clients send an account. They are refused. */
-  readonly account: string;
+  /** Only very old clients name an account, or ask for a new one. They are refused. */
+  readonly choosesAccount: boolean;
 }
 
-const NO_CREDENTIALS: Credentials = { user: '', pass: '', authToken: '', nkey: '', sig: '', jwt: '', account: '' };
+const NO_CREDENTIALS: Credentials = {
+  user: '',
+  pass: '',
+  authToken: '',
+  nkey: '',
+  sig: '',
+  jwt: '',
+  choosesAccount: false,
+};
 
 /** Options before the client has sent CONNECT. */
 export const DEFAULT_OPTIONS: ConnectOptions = {
@@ -70,7 +78,7 @@ export function parseConnectOptions(json: Buffer, given: Partial<Credentials> = 
       nkey: read.text('nkey'),
       sig: read.text('sig'),
       jwt: read.text('jwt') || (given.jwt ?? ''),
-      account: read.text('account'),
+      choosesAccount: read.text('account') !== '' || read.boolean('new_account', false),
     },
   };
   return read.wellTyped ? options : undefined;

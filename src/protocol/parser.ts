@@ -36,6 +36,11 @@ export interface OperationHandler {
   onPong(): void;
   /** Returns false if the options are not acceptable JSON. The parser then treats the line as malformed. */
   onConnect(json: Buffer): boolean;
+  /**
+   * Another operation came where CONNECT is required. It is refused, unless the handler changes the parser's terms, or
+   * pauses it while it decides.
+   */
+  onMissingConnect?(): void;
   /** Called at most once, as the last call: parsing ends after a failure. */
   onFailure(failure: ParseFailure): void;
 }
@@ -241,7 +246,7 @@ export class ProtocolParser {
    * Handles an operation that does not repeat the previous control line. `common`: number of bytes that are the same.
    */
   #otherOperation(buffer: Buffer, at: number, end: number, common: number): number {
-    if (this.#terms.connectRequired && (buffer[at]! | LOWER_CASE) !== LOWER_C) return this.#fail('connectRequired');
+    if (this.#terms.connectRequired && (buffer[at]! | LOWER_CASE) !== LOWER_C) return this.#missingConnect(at);
     const lineFeed = findLineFeed(buffer, at + common, end);
     if (lineFeed < 0) return this.#unfinishedLine(buffer, at, end);
     const verb = readVerb(buffer, at, lineFeed);
@@ -255,6 +260,12 @@ export class ProtocolParser {
       return this.#publish(buffer, at, end, sameSubject, lineFeed + 1 - at, common);
     }
     return this.#control(verb, buffer, start, lineEnd) ? lineFeed + 1 : FAILED;
+  }
+
+  /** Returns `at` if the operation is to be read again. */
+  #missingConnect(at: number): number {
+    this.#handler.onMissingConnect?.();
+    return this.#terms.connectRequired && !this.#halted() ? this.#fail('connectRequired') : at;
   }
 
   #unfinishedLine(buffer: Buffer, at: number, end: number): number {

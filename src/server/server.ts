@@ -192,7 +192,8 @@ export class Server {
     await this.#startMonitoring(endpoints, new Promise((resolve) => (markStarted = resolve)));
     if (options.jetStream !== undefined || options.cluster !== undefined) await this.#startNode();
     else shareSubjects(options, this.#jetStreamParts);
-    this.#startSystemServices(endpoints);
+    if (options.security.systemAccount !== '') this.#startSystemServices(endpoints);
+    this.#startOperator();
     // A client that came earlier would miss the subscribers on other nodes, and would not be told their addresses.
     await this.#cluster?.peersReached();
     await this.#startMqtt();
@@ -308,6 +309,7 @@ export class Server {
       port: (listener) => this.#listeners.port(listener),
       leafNodes: () => this.#leafNodes,
       routeWatch: () => this.#routeWatch,
+      unpinnedLogins: () => this.#logins.doors.unpinnedLogins,
       listening: () => state.listening,
       jetStream: () => this.#node,
       budget: this.#budget,
@@ -406,6 +408,9 @@ export class Server {
       },
     });
     this.#events.start();
+  }
+
+  #startOperator(): void {
     const hasHub = (): boolean => this.#leafNodes?.hasHub(this.#state.options.security.systemAccount) === true;
     const { operator, doors } = this.#logins;
     operator?.start({ frontEnd: this.#frontEnd, doors, header: () => this.#header.next(), hasHub });

@@ -101,7 +101,7 @@ test('all options of a JetStream cluster node are read', () => {
 });
 
 test('unsupported security options are refused', () => {
-  for (const name of ['ocsp', 'no_system_account', 'no_system', 'no_sys_acc']) {
+  for (const name of ['ocsp', 'ocsp_cache', 'proxies']) {
     assert.deepEqual(problemsOf(`${name} { x: 1 }`), [`1:1: "${name}" is not supported by this version`]);
   }
   assert.equal(load('proxy_protocol: false').options.port, 4222);

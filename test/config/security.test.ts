@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { encodeNkey } from '../../src/base/nkey.ts';
 import { load, problemsOf } from './fixture.ts';
 
 test('without security options every client is accepted, and the global account may use all of JetStream', () => {
@@ -98,4 +99,38 @@ test('unsupported options that would restrict users are refused by name', () => 
   assert.deepEqual(problemsOf('accounts { A { users: [{ user: a, proxy_required: true }] } }'), [
     '1:35: "accounts.A.users.proxy_required" is not supported by this version',
   ]);
+});
+
+test('no_system_account leaves the system account out, unless one is named or JetStream needs it', () => {
+  const accountsOf = (more: string): string[] => {
+    const { systemAccount, accounts } = load(`no_system_account: true, ${more}`).options.security;
+    return [systemAccount, ...accounts.map(({ name }) => name)];
+  };
+  assert.deepEqual(accountsOf('port: 4222'), ['', '$G']);
+  assert.deepEqual(accountsOf('jetstream: true'), ['$SYS', '$G', '$SYS']);
+  assert.deepEqual(accountsOf('accounts { S {} }, system_account: S'), ['S', '$G', 'S']);
+});
+
+test('a variable for passwords may stand beside the users, and logins between nodes may have only a timeout', () => {
+  const { security } = load('authorization { PASS: secret, users: [{ user: a, password: $PASS }] }').options;
+  assert.equal(security.accounts[0]?.users[0]?.password, 'secret');
+  assert.equal(load('cluster { port: 6222, authorization { timeout: 3 } }').options.cluster?.authorization, undefined);
+  assert.match(problemsOf('cluster { port: 6222, authorization { user: a } }')[0]!, /both "user" and "password"/);
+  assert.match(problemsOf('authorization { password: secret }')[0]!, /a password needs a user/);
+});
+
+test('settings that can not do what they say fail the test of the configuration, but not the start', () => {
+  const callout = `issuer: ${encodeNkey('account', Buffer.alloc(32))}, auth_users: [a], allowed_accounts: [B]`;
+  const cases: readonly (readonly [config: string, warning: RegExp])[] = [
+    ['accounts: [A, A]', /listed twice/],
+    ['authorization { token: t }, accounts { A { users: [{ user: a, password: a }] } }', /can't log in/],
+    [`authorization { auth_callout { ${callout} } }`, /allowed account "B" is not one/],
+    ['cluster { port: 6222, routes: ["nats://h:0"] }', /leads nowhere/],
+  ];
+  for (const [config, warning] of cases) assert.match(String(load(config).warnings), warning);
+});
+
+test('a server may have the name of a cluster without being part of one', () => {
+  const { cluster, clusterName } = load('cluster { name: shops }').options;
+  assert.deepEqual([cluster, clusterName], [undefined, 'shops']);
 });

@@ -152,6 +152,8 @@ test('cyclic imports are refused', () => {
   assert.doesNotThrow(() => load(round('other')));
   const itself = (to: string): string =>
     `accounts { A { exports: [{ stream: a }], imports: [{ stream: { account: A, subject: a }, to: ${to} }] } }`;
-  assert.match(problemsOf(itself('a'))[0]!, /import forms a cycle$/);
+  const { options, advice } = load(itself('a'));
+  assert.deepEqual(options.security.accounts[1]?.imports, []);
+  assert.match(String(advice), /stream import "a" has no effect/);
   assert.doesNotThrow(() => load(itself('b')));
 });

@@ -13,7 +13,16 @@ import { becomes } from './timed-steps.ts';
 
 export interface Difference {
   /** Heading under which docs/compatibility.md lists it. */
-  readonly topic: 'Streams' | 'Publishing' | 'Reading' | 'Consumers' | 'Cluster' | 'Accounts and logins' | 'WebSocket';
+  readonly topic:
+    | 'Streams'
+    | 'Publishing'
+    | 'Reading'
+    | 'Consumers'
+    | 'Cluster'
+    | 'Accounts and logins'
+    | 'WebSocket'
+    | 'Configuration'
+    | 'Monitoring and traces';
   readonly what: string;
   readonly why: string;
   /** States our answer. */
@@ -594,7 +603,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: 'Imports are refused as a cycle only if a message could loop through them. That includes an import from the account itself under the same name.',
+    what: 'Imports are refused as a cycle only if a message could loop through them.',
     why: "The reference server's answer depends on the random order in which it visits accounts.",
   },
   {
@@ -811,5 +820,75 @@ export const DIFFERENCES: readonly Difference[] = [
     topic: 'Cluster',
     what: 'A server that is stopping keeps each client for 250 ms or more, and answers its open requests meanwhile.',
     why: 'The reference server closes connections at once, and these requests get no answer.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: "An account's import of its own subject under the same name has no effect.",
+    why: 'The subject is in the account already. The reference server delivers each message twice.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'A certificate names a user by its whole subject, `DC` parts included.',
+    why: 'The reference server also accepts the subject without them, so certificates of different domains can log in as one user.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'The server starts although the URL of its resolver does not answer, and logs a warning.',
+    why: 'The account server may start later. The reference server refuses to start.',
+  },
+  {
+    topic: 'Cluster',
+    what: "The cluster port speaks gRPC, with one route to each node. It does not send clients on to the client port, and an unnamed cluster gets no name. Its name can't be reloaded.",
+    why: 'Raft and routed messages share these links, and stores belong to the name of their cluster.',
+  },
+  {
+    topic: 'Configuration',
+    what: '`max_connections: -1` means no limit.',
+    why: 'It always has in Millrace. Version 2.15 of the reference server admits no client with it.',
+  },
+  {
+    topic: 'Configuration',
+    what: 'Some mistakes that stop the reference server only cause a warning, and fail `-t`: an account that is listed twice, a token beside the users of accounts, an unknown name in `allowed_accounts`, a `default_sentinel` that is no bearer token, and leaf users under an operator.',
+    why: 'Earlier versions of Millrace started with these files.',
+  },
+  {
+    topic: 'Configuration',
+    what: 'A single user in `authorization` may stand beside accounts with users, and the value of an environment variable may name a variable of the file.',
+    why: 'Both have a clear meaning. The reference server refuses them.',
+  },
+  {
+    topic: 'Configuration',
+    what: 'Cipher suites with RC4 are refused, also with `allow_insecure_cipher_suites`.',
+    why: 'Node.js does not offer them.',
+  },
+  {
+    topic: 'Monitoring and traces',
+    what: 'Traces and answers in the system account are never compressed, whatever `Accept-Encoding` says.',
+    why: 'Tools go by `Content-Encoding`, and compressing a large document would delay other clients.',
+  },
+  {
+    topic: 'Monitoring and traces',
+    what: "A message with `traceparent` is delivered and traced even if its publisher may not publish to the account's trace subject.",
+    why: 'The operator chose that subject. The reference server drops the message, so switching traces on breaks applications.',
+  },
+  {
+    topic: 'Monitoring and traces',
+    what: 'A message above `max_payload` causes no trace.',
+    why: 'The server closes the connection without reading the message.',
+  },
+  {
+    topic: 'Monitoring and traces',
+    what: '`/connz` shows the JWT of a closed connection only with `auth=1`, and lists a client only after its TLS handshake, or when that has failed.',
+    why: 'The reference server hides the JWTs of open connections only.',
+  },
+  {
+    topic: 'Monitoring and traces',
+    what: 'There is no `/stacksz`, and `/ipqueuesz` is empty. Counts of subscriptions include other subscriptions of the server itself, and no copies for imports.',
+    why: 'These show how a server is built.',
+  },
+  {
+    topic: 'Publishing',
+    what: "After an error that ends a connection, the server reads and drops the client's input for half a second.",
+    why: 'Closing with unread input resets the connection, and the client would lose the error.',
   },
 ];

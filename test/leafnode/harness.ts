@@ -134,8 +134,7 @@ export function startLinked(
   const accounts = new AccountRegistry(options.security.accounts);
   const leafNodes = new LeafNodes({
     options: options.leafNodes!,
-    serverOptions: () =>
-      cluster === undefined ? options : { ...options, cluster: { name: cluster.name } as ServerOptions['cluster'] },
+    serverOptions: () => (cluster === undefined ? options : { ...options, clusterName: cluster.name }),
     identity: { serverId: `N${name}`, serverName: name, version: '2.15.1' },
     frontEnd,
     runtime,

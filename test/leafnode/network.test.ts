@@ -125,7 +125,7 @@ test('the compression mode is the best one that both sides support', () => {
   assert.deepEqual(agree('s2_auto', ''), { kind: 'none' });
   assert.deepEqual(agree('s2_auto', 'not supported'), { kind: 'none' });
   assert.deepEqual(agree('accept', 's2_auto'), { kind: 'compressed', mode: 's2_fast' });
-  assert.deepEqual(agree('s2_auto', 'accept'), { kind: 'compressed', mode: 's2_fast' });
+  assert.deepEqual(agree('s2_auto', 'accept'), { kind: 'compressed', mode: 's2_auto' });
   assert.deepEqual(agree('s2_auto', 's2_auto'), { kind: 'compressed', mode: 's2_auto' });
   assert.deepEqual(agree('s2_auto', 'zstd'), { kind: 'unknown' });
 });

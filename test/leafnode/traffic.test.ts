@@ -244,3 +244,22 @@ test('a link that accepts no data delays no other client, and its pending output
     const { outMessages } = link!.traffic;
     await until('the others arrive', () => messages(far).length === outMessages);
   }));
+
+test('a hub passes no messages between leaf nodes that have the same cluster name', () =>
+  withServers(
+    { hub: HUB, one: `${LEAF}, cluster { name: shops }`, two: `${LEAF}, cluster { name: shops }` },
+    async ({ hub, one, two }) => {
+      await linked(hub!, 2);
+      const receiver = await client(two!);
+      await receiver.roundTrip('SUB news 1\r\n');
+      const central = await client(hub!);
+      await wanted(hub!, 'news');
+      await central.roundTrip('SUB news 1\r\n');
+      await wanted(one!, 'news');
+      await (await client(one!)).roundTrip('PUB news 4\r\nshop\r\n');
+      await central.expect('shop');
+      await central.roundTrip('PUB news 7\r\ncentral\r\n');
+      await receiver.expect('central');
+      assert.deepEqual(messages(receiver), ['MSG news 1 7\r\n']);
+    },
+  ));

@@ -93,6 +93,6 @@ test("a callout's user without a name of its own keeps its login name, unless th
   }
   assert.deepEqual(seen, [
     ['joe', 10, undefined],
-    [keyring.key('key1').text, 10, undefined],
+    ['[REDACTED]', 10, undefined],
   ]);
 });

@@ -94,6 +94,9 @@ export function randomAttempt(random: Random, world: World, doors: readonly Door
     ...rightFields(random, world),
   };
   while (random.chance(0.5)) attempt = { ...attempt, ...changedField(random, world) };
+  if (door === 'client' && random.chance(0.15)) {
+    return { door, certificate: attempt.certificate, answer: attempt.answer, skipsConnect: true };
+  }
   if (door !== 'console') return attempt;
   // The console takes a name and a password, a token, or a JWT.
   const { user = '', pass, token, jwt, certificate, answer } = attempt;

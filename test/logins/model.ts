@@ -21,6 +21,8 @@ export function whoEnters(world: World, attempt: Attempt): Entry {
   if (isLeaf && world.leafUsers !== undefined) {
     return proves(world.leafUsers.find(({ name }) => name === (mapsCertificates ? attempt.certificate : user)));
   }
+  const isOpen = !world.hasOperator && world.users.length === 0 && world.token === undefined;
+  if (attempt.skipsConnect && !isOpen && (world.hasOperator || world.noAuthUser === undefined)) return undefined;
   if (world.hasOperator) return underOperator(world, attempt);
 
   const ownToken = door === 'websocket' ? world.websocket?.token : undefined;

@@ -113,7 +113,8 @@ function isSame(one: Entry, other: Entry): boolean {
 }
 
 /** Whether the model says what a reload does to the client: the same as to a new one with its CONNECT. */
-function mayStay({ jwt }: Attempt, { hasOperator }: World): boolean {
+function mayStay({ jwt, skipsConnect }: Attempt, { hasOperator }: World): boolean {
+  if (skipsConnect) return false;
   // An operator's user keeps the claims with which it got in, whichever sentinel or service gave them.
   return !hasOperator || (jwt !== undefined && jwt.account !== 'AUTH');
 }

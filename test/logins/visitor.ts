@@ -61,7 +61,8 @@ export class Visitor {
       sig,
       jwt: jwt && keyring.userJwt(jwt),
     };
-    visitor.send(`CONNECT ${JSON.stringify({ verbose: false, headers: true, name, ...credentials })}\r\n`);
+    if (!attempt.skipsConnect)
+      visitor.send(`CONNECT ${JSON.stringify({ verbose: false, headers: true, name, ...credentials })}\r\n`);
     return visitor;
   }
 

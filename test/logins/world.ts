@@ -88,6 +88,8 @@ export interface Attempt {
   /** One of `KEYS`, which then signs the nonce, or any text. */
   readonly signedBy?: string | undefined;
   readonly jwt?: Jwt | undefined;
+  /** The client begins with another operation, and so sends no credentials. */
+  readonly skipsConnect?: true;
   readonly answer: Answer;
 }
 

@@ -36,6 +36,22 @@ async function read<T = Row>(path: string, server: ServerProcess = servers.first
   return (await (await fetch(`http://127.0.0.1:${server.monitorPort}${path}`)).json()) as T;
 }
 
+test('/routez lists the subscriptions of the other node, and /subsz counts them', async () => {
+  const other = servers.nodes[1]!;
+  const count = async (): Promise<unknown> => (await read('/subsz?acc=APP', other))['num_subscriptions'];
+  const listed = async (): Promise<Row[]> =>
+    (await read<{ routes: { subscriptions_list_detail?: Row[] }[] }>('/routez?subs=detail', other)).routes.flatMap(
+      (route) => route.subscriptions_list_detail ?? [],
+    );
+  client.subscribe('far.away');
+  const found = await waitFor('the subscription', async () =>
+    (await listed()).find(({ subject }) => subject === 'far.away'),
+  );
+  assert.equal(found['account'], 'APP');
+  const own = (await read('/subsz?acc=APP&subs=1', other))['total'];
+  assert.ok(Number(await count()) >= Number(own) + (await listed()).filter(({ account }) => account === 'APP').length);
+});
+
 interface StreamDetail {
   readonly stream_raft_group?: string;
   readonly consumer_raft_groups?: readonly { readonly raft_group: string }[];

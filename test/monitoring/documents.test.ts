@@ -209,3 +209,24 @@ test('a server without Raft groups has no /raftz', () =>
     const reply = await get('/raftz');
     assert.deepEqual([reply.status, reply.text], [404, 'No Raft nodes registered']);
   }));
+
+test('/connz sorts the youngest connection first, lists leaf links, and takes any offset', () => {
+  const more = {
+    connections: () => [connection(1), connection(2, { startUs: NOW_US - 1 })],
+    leafConnections: () => [connection(3, { type: undefined, startUs: NOW_US - 2 })],
+  };
+  return withMonitoring(sources(more), async (get) => {
+    const rows = async (query: string): Promise<string[]> =>
+      ((await get(`/connz?${query}`)).json()['connections'] as Row[]).map(({ cid, kind }) => [cid, kind].join());
+    assert.deepEqual(await rows('sort=uptime'), ['2,Client', '3,Leafnode', '1,Client']);
+    assert.deepEqual(await rows('offset=9223372036854775807'), []);
+  });
+});
+
+test('total_conns of an account counts its present clients and leaf links', () => {
+  const linked = { ...sources().accounts()[0]!, connections: 0, leafNodes: 2 };
+  return withMonitoring(sources({ accounts: () => [linked] }), async (get) => {
+    const [{ conns, total_conns: total }] = (await get('/accstatz')).json()['account_statz'] as [Row];
+    assert.deepEqual([conns, total], [0, 2]);
+  });
+});

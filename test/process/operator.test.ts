@@ -325,6 +325,7 @@ test('the claims of accounts may come from a URL', async () => {
   try {
     await (await login(await createTestUser(account), others)).close();
     await assert.rejects(login(await createTestUser(createAccount()), others), /Authorization Violation/i);
+    assert.ok(asked.includes(''), 'the server tries the URL at its start');
     assert.ok(asked.includes(publicKey(exporter)), 'the account that it imports from is fetched too');
 
     const user = await createTestUser(renewed);
@@ -334,5 +335,30 @@ test('the claims of accounts may come from a URL', async () => {
   } finally {
     await others.stop();
     http.close();
+  }
+});
+
+test('a cache asks an account service that is connected as a client, and follows an order to delete', async () => {
+  const account = createAccount();
+  const name = publicKey(account);
+  const jwt = await operator.account('CACHED', account);
+  const resolver = `{ type: cache, dir: "${temporaryDirectory('cache')}" }`;
+  const others = await startServers({ nodes: 1, config: await operator.config({}, { resolver }) });
+  try {
+    const service = await login(await createTestUser(operator.system), others);
+    service.subscribe(`$SYS.REQ.ACCOUNT.${name}.CLAIMS.LOOKUP`, {
+      callback: (_error, message) => void message.respond(jwt),
+    });
+    await service.flush();
+    const client = await login(await createTestUser(account), others);
+    const answer = async (what: string, body = ''): Promise<string> =>
+      (await service.request(`$SYS.REQ.CLAIMS.${what}`, body, PATIENT)).string();
+    assert.ok((await answer('LIST')).includes(name));
+    const order = await encodeGeneric('delete', operator.key, 'generic', { accounts: [name] });
+    for (const time of ['first', 'second']) assert.match(await answer('DELETE', order), /deleted 1 accounts/, time);
+    assert.match(await end(client), /Account Authentication Expired/i);
+    await service.close();
+  } finally {
+    await others.stop();
   }
 });

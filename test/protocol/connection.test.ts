@@ -59,7 +59,7 @@ test('a client that answers stays, and its round trip is known', async () => {
     await client.expect('PING\r\n');
     runtime.advance(7);
     client.send('PONG\r\n');
-    await until('the round trip is known', () => connection?.report().roundTripMs !== undefined);
+    await until('the round trip is known', () => (connection?.report().roundTripMs ?? 0) >= 7);
   }
   assert.equal(client.closed, false);
   await frontEnd.close();

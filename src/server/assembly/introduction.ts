@@ -37,12 +37,15 @@ export class Introduction {
     const { options } = this.#state;
     const { host = '', tls } = LISTENERS[name].terms(options) ?? {};
     const isOptional = name === 'client' && options.allowNonTls;
+    const advertised = parseAdvertised(
+      (name === 'client' ? options.clientAdvertise : options.webSocket?.advertise) ?? '',
+    );
     return {
       ...this.#common(),
-      host,
-      port: this.#listeners.port(name) ?? 0,
+      host: advertised.host ?? host,
+      port: advertised.port ?? this.#listeners.port(name) ?? 0,
       tlsRequired: tls !== undefined && !isOptional,
-      tlsAvailable: tls !== undefined && isOptional,
+      tlsAvailable: tls !== undefined && (isOptional || name === 'websocket'),
       tlsVerify: tls?.verify,
       connectUrls: this.#connectUrls(name),
     };
@@ -64,7 +67,7 @@ export class Introduction {
       runtimeVersion: process.version,
       noHeaders: options.noHeaders,
       jetstream: options.jetStream !== undefined,
-      cluster: options.cluster?.name || undefined,
+      cluster: options.clusterName,
       domain: options.jetStream?.domain,
       xkey: this.#identity.curveKey,
       apiLevel: API_LEVEL,
@@ -79,4 +82,10 @@ export class Introduction {
     const others = all.filter((url) => !own.includes(url));
     return this.#state.lameDuck || all.length === 0 ? others : [...own, ...others];
   }
+}
+
+/** Reads `host:port` or `host`. An empty text has neither. */
+function parseAdvertised(written: string): { readonly host: string | undefined; readonly port: number | undefined } {
+  const [, host, port] = /^\[?(.+?)\]?(?::(\d+))?$/.exec(written) ?? [];
+  return { host, port: Number(port) || undefined };
 }

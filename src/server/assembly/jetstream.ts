@@ -126,5 +126,5 @@ export function shareSubjects(
   options: ServerOptions,
   { routing: { router }, runtime, accounts }: Pick<JetStreamParts, 'routing' | 'runtime' | 'accounts'>,
 ): void {
-  accounts.follow(new SharedSubjects({ router, runtime, cluster: options.cluster?.name }));
+  accounts.follow(new SharedSubjects({ router, runtime, cluster: options.clusterName }));
 }

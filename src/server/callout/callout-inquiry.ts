@@ -10,6 +10,7 @@ import { encodeNkey, rawKey } from '../../base/nkey.ts';
 import { randomToken } from '../../base/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { AuthenticationAttempt } from '../client/rights/connection-auth.ts';
+import { CALLOUT_SUBJECT } from '../config/index.ts';
 import type { CalloutAnswer, CalloutService, CalloutTerms } from '../login/index.ts';
 import type { ServerInfo } from '../../protocol/index.ts';
 import type { ServerIdentity } from '../client/server-identity.ts';
@@ -17,7 +18,6 @@ import type { Router } from '../router/types.ts';
 import { CalloutBox } from './callout-box.ts';
 import { type CalloutAttempt, clientFacts } from './client-facts.ts';
 
-const SUBJECT = '$SYS.REQ.USER.AUTH';
 const TOKEN_LENGTH = 22;
 
 /** A login that failed after the service was asked. */
@@ -89,7 +89,7 @@ export class CalloutInquiry implements CalloutService {
   async #send(request: string, reply: string, { account, xkey }: CalloutTerms): Promise<void> {
     const payload = xkey === undefined ? Buffer.from(request) : await this.#box.seal(request, xkey);
     const headers = Buffer.from(`NATS/1.0\r\nNats-Server-Xkey: ${this.#identity.curveKey}\r\n\r\n`);
-    this.#router.publish(account, { subject: SUBJECT, reply, payload, ...(xkey !== undefined && { headers }) });
+    this.#router.publish(account, { subject: CALLOUT_SUBJECT, reply, payload, ...(xkey !== undefined && { headers }) });
     this.#router.flushSoon();
   }
 
@@ -130,7 +130,7 @@ export class CalloutInquiry implements CalloutService {
     return text === undefined ? 'the response can not be decrypted' : this.#check(text, userKey, terms);
   }
 
-  /** Returns the user's claims, or the reason why the answer has no valid ones. */
+  /** Returns the user's claims, or why the answer has no valid ones, in the words that services know from events. */
   #check(text: string, userKey: string, { issuer, signers }: CalloutTerms): Claims | string {
     if (text === '') return 'no reason supplied';
     const response = decodeClaims(text);
@@ -143,8 +143,8 @@ export class CalloutInquiry implements CalloutService {
     if (problem !== undefined) return `the response is not valid: ${problem}`;
     if (!['', issuer].includes(textIn(claims.nats, 'issuer_account')))
       return 'the response names another issuer account';
-    if (claims.subject !== userKey) return 'the response is for another user';
-    if (claims.audience !== this.#identity.serverId) return 'the response is not for this server';
+    if (claims.subject !== userKey) return 'the auth callout response is not for expected user';
+    if (claims.audience !== this.#identity.serverId) return 'the auth callout response is not for server';
     const [error, jwt] = [textIn(claims.nats, 'error'), textIn(claims.nats, 'jwt')];
     if (error !== '') return `Auth callout service returned an error: ${error}`;
     const user = decodeClaims(jwt);

@@ -6,7 +6,12 @@ import { type Claims, untimely } from '../../base/nats-jwt.ts';
 import { ERR } from '../../protocol/index.ts';
 import type { Identity, IdentityExpiry } from '../client/rights/connection-auth.ts';
 import { UserPermissions } from '../client/rights/permissions.ts';
-import { CONNECTION_TYPES, type ConnectionType, type PermissionOptions } from '../config/index.ts';
+import {
+  CONNECTION_TYPES,
+  type ConnectionType,
+  type PermissionOptions,
+  withoutCalloutRequests,
+} from '../config/index.ts';
 import type { AccountClaims } from './account-claims.ts';
 import { permissionClaims } from './permission-claims.ts';
 import { fillTemplates } from './scope-template.ts';
@@ -61,8 +66,9 @@ export function admit(login: UserLogin, account: AccountClaims, rules: Admission
   if (!allowsHost(terms, login.host)) return refused('terms', 'the user may not connect from this address');
   const secondsLeft = allowedSeconds(terms, new Date(rules.nowMs));
   if (secondsLeft === 0) return refused('terms', 'the user may not connect at this time of day');
-  const permissions = permissionsOf(claims, account, scope === undefined ? undefined : terms);
-  if (permissions === 'impossible') return refused('terms', "the templates in the signing key's scope can't be filled");
+  const claimed = permissionsOf(claims, account, scope === undefined ? undefined : terms);
+  if (claimed === 'impossible') return refused('terms', "the templates in the signing key's scope can't be filled");
+  const permissions = account.callout === undefined ? claimed : withoutCalloutRequests(claimed);
   const limit = (name: 'subs' | 'payload'): number => {
     const most = numberIn(terms, name, claims.version === 1 ? -1 : 0);
     // Callout services for configured accounts often leave the limits out, because the reference server ignores them.
@@ -85,7 +91,7 @@ export function admit(login: UserLogin, account: AccountClaims, rules: Admission
     maxSubscriptions: lower(limit('subs'), account.terms.maxSubscriptions),
     maxConnections: lower(account.terms.maxConnections, -1),
     expiry: expiryOf(claims, account, {
-      timesEndMs: rules.nowMs + secondsLeft * 1000,
+      timesEndMs: (Math.floor(rules.nowMs / 1000) + secondsLeft) * 1000,
       endsAt: rules.endsAt ?? Infinity,
     }),
   };

@@ -1,9 +1,19 @@
 /** Owns remembering the most recently closed connections, for `/connz?state=closed`. */
-import type { ConnectionReport } from './connection-report.ts';
+import type { ConnectionReport, SubscriptionReport } from './connection-report.ts';
+
+/** Memory for the subscriptions of all remembered connections. Those of the oldest ones are forgotten first. */
+const SUBSCRIPTIONS_BYTES = 1024 * 1024;
+/** Memory of one subscription, without its texts. */
+const BYTES_PER_SUBSCRIPTION = 128;
+/** A connection with more subscriptions is remembered without them. */
+export const MAX_REMEMBERED_SUBSCRIPTIONS = 1024;
 
 export class ConnectionHistory {
   readonly #capacity: number;
   readonly #reports: ConnectionReport[] = [];
+  /** By connection id, oldest first. */
+  readonly #subscriptions = new Map<number, readonly SubscriptionReport[]>();
+  #subscriptionsBytes = 0;
   /** Index of the oldest report once the ring buffer is full. */
   #oldest = 0;
   /** The number of connections ever closed, including forgotten ones. */
@@ -13,9 +23,10 @@ export class ConnectionHistory {
     this.#capacity = capacity;
   }
 
-  add(report: ConnectionReport): void {
+  add(report: ConnectionReport, subscriptions: readonly SubscriptionReport[] = []): void {
     this.total++;
     if (this.#capacity === 0) return;
+    if (subscriptions.length > 0) this.#remember(report.connectionId, subscriptions);
     if (this.#reports.length < this.#capacity) {
       this.#reports.push(report);
       return;
@@ -28,4 +39,25 @@ export class ConnectionHistory {
   all(): ConnectionReport[] {
     return [...this.#reports.slice(this.#oldest), ...this.#reports.slice(0, this.#oldest)];
   }
+
+  subscriptionsOf({ connectionId }: ConnectionReport): readonly SubscriptionReport[] {
+    return this.#subscriptions.get(connectionId) ?? [];
+  }
+
+  #remember(connectionId: number, subscriptions: readonly SubscriptionReport[]): void {
+    this.#subscriptions.set(connectionId, subscriptions);
+    this.#subscriptionsBytes += bytesOf(subscriptions);
+    for (const [id, oldest] of this.#subscriptions) {
+      if (this.#subscriptionsBytes <= SUBSCRIPTIONS_BYTES) return;
+      this.#subscriptions.delete(id);
+      this.#subscriptionsBytes -= bytesOf(oldest);
+    }
+  }
+}
+
+function bytesOf(subscriptions: readonly SubscriptionReport[]): number {
+  let bytes = 0;
+  for (const { subject, queue = '', sid } of subscriptions)
+    bytes += BYTES_PER_SUBSCRIPTION + subject.length + queue.length + sid.length;
+  return bytes;
 }

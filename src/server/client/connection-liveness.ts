@@ -20,6 +20,7 @@ export class ConnectionLiveness {
   #outstanding = 0;
   #pingedMs = 0;
   #roundTripMs: number | undefined;
+  #greetingMs: number | undefined;
   #measuredMs = 0;
 
   constructor(runtime: Runtime, options: { readonly pingIntervalMs: number; readonly pingMax: number }) {
@@ -35,6 +36,20 @@ export class ConnectionLiveness {
   /** Undefined until the first PONG. */
   get roundTripMs(): number | undefined {
     return this.#roundTripMs;
+  }
+
+  /** For monitoring: until the first PONG, the time between INFO and CONNECT stands in for the round trip. */
+  get estimatedRoundTripMs(): number | undefined {
+    return this.#roundTripMs ?? this.#greetingMs;
+  }
+
+  /** The other side has answered INFO with its CONNECT. */
+  answeredInfo(): void {
+    this.#greetingMs ??= this.#runtime.monotonicMs() - this.#acceptedMs;
+  }
+
+  get lastActivityMs(): number {
+    return this.#lastActivityMs;
   }
 
   /** The client's CONNECT was accepted. */

@@ -53,3 +53,22 @@ export interface ConnectionReport extends Readonly<TrafficCounters> {
   /** Undefined: the connection is not encrypted. */
   readonly security: ConnectionSecurity | undefined;
 }
+
+/** Describes a client that got no further than its TLS handshake. */
+export function failedHandshake(
+  known: Pick<ConnectionReport, 'connectionId' | 'ip' | 'port' | 'startUs' | 'stopUs'>,
+): ConnectionReport {
+  const traffic = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0, pendingBytes: 0, stalls: 0 };
+  const names = { name: '', lang: '', version: '', account: '', user: '' };
+  return {
+    ...known,
+    ...traffic,
+    ...names,
+    clientType: 'nats',
+    reason: 'TLS Handshake Failure',
+    lastActivityUs: known.startUs,
+    subscriptionCount: 0,
+    roundTripMs: undefined,
+    security: undefined,
+  };
+}

@@ -213,7 +213,7 @@ export class ClientSession implements OperationHandler {
       (this.#subjectRefused && !this.#isAnswer(message)) ||
       (hasReply && isServerReply(message.buffer, message.replyStart, message.replyEnd))
     ) {
-      this.#refusePublish(message);
+      this.#traceRefusal(given, this.#refusePublish(message));
       return;
     }
     if (this.#options.pedantic && !this.#subjectLiteral) this.#connection.sendError(ERR.invalidPublishSubject);
@@ -290,6 +290,7 @@ export class ClientSession implements OperationHandler {
 
   onConnect(json: Buffer): boolean {
     this.operations++;
+    this.#connection.liveness.answeredInfo();
     const sent = parseConnectOptions(json, this.#connection.givenCredentials);
     if (sent === undefined) return false;
     const options = this.#context.limits.noHeaders ? { ...sent, headers: false } : sent;
@@ -297,7 +298,7 @@ export class ClientSession implements OperationHandler {
       this.#connection.close('Bad Client Protocol Version', ERR.invalidClientProtocol);
     } else if (options.noResponders && !options.headers) {
       this.#connection.close('No Responders Requires Headers', ERR.noRespondersNeedsHeaders);
-    } else if (options.credentials.account !== '') {
+    } else if (options.credentials.choosesAccount) {
       this.#connection.close(
         'Authentication Failure',
         ERR.authorization,
@@ -307,6 +308,11 @@ export class ClientSession implements OperationHandler {
       this.#authenticate(options);
     }
     return true;
+  }
+
+  /** People at a terminal and simple health checks send no CONNECT. They count as clients without credentials. */
+  onMissingConnect(): void {
+    if (this.#context.authenticator.hasDefaultUser === true) this.#authenticate(DEFAULT_OPTIONS);
   }
 
   onFailure(failure: ParseFailure): void {
@@ -431,7 +437,8 @@ export class ClientSession implements OperationHandler {
     this.#connection.termsChanged();
     this.#connection.liveness.connected();
     this.#context.onConnected(this.#connection.connectionId);
-    if (options.verbose) this.#connection.sendOk();
+    const sentConnect = options !== DEFAULT_OPTIONS;
+    if (options.verbose && sentConnect) this.#connection.sendOk();
   }
 
   /** The user's name as far as it may be shown. For a refused client it is the user that it tried to be. */
@@ -493,15 +500,23 @@ export class ClientSession implements OperationHandler {
     return true;
   }
 
-  #refusePublish({ buffer, subjectStart, subjectEnd, replyStart, replyEnd }: Message): void {
+  /** Returns the error that the client was told. */
+  #refusePublish({ buffer, subjectStart, subjectEnd, replyStart, replyEnd }: Message): string {
     this.#context.refusals.publishes.permission++;
-    if (this.#subjectRefused) {
-      const subject = buffer.toString('latin1', subjectStart, subjectEnd);
-      this.#refuse('Publish Violation', subject, publishViolation(subject));
-    } else {
-      const reply = buffer.toString('latin1', replyStart, replyEnd);
-      this.#refuse('Publish Violation With Reply', reply, replyViolation(reply));
-    }
+    const [kind, subject, violation] = this.#subjectRefused
+      ? ['Publish Violation', buffer.toString('latin1', subjectStart, subjectEnd), publishViolation]
+      : ['Publish Violation With Reply', buffer.toString('latin1', replyStart, replyEnd), replyViolation];
+    this.#refuse(kind, subject, violation(subject));
+    return violation(subject);
+  }
+
+  #traceRefusal(given: Message, error: string): void {
+    const { traced } = this.#context.router;
+    const trace = given.payloadStart > given.headersStart ? traced.request(this.#account, given) : undefined;
+    // A client may not fill the account's own traces with subjects that it can't publish to.
+    if (trace?.isOwn !== true || trace.destination === '') return;
+    if (mayPublish(this.#identity, Buffer.from(trace.destination, 'latin1')))
+      traced.refused(this.#source, { given, trace }, error);
   }
 
   #sendNoResponders({ buffer, subjectStart, subjectEnd, replyStart, replyEnd }: Message): void {

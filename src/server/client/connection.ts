@@ -41,6 +41,8 @@ import { mayPublish } from './rights/permissions.ts';
 import type { Publisher } from '../router/types.ts';
 import type { Flushable, QueueGroup, StandIn, Subscription } from '../router/index.ts';
 
+/** Longest time between two calls of `tick`. */
+export const MAX_TICK_MS = 1_000;
 /** If more output than this is collected, it is written immediately, not at the end of the turn. */
 const FLUSH_BYTES = 256 * 1024;
 /** If a client's pending output reaches this share of its limit, publishers to it are stalled. */
@@ -268,7 +270,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
   get description(): Publisher['description'] {
     const { name, lang, version } = this.#session.options;
     const { user, signed } = this.#session.identity;
-    const { roundTripMs } = this.liveness;
+    const { estimatedRoundTripMs: roundTripMs } = this.liveness;
     const startUs = this.#timeOf(this.#acceptedMs);
     return { name, user, signed, host: this.host, lang, version, clientType: this.#clientType, startUs, roundTripMs };
   }
@@ -421,11 +423,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
       this.#closeSlowConsumer('Slow Consumer (Write Deadline)');
       return;
     }
-    const { expiry } = this.#session.identity;
-    if (expiry !== undefined && this.#context.runtime.wallUs() >= expiry.atMs * 1000) {
-      this.close('Authentication Expired', expiry.error);
-      return;
-    }
+    if (this.#closeIfExpired()) return;
     const { connected, loggingIn } = this.#session;
     const unknown = this.#context.authenticator.anonymous === undefined && !connected && !loggingIn;
     if (unknown && nowMs - this.#acceptedMs >= limits.authTimeoutMs) {
@@ -444,6 +442,17 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     }
   }
 
+  /** Returns whether the login has expired. If it does so before the next tick, it is checked again at that moment. */
+  #closeIfExpired(): boolean {
+    const { runtime } = this.#context;
+    const { expiry } = this.#session.identity;
+    if (expiry === undefined) return false;
+    const leftMs = expiry.atMs - runtime.wallUs() / 1000;
+    if (leftMs <= 0) this.close('Authentication Expired', expiry.error);
+    else if (leftMs < MAX_TICK_MS) runtime.after(Math.ceil(leftMs), () => this.closed || this.#closeIfExpired());
+    return leftMs <= 0;
+  }
+
   /**
    * Closes the connection. The server removes it immediately; the client can still read its pending output, which ends
    * with `error`. `why` is what the log says, in place of the reason. Further calls do nothing.
@@ -457,7 +466,8 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     // Further input from the client is read and ignored. Closing with unread input would reset the connection, and the
     // client would lose the error.
     this.#gate.open();
-    this.#finish(LINGER_MS);
+    // A silent client has left no such input.
+    this.#finish(reason === 'Stale Connection' ? 0 : LINGER_MS);
   }
 
   /**
@@ -498,7 +508,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
       lastActivityUs: this.#timeOf(this.#lastActivityMs),
       stopUs: this.#stoppedMs === undefined ? undefined : this.#timeOf(this.#stoppedMs),
       reason: this.#closeReason,
-      roundTripMs: this.liveness.roundTripMs,
+      roundTripMs: this.liveness.estimatedRoundTripMs,
       pendingBytes: this.pendingBytes,
       stalls: this.#gate.stalls,
       subscriptionCount: subscriptions.count,

@@ -20,12 +20,12 @@ import {
   type ConnectionStatistics,
   DEFAULT_LIMITS,
 } from './connection-context.ts';
-import { ConnectionHistory } from './connection-history.ts';
+import { ConnectionHistory, MAX_REMEMBERED_SUBSCRIPTIONS } from './connection-history.ts';
 import { ClientMemory } from './memory/client-memory.ts';
 import { closeOnceAnswered, sendOn } from './planned-close.ts';
 import { QueueDepartures } from './queue-departures.ts';
-import type { ConnectionReport, TrafficCounters } from './connection-report.ts';
-import { ClientConnection, type ConnectionOrigin, HANDOVER_MS } from './connection.ts';
+import { type ConnectionReport, failedHandshake, type TrafficCounters } from './connection-report.ts';
+import { ClientConnection, type ConnectionOrigin, HANDOVER_MS, MAX_TICK_MS } from './connection.ts';
 import { NO_PROTOCOL_LOG, type ProtocolLog } from '../logging/protocol-log.ts';
 import { createRouting, type Routing, type RoutingOptions } from './routing.ts';
 import { RefusalCounts } from './refusal-counts.ts';
@@ -34,9 +34,8 @@ import { TlsEntrance, type ClientTls, type Greeting } from './tls-entrance.ts';
 import { ChunkPool, type CloseReason, ERR, formatInfo, type ServerInfo } from '../../protocol/index.ts';
 import type { SubjectRouter, TurnEnd } from '../router/index.ts';
 
-/** Shortest and longest time between two checks of all connections for their timeouts. */
+/** Shortest time between two checks of all connections for their timeouts. */
 const MIN_TICK_MS = 20;
-const MAX_TICK_MS = 1_000;
 /** Time for clients to read their last bytes when the server stops. */
 const SHUTDOWN_MS = HANDOVER_MS + 200;
 /** Clients try to reconnect within this time, even busy ones. */
@@ -367,6 +366,11 @@ export class FrontEnd {
         if (this.#listener.port === 0) transport.destroy();
         else this.accept(transport, origin);
       },
+      failed: ({ host: ip, port, greeted }, startUs) => {
+        const connectionId = greeted?.connectionId ?? this.nextConnectionId();
+        this.statistics.total++;
+        this.history.add(failedHandshake({ connectionId, ip, port, startUs, stopUs: this.#options.runtime.wallUs() }));
+      },
     });
   }
 
@@ -498,7 +502,10 @@ export class FrontEnd {
     const past = this.#past.get(report.account) ?? noTraffic();
     this.#past.set(report.account, past);
     addTraffic(past, { ...report, connections: 1 });
-    this.history.add(report);
+    this.history.add(
+      report,
+      report.subscriptionCount > MAX_REMEMBERED_SUBSCRIPTIONS ? [] : connection.subscriptionReports(),
+    );
     if (connection.wasProbe) return;
     const loggedIn = connection.identity !== undefined;
     this.#tell((watcher) => {
@@ -518,8 +525,10 @@ export class FrontEnd {
   /** Schedules the next check of all connections. There is no timer while there are no connections. */
   #tickLater(): void {
     if (this.#tickTimer !== undefined) return;
-    const { pingIntervalMs, writeDeadlineMs, authTimeoutMs } = this.#limits;
-    const shortest = Math.min(pingIntervalMs, writeDeadlineMs, authTimeoutMs);
+    const all = [this.#limits, ...this.#entranceLimits.map(({ inForce }) => inForce)];
+    const shortest = Math.min(
+      ...all.flatMap((each) => [each.pingIntervalMs, each.writeDeadlineMs, each.authTimeoutMs]),
+    );
     const periodMs = Math.max(MIN_TICK_MS, Math.min(MAX_TICK_MS, shortest / 4));
     this.#tickTimer = this.#options.runtime.after(periodMs, () => {
       this.#tickTimer = undefined;

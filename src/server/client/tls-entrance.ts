@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { TimestampUs } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { connectionSecurity, type TlsHandshakes } from '../tls/index.ts';
 import type { ConnectionOrigin } from './connection.ts';
@@ -28,6 +29,8 @@ export interface TlsEntranceOptions {
   readonly greet: (socket: Socket, address: Address) => Greeting;
   /** Called when the client is ready for the protocol. */
   readonly enter: (transport: Duplex, origin: Omit<ConnectionOrigin, 'connectionId'>) => void;
+  /** Called instead if the handshake that began at `startUs` fails. */
+  readonly failed?: (origin: Address & Greeting, startUs: TimestampUs) => void;
 }
 
 export class TlsEntrance {
@@ -73,10 +76,16 @@ export class TlsEntrance {
     { handshakes }: ClientTls,
   ): void {
     const { options } = handshakes;
-    handshakes.begin(socket, (stream) => {
-      const security = connectionSecurity(stream, options, greeting.greeted === undefined);
-      this.#options.enter(stream, { ...address, ...greeting, security });
-    });
+    const { runtime, enter, failed } = this.#options;
+    const startUs = runtime.wallUs();
+    handshakes.begin(
+      socket,
+      (stream) => {
+        const security = connectionSecurity(stream, options, greeting.greeted === undefined);
+        enter(stream, { ...address, ...greeting, security });
+      },
+      () => failed?.({ ...address, ...greeting }, startUs),
+    );
   }
 
   /** Waits for the first byte, and leaves all bytes in the paused socket. `arrived` gets undefined after `limitMs`. */

@@ -45,7 +45,7 @@ export interface ConfigSource {
 export function assemble(draft: OptionsDraft, source: ConfigSource, problems: Problems): ServerOptions {
   const tls = clientTls(draft, problems);
   const { defaultDomains = {} } = draft;
-  const security = withDefaultDomains(assembleSecurity(draft.security, draft.operator, problems), defaultDomains, {
+  const security = withDefaultDomains(assembleSecurity(draft, problems), defaultDomains, {
     hasJetStream: draft.jetStream.enabled === true,
     position: draft.positions.get('default_js_domain'),
     problems,
@@ -58,6 +58,7 @@ export function assemble(draft: OptionsDraft, source: ConfigSource, problems: Pr
     monitoring: monitoring(draft, { tls, security }, problems),
     jetStream: jetStream(draft, problems),
     cluster: cluster(draft, limits, problems),
+    clusterName: (draft.cluster.name ?? draft.gateway.name) || undefined,
     webSocket: assembleWebSocket(draft.webSocket, { security, singleUser }, problems),
     mqtt: assembleMqtt(draft.mqtt, { security, singleUser }, problems),
     leafNodes: assembleLeafNodes(draft.leafNodes, security, problems),

@@ -1,9 +1,12 @@
 /** Owns reading `auth_callout`: the settings of the service that authenticates clients. */
 import { isNkey } from '../../base/nkey.ts';
-import type { CalloutOptions } from './options.ts';
+import type { CalloutOptions, PermissionOptions } from './options.ts';
 import { text, texts, type Reader } from './readers.ts';
 import { readSection, section, set } from './section.ts';
 import { kindName } from './values.ts';
+
+/** Subject of the server's requests to the service. */
+export const CALLOUT_SUBJECT = '$SYS.REQ.USER.AUTH';
 
 type Draft = { -readonly [K in keyof CalloutOptions]?: CalloutOptions[K] };
 
@@ -36,3 +39,13 @@ export const callout: Reader<CalloutOptions> = ({ name, value, position, problem
   if (users.length === 0) problems.error(position, 'Authorization callouts require authorized users to be specified');
   return { issuer, users, account, xkey, allowedAccounts };
 };
+
+/**
+ * Returns the permissions of a user in the service's account. It may send no requests to the service, which would sign
+ * claims for it as it does for a server.
+ */
+export function withoutCalloutRequests(permissions: PermissionOptions | undefined): PermissionOptions {
+  const anything = { allow: undefined, deny: [] };
+  const { publish = anything, subscribe = anything, responses } = permissions ?? {};
+  return { publish: { ...publish, deny: [...new Set([...publish.deny, CALLOUT_SUBJECT])] }, subscribe, responses };
+}

@@ -10,9 +10,8 @@ export interface PlacedImport {
 }
 
 /**
- * Removes imports until no cycle is left, and reports each as an error. This differs from the reference server in two
- * ways: there, whether an import that only overlaps is refused depends on the order of accounts, and an account may
- * import its own subject under the same name.
+ * Removes imports until no cycle is left, and reports each as an error. This differs from the reference server, where
+ * the order of accounts decides whether an import that only overlaps is refused.
  */
 export function withoutCycles(placed: readonly PlacedImport[], problems: Problems): readonly PlacedImport[] {
   const closing = importInCycle(placed);

@@ -39,7 +39,15 @@ export function assembleSharing(accounts: readonly SharingDraft[], problems: Pro
   const placed = accounts.flatMap(({ name, imports }) =>
     imports.flatMap((draft) => {
       const options = assembleImport(name, draft, offers, problems);
-      return options === undefined ? [] : [{ importer: name, options, position: draft.position }];
+      if (options === undefined) return [];
+      const { kind, account, subject, localMapping } = options;
+      if (account !== name || localMapping !== withPlaceholders(subject))
+        return [{ importer: name, options, position: draft.position }];
+      problems.advise(
+        draft.position,
+        `${kind} import "${subject}" has no effect: the account has that subject already`,
+      );
+      return [];
     }),
   );
   refuseDuplicates(placed, problems);

@@ -1,4 +1,5 @@
 /** Public interface of config/: the options of a server. */
+export { CALLOUT_SUBJECT, withoutCalloutRequests } from './callout.ts';
 export { emptyOverrides, type FlagOverrides } from './draft.ts';
 export { loadOptions, type LoadedOptions } from './load.ts';
 export { mappingProblem, mappingsIn } from './mappings.ts';

@@ -452,6 +452,9 @@ function assembleLogin(
       fail(`there is no account "${name}"`);
     }
   }
+  if (security.operator !== undefined && (named.length > 0 || (account !== undefined && !isNkey('account', account)))) {
+    problems.warn(position, 'leafnodes.authorization: with an operator, servers should log in with credentials');
+  }
   if (named.length === 0) return { account, security: undefined, timeoutMs };
   return {
     account,

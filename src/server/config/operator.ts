@@ -20,7 +20,7 @@ import { dialingTls } from './tls.ts';
 import { kindName } from './values.ts';
 
 export interface OperatorDraft {
-  operators?: readonly Claims[];
+  operators?: readonly { readonly jwt: string; readonly claims: Claims }[];
   /** Keys of operators that are trusted without their claims. */
   trustedKeys?: readonly string[];
   resolver?: ResolverOptions;
@@ -32,8 +32,8 @@ export interface OperatorDraft {
 }
 
 /** A JWT, or a file that contains one, with or without lines of dashes around it. */
-const operators: Reader<readonly Claims[]> = (reading) => {
-  const read: Claims[] = [];
+const operators: Reader<NonNullable<OperatorDraft['operators']>> = (reading) => {
+  const read: { readonly jwt: string; readonly claims: Claims }[] = [];
   for (const written of texts(reading) ?? []) {
     const problem = (reason: string): void => {
       reading.problems.error(reading.position, `error parsing operator JWT: ${reason}`);
@@ -46,7 +46,7 @@ const operators: Reader<readonly Claims[]> = (reading) => {
     else {
       const reason = operatorProblem(decoded.claims);
       if (reason !== undefined) problem(reason);
-      read.push(decoded.claims);
+      read.push({ jwt, claims: decoded.claims });
     }
   }
   return read;
@@ -133,7 +133,8 @@ export function assembleOperator(
   beside: BesideOperator,
   problems: Problems,
 ): OperatorOptions | undefined {
-  const { operators: claims = [], trustedKeys: bareKeys = [], position } = draft;
+  const { operators: given = [], trustedKeys: bareKeys = [], position } = draft;
+  const claims = given.map((each) => each.claims);
   if (claims.length + bareKeys.length === 0) return undefined;
   const problem = (message: string): void => {
     problems.error(position, message);
@@ -162,8 +163,11 @@ export function assembleOperator(
   const sentinel = draft.sentinel === undefined ? undefined : decodeClaims(draft.sentinel);
   if (sentinel !== undefined && !(sentinel.ok && sentinel.claims.kind === 'user')) {
     problem('default sentinel JWT not valid');
+  } else if (sentinel?.ok === true && !mayBeBearer(sentinel.claims)) {
+    problems.warn(position, 'default sentinel must be a bearer token');
   }
   return {
+    jwts: given.map(({ jwt }) => jwt),
     trustedKeys: [...bareKeys, ...claims.flatMap(trustedKeys)],
     expiries: new Map(
       claims.flatMap((each) =>
@@ -178,6 +182,11 @@ export function assembleOperator(
     pinnedAccounts: draft.pinnedAccounts ?? [],
     sentinel: draft.sentinel === undefined ? undefined : { jwt: draft.sentinel },
   };
+}
+
+/** A user of a signing key may be one by the key's scope, which only the account's claims tell. */
+function mayBeBearer({ nats }: Claims): boolean {
+  return flagIn(nats, 'bearer_token') || textIn(nats, 'issuer_account') !== '';
 }
 
 /** Returns the account server that the claims of a single operator name. It is the resolver if none is configured. */

@@ -10,6 +10,7 @@ export const GLOBAL_ACCOUNT = '$G';
 export interface SecurityOptions {
   /** Always includes the global and the system account. */
   readonly accounts: readonly AccountOptions[];
+  /** Empty with `no_system_account`: the server then publishes no events, and answers no requests about itself. */
   readonly systemAccount: string;
   /** Token that logs a client in to the global account. */
   readonly token: string | undefined;
@@ -47,6 +48,8 @@ export interface CalloutOptions {
 
 /** Whose signatures on accounts the server trusts, and where it gets the accounts' claims. */
 export interface OperatorOptions {
+  /** The operators' own claims. Empty if only their keys are configured. */
+  readonly jwts: readonly string[];
   /** Public keys that may sign accounts. */
   readonly trustedKeys: readonly string[];
   /** Unix time in seconds at which a trusted key's operator claims expire. Keys without an end are left out. */

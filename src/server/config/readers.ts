@@ -218,8 +218,9 @@ export const routes: Reader<readonly RouteAddress[]> = (reading) => {
     const url = text({ ...reading, value: item, position: item.position });
     if (url === undefined) continue;
     const route = parseRoute(url);
-    if (route === undefined) reading.problems.error(item.position, invalidRoute(url));
-    else values.push(route);
+    if (route !== undefined) values.push(route);
+    else if (url.endsWith(':0')) reading.problems.warn(item.position, `route ${withoutSecret(url)} leads nowhere`);
+    else reading.problems.error(item.position, invalidRoute(url));
   }
   return values;
 };

@@ -129,6 +129,7 @@ const ORDERED: readonly ReloadRule[] = [
     host: options.cluster?.host,
     port: options.cluster?.port,
   })),
+  live('cluster name', ({ clusterName }) => clusterName),
   OF_CLUSTER.authorization,
   fixed('Websocket', ({ webSocket }) => {
     const { tls, security, ...others } = webSocket ?? {};
@@ -168,7 +169,8 @@ const ORDERED: readonly ReloadRule[] = [
     'TrustedOperators',
     ({ security: { operator } }) => operator && [operator.trustedKeys, operator.strictSigningKeys],
   ),
-  fixed('AccountResolver', ({ security }) => security.operator?.resolver),
+  fixed('AccountResolver', ({ security: { operator } }) => operator && { ...operator.resolver, url: undefined }),
+  secret('resolver', ({ security }) => security.operator?.resolver),
   secret('resolver_tls', ({ security }) => describeDialingTls(security.operator?.resolverTls)),
   secret('resolver_preload', ({ security: { operator } }) => {
     return operator && [operator.preload, operator.pinnedAccounts, operator.sentinel];

@@ -151,6 +151,7 @@ export const topLevel = section<OptionsDraft>([
   ['authorization', authorizationOption],
   ['accounts', accountsOption],
   ['system_account system sys_acc', within('security', set('systemAccount', text))],
+  ['no_system_account no_system no_sys_acc', within('security', set('noSystemAccount', flag))],
   ['no_auth_user', within('security', set('noAuthUser', text))],
 
   // Accepted without effect: these options tune Go, or the transport and the logs of the reference server.
@@ -159,7 +160,6 @@ export const topLevel = section<OptionsDraft>([
   ['write_timeout', inert()],
 
   // Refused, because ignoring them would affect security, or would silently drop a listener or a feature.
-  ['no_system_account no_system no_sys_acc', unsupported()],
   ['ocsp ocsp_cache', unsupported()],
   ...operatorRows,
   ['auth_callout proxies proxy_protocol', unsupported()],

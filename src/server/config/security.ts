@@ -45,6 +45,7 @@ export interface SecurityDraft {
   accounts: AccountDraft[];
   callout?: CalloutOptions;
   systemAccount?: string;
+  noSystemAccount?: boolean;
   noAuthUser?: string;
   position?: Position;
 }
@@ -135,10 +136,12 @@ export function accountsOption(draft: { readonly security: SecurityDraft }, read
   }
   draft.security.position ??= position;
   const noOptions: ConfigValue = { kind: 'map', entries: new Map(), position };
+  const names = value.kind === 'array' ? (texts(reading) ?? []) : [];
+  if (new Set(names).size < names.length) problems.warn(position, 'accounts: a name is listed twice');
   const entries =
     value.kind === 'map'
       ? value.entries.values()
-      : [...new Set(texts(reading))].map((key) => ({ key, position, value: noOptions }));
+      : [...new Set(names)].map((key) => ({ key, position, value: noOptions }));
   for (const entry of entries) {
     const lists = { users: [], exports: [], imports: [] };
     const created: AccountDraft = { name: entry.key, position: entry.position, ...lists, limits: {} };
@@ -151,13 +154,20 @@ export function accountsOption(draft: { readonly security: SecurityDraft }, read
 
 const UNLIMITED_JETSTREAM = valuesOf(ACCOUNT_JETSTREAM, {});
 
+interface SecuritySources {
+  readonly security: SecurityDraft;
+  readonly operator: OperatorDraft;
+  readonly jetStream: { readonly enabled?: boolean };
+}
+
 /** Adds errors to `problems`. The result is only valid if there are none. */
 export function assembleSecurity(
-  draft: SecurityDraft,
-  operatorDraft: OperatorDraft,
+  { security: draft, operator: operatorDraft, jetStream }: SecuritySources,
   problems: Problems,
 ): SecurityOptions {
   checkModes(draft, problems);
+  // JetStream needs a system account, whatever the configuration says.
+  const defaultSystem = draft.noSystemAccount === true && jetStream.enabled !== true ? '' : DEFAULT_SYSTEM_ACCOUNT;
   const beside = {
     accounts: draft.accounts.length > 0,
     users: draft.users.length > 0 || draft.user !== undefined || draft.token !== undefined,
@@ -168,8 +178,8 @@ export function assembleSecurity(
   if (operator !== undefined && draft.callout !== undefined) {
     problems.error(draft.position, 'operators do not allow authorization callouts to be configured directly');
   }
-  if (operator !== undefined) return underOperator(operator, draft);
-  const systemAccount = draft.systemAccount ?? DEFAULT_SYSTEM_ACCOUNT;
+  if (operator !== undefined) return underOperator(operator, draft, operator.systemAccount ?? defaultSystem);
+  const systemAccount = draft.systemAccount ?? defaultSystem;
   if (draft.systemAccount !== undefined && !draft.accounts.some(({ name }) => name === systemAccount)) {
     problems.error(draft.position, `system_account "${systemAccount}" is not one of the accounts`);
   }
@@ -195,9 +205,7 @@ export function assembleSecurity(
   checkUsers(accounts, draft, problems);
   checkCallout(accounts, draft, problems);
   return {
-    accounts: accounts.some(({ name }) => name === systemAccount)
-      ? accounts
-      : [...accounts, emptyAccount(systemAccount)],
+    accounts: withSystemAccount(accounts, systemAccount),
     systemAccount,
     token: draft.token,
     tokenPermissions: draft.permissions,
@@ -211,10 +219,9 @@ export function assembleSecurity(
  * In operator mode, accounts and users come from signed claims. The configuration contributes only the two accounts
  * that every server has.
  */
-function underOperator(operator: OperatorOptions, draft: SecurityDraft): SecurityOptions {
-  const { systemAccount = DEFAULT_SYSTEM_ACCOUNT } = operator;
+function underOperator(operator: OperatorOptions, draft: SecurityDraft, systemAccount: string): SecurityOptions {
   return {
-    accounts: [GLOBAL_ACCOUNT, systemAccount].map(emptyAccount),
+    accounts: withSystemAccount([emptyAccount(GLOBAL_ACCOUNT)], systemAccount),
     systemAccount,
     token: undefined,
     tokenPermissions: undefined,
@@ -222,6 +229,11 @@ function underOperator(operator: OperatorOptions, draft: SecurityDraft): Securit
     timeoutMs: draft.timeoutMs ?? DEFAULT_AUTH_TIMEOUT_MS,
     operator,
   };
+}
+
+function withSystemAccount(accounts: readonly AccountOptions[], systemAccount: string): readonly AccountOptions[] {
+  const isMissing = systemAccount !== '' && !accounts.some(({ name }) => name === systemAccount);
+  return isMissing ? [...accounts, emptyAccount(systemAccount)] : accounts;
 }
 
 function emptyAccount(name: string): AccountOptions {
@@ -275,13 +287,22 @@ function checkModes(draft: SecurityDraft, problems: Problems): void {
   if (user !== undefined && list.length > 0)
     problems.error(position, 'Can not have a single user/pass and a users array');
   if (token !== undefined && list.length > 0) problems.error(position, 'Can not have a token and a users array');
-  if (user === undefined && password !== undefined) problems.error(position, 'authorization: a password needs a user');
+  if (token && draft.accounts.some((each) => each.users.some(({ password: secret }) => secret !== ''))) {
+    problems.warn(position, "authorization: beside a token, the users of accounts can't log in with their passwords");
+  }
+  // Beside a list of users, `PASS` is the usual name of a variable.
+  const hasLogin = user !== undefined || token !== undefined || list.length > 0;
+  if (password !== undefined && !hasLogin) problems.error(position, 'authorization: a password needs a user');
 }
 
 function checkCallout(accounts: readonly AccountOptions[], draft: SecurityDraft, problems: Problems): void {
-  const wanted = draft.callout?.account;
-  if (wanted === undefined || accounts.some(({ name }) => name === wanted)) return;
-  problems.error(draft.position, `auth_callout: account "${wanted}" is not one of the accounts`);
+  if (draft.callout === undefined) return;
+  const { account: own, allowedAccounts } = draft.callout;
+  const isUnknown = (wanted: string): boolean => !accounts.some(({ name }) => name === wanted);
+  if (isUnknown(own)) problems.error(draft.position, `auth_callout: account "${own}" is not one of the accounts`);
+  for (const name of allowedAccounts.filter(isUnknown)) {
+    problems.warn(draft.position, `auth_callout: allowed account "${name}" is not one of the accounts`);
+  }
 }
 
 function checkUsers(accounts: readonly AccountOptions[], draft: SecurityDraft, problems: Problems): void {

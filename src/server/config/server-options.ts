@@ -37,6 +37,7 @@ const MAX_PAYLOAD_BYTES = 2 ** 31 - 1;
 /** Shortest interval of pings. More frequent ones would only waste time. */
 const MIN_PING_INTERVAL_MS = 10;
 const MAX_ROUTE_PING_INTERVAL_MS = 30_000;
+const WRITE_DEADLINE_MS = 10_000;
 const MIN_LAME_DUCK_MS = 30_000;
 export const CLUSTER_AUTH_TIMEOUT_MS = 2000;
 
@@ -95,7 +96,10 @@ export const LIMITS = {
   maxControlLineBytes: option('max_control_line', integer({ min: 1, max: MAX_PAYLOAD_BYTES }), 4096),
   pingIntervalMs: option('ping_interval', pingInterval, 120_000, { show: goDurationText }),
   pingMax: option('ping_max', integer({ min: 1 }), 2),
-  writeDeadlineMs: option('write_deadline', duration({ min: 1, seconds: 'allowed' }), 10_000, { show: goDurationText }),
+  writeDeadlineMs: option('write_deadline', duration({ seconds: 'allowed' }), WRITE_DEADLINE_MS, {
+    show: goDurationText,
+    settle: (given) => Math.ceil(given) || WRITE_DEADLINE_MS,
+  }),
 };
 
 /** A reload checks and logs these options in this order. */
@@ -185,6 +189,8 @@ export interface ServerOptions extends ValuesOf<typeof SERVER>, LimitOptions {
   readonly monitoring: MonitoringOptions | undefined;
   readonly jetStream: JetStreamOptions | undefined;
   readonly cluster: ClusterOptions | undefined;
+  /** A server without a cluster may have one too: a hub passes no messages between leaf nodes of the same name. */
+  readonly clusterName: string | undefined;
   readonly webSocket: WebSocketOptions | undefined;
   readonly mqtt: MqttOptions | undefined;
   readonly leafNodes: LeafNodeOptions | undefined;
@@ -331,7 +337,7 @@ const clusterAuthorization = section<Draft<ClusterCredentials>>([
 function clusterCredentials(reading: Reading): ClusterCredentials | undefined {
   const { user, password, timeoutMs = CLUSTER_AUTH_TIMEOUT_MS } = readMap(clusterAuthorization, {}, reading);
   if (user !== undefined && password !== undefined) return { user, password, timeoutMs };
-  if (reading.value.kind === 'map') {
+  if ((user ?? password) !== undefined) {
     reading.problems.error(reading.position, 'cluster.authorization: both "user" and "password" are needed');
   }
   return undefined;

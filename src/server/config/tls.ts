@@ -10,7 +10,7 @@ import { parseDurationMs } from '../../base/time/go-duration.ts';
 import { decodeText } from '../../base/text-encoding.ts';
 import type { Position, Problems } from './problems.ts';
 import { flag, integer, text, texts, timeout, type Reader, type Reading } from './readers.ts';
-import { readSection, section, set, unsupported } from './section.ts';
+import { readSection, section, set, unlessFalse, unsupported } from './section.ts';
 import { opensslCipher, opensslCurve } from './tls-names.ts';
 import type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls-options.ts';
 import { kindName } from './values.ts';
@@ -61,8 +61,14 @@ const options = section<TlsDraft>([
   ['timeout', set('timeoutMs', timeout)],
   ['handshake_first first immediate', set('handshakeFirstMs', handshakeFirst)],
   ['connection_rate_limit', set('maxHandshakesPerSecond', integer({}))],
+  [
+    'insecure',
+    unlessFalse((_draft, { name, position, problems }) => {
+      problems.warn(position, `${name} has no effect here: certificates are always verified`);
+    }),
+  ],
   // These options would change which certificates are trusted, or name certificates stored elsewhere.
-  ['insecure verify_cert_and_check_known_urls ocsp_peer', unsupported()],
+  ['verify_cert_and_check_known_urls ocsp_peer', unsupported()],
   ['cert_store cert_match cert_match_by cert_match_skip_invalid ca_certs_match', unsupported()],
 ]);
 
@@ -301,7 +307,7 @@ function handshakeFirst(reading: Reading): number | undefined {
   const written = value.value.toLowerCase();
   if (written === 'true' || written === 'on') return Infinity;
   if (written === 'false' || written === 'off') return 0;
-  const delayMs = written === 'auto' ? AUTO_DELAY_MS : parseDurationMs(value.value);
+  const delayMs = written === 'auto' || written === 'auto_fallback' ? AUTO_DELAY_MS : parseDurationMs(value.value);
   if (delayMs === undefined || delayMs < 0) problems.error(position, `${name}: "${value.value}" is invalid`);
   return delayMs;
 }

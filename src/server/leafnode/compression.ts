@@ -24,8 +24,7 @@ export function agree(own: LeafCompression, other: string): Agreement {
   if (own === 'off' || WITHOUT.has(other) || (own === 'accept' && other === 'accept')) return NONE;
   if (other !== 'accept' && !MODES.has(other)) return { kind: 'unknown' };
   const chosen = own === 'accept' ? other : own;
-  const isOffer = own === 'accept' || other === 'accept';
-  return { kind: 'compressed', mode: isOffer && chosen === 's2_auto' ? 's2_fast' : chosen };
+  return { kind: 'compressed', mode: own === 'accept' && chosen === 's2_auto' ? 's2_fast' : chosen };
 }
 
 /** On faster connections, `s2_auto` does not compress, because that would save no time. */
@@ -53,6 +52,12 @@ export class CompressedStream extends Duplex {
       this.receivedBytes += chunk.length;
       this.#decode(chunk);
     });
+  }
+
+  /** Like `mode`, but says what `s2_auto` has chosen. */
+  get modeInUse(): string {
+    if (this.mode !== 's2_auto') return this.mode;
+    return this.#compresses ? 's2_fast' : 's2_uncompressed';
   }
 
   roundTripMeasured(milliseconds: number): void {

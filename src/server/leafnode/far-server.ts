@@ -2,6 +2,9 @@
 import { flagIn, numberIn, objectIn, textIn, textsIn, type JsonObject } from '../../base/json-fields.ts';
 import type { GateRules } from './subject-gate.ts';
 
+/** Servers with an earlier version of the protocol would deliver a message that only asks for its trace. */
+export const TRACING_PROTOCOL = 3;
+
 /** The server at the other end of a leaf connection. */
 export interface FarServer {
   readonly serverId: string;
@@ -13,6 +16,8 @@ export interface FarServer {
   readonly jetStream: boolean;
   /** True if it supports headers. */
   readonly headers: boolean;
+  /** True if it continues the traces of messages. */
+  readonly traces: boolean;
   /** The account at its end of the connection, if it names one. */
   readonly account: string;
   /** Largest message, with its headers, that does not make it close the link. Undefined: it does not say. */
@@ -99,6 +104,8 @@ function farServer(fields: JsonObject, name: string, serverId: string): FarServe
     domain: textIn(fields, 'domain'),
     jetStream: flagIn(fields, 'jetstream'),
     headers: flagIn(fields, 'headers'),
+    traces:
+      (numberIn(fields, 'proto') || numberIn(fields, 'protocol')) >= TRACING_PROTOCOL && flagIn(fields, 'headers'),
     account: textIn(fields, 'remote_account'),
     maxMessageBytes: flagIn(fields, 'skips_oversized') ? Infinity : numberIn(fields, 'max_payload') || undefined,
     linksSystem: flagIn(fields, 'links_system'),

@@ -175,6 +175,7 @@ export class LeafNodes {
     const { cluster } = this.#parts;
     if (cluster !== undefined && listener !== undefined) {
       cluster.setLeafUrls(this.#ownUrls());
+      this.#tellUrls();
       cluster.onNodesChange(() => {
         this.#tellUrls();
       });
@@ -293,6 +294,7 @@ export class LeafNodes {
     const connect = connectFields(this.#own(), { account, hub, isolate, denied, credentials, compression, remote });
     const stage = new SolicitingStage(connection, {
       remote: remote.options,
+      isolates: this.#options.isolate,
       info,
       connect,
       opened: (terms, latest) => {
@@ -384,11 +386,11 @@ export class LeafNodes {
 
   #own(): OwnFacts {
     const { identity, serverOptions } = this.#parts;
-    const { jetStream, cluster, maxPayloadBytes, security } = serverOptions();
+    const { jetStream, clusterName, maxPayloadBytes, security } = serverOptions();
     const { host = '', tls } = this.#options.listener ?? {};
     return {
       ...identity,
-      cluster: cluster?.name || identity.serverName,
+      cluster: clusterName ?? identity.serverName,
       domain: jetStream?.domain ?? '',
       jetStream: jetStream !== undefined,
       linksSystem: this.#options.remotes.some(({ account }) => account === security.systemAccount),

@@ -3,9 +3,10 @@
  * The stage of the connection decides what operations mean: first the handshake of either side, then the open link.
  */
 import type { Duplex } from 'node:stream';
+import type { TimestampUs } from '../../base/brand.ts';
 import type { LimitedLog } from '../../base/limited-log.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { type Runtime, wallUsAt } from '../../base/runtime.ts';
 import type { ConnectionLimits } from '../client/connection-context.ts';
 import { ConnectionLiveness } from '../client/connection-liveness.ts';
 import { ConnectionReadGate } from '../client/connection-read-gate.ts';
@@ -110,7 +111,11 @@ export class LinkConnection implements Flushable {
 
   /** How this side compresses its output. */
   get compression(): string {
-    return this.#transport instanceof CompressedStream ? this.#transport.mode : 'off';
+    return this.#transport instanceof CompressedStream ? this.#transport.modeInUse : 'off';
+  }
+
+  get lastActivityUs(): TimestampUs {
+    return wallUsAt(this.context.runtime, this.liveness.lastActivityMs);
   }
 
   get closed(): boolean {

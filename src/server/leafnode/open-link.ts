@@ -6,6 +6,7 @@ import type { TimestampUs } from '../../base/brand.ts';
 import { byteString } from '../../base/byte-string.ts';
 import { parseObject } from '../../base/json-fields.ts';
 import { AllowedAnswers } from '../client/rights/allowed-answers.ts';
+import { mayPublish } from '../client/rights/permissions.ts';
 import { classifySubject, type Message, NO_BYTES, publishViolation } from '../../protocol/index.ts';
 import {
   type AccountSubjects,
@@ -110,7 +111,13 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     this.#answers = identity?.responses && new AllowedAnswers(runtime, identity.responses);
     this.#startUs = runtime.wallUs();
     this.#account = parts.router.account(terms.account);
-    this.leaf = new LeafPeer(this, { name: far.name, cluster: far.cluster || connection.label, isHub, isolated });
+    this.leaf = new LeafPeer(this, {
+      name: far.name,
+      cluster: far.cluster || connection.label,
+      isHub,
+      isolated,
+      traces: far.traces,
+    });
     this.#source = new Source(isHub ? 'hub' : 'spoke', this.#account, this);
     this.#source.choice = this;
     this.#told = new ToldInterest({
@@ -247,7 +254,10 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     if (!this.#taken || !this.#mayPublish(message)) return;
     this.#groups = groups;
     this.#source.origin = this.leaf.origin;
-    const isStored = isAckReply(message) && uncoverSubject(message);
+    const isDelivery = isAckReply(message);
+    // Stored messages keep the headers with which they once asked for a trace.
+    if (!isDelivery && message.payloadStart > message.headersStart && this.#publishIfTraced(message)) return;
+    const isStored = isDelivery && uncoverSubject(message);
     this.#parts.router.path.publish(this.#source, message, this.#isKnownSubject);
     this.#isKnownSubject = true;
     if (isStored) message.setRoute(NO_BYTES, 0, 0);
@@ -285,6 +295,22 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   override onError(text: string): void {
     this.connection.complaint = text;
     this.connection.context.logger.error({ error: text }, `${this.connection.label} - leaf link was refused something`);
+  }
+
+  /** Returns false if the message is not traced, and is still to be published. */
+  #publishIfTraced(given: Message): boolean {
+    const { traced, path } = this.#parts.router;
+    const trace = traced.requestOverLink(this.#account, given);
+    if (trace === undefined) return false;
+    // The trace is published in the name of the other server.
+    const destination = Buffer.from(trace.destination, 'latin1');
+    const { identity } = this.terms;
+    const isPermitted = identity === undefined || mayPublish(identity, destination);
+    const isAllowed = !trace.isOwn || (isPermitted && this.#incoming.passes(destination, 0, destination.length));
+    if (trace.destination === '' || !isAllowed) return trace.only;
+    this.#isKnownSubject = false;
+    traced.publish(this.#source, { given, message: path.map(this.#source, given, false), trace });
+    return true;
   }
 
   #want(subject: string, queue: string | undefined, members: number): void {

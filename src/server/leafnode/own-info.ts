@@ -1,13 +1,11 @@
 /** Owns what this server says about itself on leaf connections. */
 import { API_LEVEL } from '../../base/api-level.ts';
 import type { JsonObject } from '../../base/json-fields.ts';
+import { TRACING_PROTOCOL } from './far-server.ts';
 import type { GateRules } from './subject-gate.ts';
 
-/**
- * Version of the protocol between servers. From version 3 on, the other side would also send messages that only trace a
- * route, and this server would deliver them.
- */
-const PROTOCOL = 1;
+/** Version of the protocol between servers. */
+const PROTOCOL = TRACING_PROTOCOL;
 
 /** This server's abilities beyond the protocol. Other servers ignore members that they don't know. */
 const ABILITIES = { skips_oversized: true, sends_receipts: true };

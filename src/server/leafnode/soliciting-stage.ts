@@ -12,6 +12,8 @@ const TERMS_TIMEOUT_MS = 2_000;
 
 export interface SolicitingParts {
   readonly remote: LeafRemoteOptions;
+  /** Whether linked servers are not told about the interest of one another. */
+  readonly isolates: boolean;
   /** The first INFO, which was read before this stage. */
   readonly info: LeafInfo;
   /** The fields of CONNECT. */
@@ -68,14 +70,14 @@ export class SolicitingStage extends HandshakeStage {
   }
 
   #open(info: LeafInfo): void {
-    const { remote, opened } = this.#parts;
+    const { remote, isolates, opened } = this.#parts;
     const { denyImports, denyExports } = remote;
     opened(
       {
         account: remote.account,
         far: info,
         isHub: !remote.hub,
-        isolated: remote.isolate,
+        isolated: isolates || remote.isolate,
         outgoing: [info.exports, { deny: denyExports }],
         incoming: [{ deny: denyImports }],
         told: [info.imports, { deny: denyImports }],

@@ -25,7 +25,7 @@ export function decideByCallout(
   if (account === undefined) return refused('No valid account for auth callout response: account missing');
   if (!isDelegated(account.name, callout)) return refused('the user is for an account that is not allowed');
   const login = { claims, jwt: undefined, host, connectionType, name: claims.name || loginName };
-  const admission = admit(login, asClaimed(account, claims), {
+  const admission = admit(login, asClaimed(account, claims, callout), {
     strictSigningKeys: false,
     systemAccount,
     nowMs,
@@ -40,7 +40,7 @@ export function withoutUser(answer: Exclude<CalloutAnswer, { kind: 'user' }>): R
 }
 
 /** Describes an account of the configuration like one with signed claims, for which the service may sign users. */
-function asClaimed(terms: AccountOptions, user: Claims): AccountClaims {
+function asClaimed(terms: AccountOptions, user: Claims, callout: CalloutOptions): AccountClaims {
   return {
     key: terms.name,
     jwt: '',
@@ -52,7 +52,7 @@ function asClaimed(terms: AccountOptions, user: Claims): AccountClaims {
     revocations: {},
     disallowsBearers: false,
     defaultPermissions: undefined,
-    callout: undefined,
+    callout: terms.name === callout.account ? callout : undefined,
     tags: [],
     activations: new Map(),
   };

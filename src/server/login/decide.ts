@@ -7,7 +7,7 @@
 import { decideByCallout } from './callout-users.ts';
 import { type Decision, refused } from './decision.ts';
 import type { Proofs } from './proofs.ts';
-import type { ConfiguredUser, LoginRules } from './rules.ts';
+import { type ConfiguredUser, type LoginRules, TOKEN_USER } from './rules.ts';
 import { decideByClaims } from './signed-users.ts';
 
 /** The configured user that a client must prove to be, and how it was chosen. */
@@ -35,7 +35,8 @@ export function shownName(rules: LoginRules, proofs: Proofs): string {
 }
 
 function loginName(rules: LoginRules, proofs: Proofs): string {
-  return proofs.holdsClaimedKey ? proofs.claimedKey : shownName(rules, proofs);
+  if (proofs.holdsClaimedKey) return proofs.claimedKey;
+  return shownName(rules, proofs) || (proofs.sentToken ? TOKEN_USER : '');
 }
 
 function candidateOf(rules: LoginRules, { certificate, isAnonymous, claimedKey, claimedName }: Proofs): Candidate {

@@ -16,7 +16,7 @@ export interface Refused {
   /** For the log. The client is never told. */
   readonly why: string;
   /** `undecided`: the server could not find out, so the client should try again. */
-  readonly cause?: 'undecided' | 'unknownUser';
+  readonly cause?: 'undecided' | 'unknownUser' | 'notPinned';
 }
 
 export type Need =

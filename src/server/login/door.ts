@@ -45,6 +45,7 @@ export interface DoorParts {
   readonly accounts?: SignedAccounts | undefined;
   readonly callout?: CalloutService | undefined;
   readonly accepted: (decision: Accepted, proofs: Proofs) => void;
+  readonly refused: (decision: Refused) => void;
 }
 
 type Cancel = () => void;
@@ -68,6 +69,10 @@ export class Door implements Authenticator {
     return this.rules.anybody;
   }
 
+  get hasDefaultUser(): boolean {
+    return this.rules.defaultUser !== undefined;
+  }
+
   get expectsToken(): boolean {
     return this.rules.token !== undefined;
   }
@@ -86,6 +91,7 @@ export class Door implements Authenticator {
         this.#parts.accepted(decision, proofs);
         settle({ kind: 'accepted', identity: decision.identity });
       } else if (decision.kind === 'refused') {
+        this.#parts.refused(decision);
         const user = this.#refusedName(proofs);
         if (calloutAccount !== undefined) {
           this.#parts.callout?.refused({ account: calloutAccount, attempt, user, reason: decision.why });

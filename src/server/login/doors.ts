@@ -37,6 +37,8 @@ interface SignedLogin {
 }
 
 export class Doors {
+  /** Logins that were refused because of `resolver_pinned_accounts`. */
+  unpinnedLogins = 0;
   readonly #parts: DoorParts;
   readonly #logger: Logger;
   /** A door is prepared when it is first used. */
@@ -44,7 +46,10 @@ export class Doors {
   readonly #signedLogins = new WeakMap<Identity, SignedLogin>();
   #options: LoginOptions;
 
-  constructor(options: LoginOptions, parts: Omit<DoorParts, 'known' | 'accepted'> & { readonly logger: Logger }) {
+  constructor(
+    options: LoginOptions,
+    parts: Omit<DoorParts, 'known' | 'accepted' | 'refused'> & { readonly logger: Logger },
+  ) {
     this.#options = options;
     this.#logger = parts.logger;
     this.#parts = {
@@ -53,6 +58,9 @@ export class Doors {
       accepted: ({ identity, signed: login }, { accounts }) => {
         if (login === undefined) return;
         this.#signedLogins.set(identity, { login, scope: scopeOf(login, accounts.get(identity.account)!) });
+      },
+      refused: ({ cause }) => {
+        if (cause === 'notPinned') this.unpinnedLogins++;
       },
     };
     this.#warnOfUsersWithoutProof();

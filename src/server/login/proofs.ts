@@ -19,6 +19,7 @@ export interface Proofs extends Pick<AuthenticationAttempt, 'host' | 'connection
   readonly holdsClaimedKey: boolean;
   /** Whether the client sent no credentials at all. */
   readonly isAnonymous: boolean;
+  readonly sentToken: boolean;
   /** Whether `claimedName` may be a token, which must not be shown. */
   readonly nameIsToken: boolean;
   /** The user's claims, under an operator. Undefined: there are none, or their signature is wrong. */
@@ -84,6 +85,7 @@ export function proofsOf(attempt: AuthenticationAttempt, operator: OperatorOptio
     claimedKey: nkey,
     holdsClaimedKey: nkey !== '' && holds(nkey),
     isAnonymous: [user, pass, authToken, nkey, jwt].every((credential) => credential === ''),
+    sentToken: authToken !== '',
     nameIsToken: user === authToken,
     signed: operator && signedProof(jwt || (operator.sentinel?.jwt ?? '')),
     secrets: new Map(),

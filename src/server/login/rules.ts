@@ -8,9 +8,13 @@ import {
   type PermissionOptions,
   type SecurityOptions,
   type UserOptions,
+  withoutCalloutRequests,
 } from '../config/index.ts';
 import { CertificateUsers } from './certificate-users.ts';
 import type { KnownLogins } from './known-logins.ts';
+
+/** The name under which monitoring and events show a client that logged in with the token. */
+export const TOKEN_USER = '[REDACTED]';
 
 export interface DoorTerms {
   readonly security: SecurityOptions;
@@ -48,8 +52,9 @@ export function loginRules({ security, openAccount, needsSecret = false }: DoorT
   const prepare = (account: AccountOptions, user: UserOptions): ConfiguredUser => {
     const skipsCallout =
       callout !== undefined && (callout.users.includes(user.user) || !isDelegated(account.name, callout));
+    const permissions = account.name === callout?.account ? withoutCalloutRequests(user.permissions) : user.permissions;
     return {
-      identity: identityOf(account, user.user, { systemAccount, permissions: user.permissions, known }),
+      identity: identityOf(account, user.user, { systemAccount, permissions, known }),
       secret: user.password,
       connectionTypes: user.connectionTypes,
       skipsCallout,
@@ -60,7 +65,11 @@ export function loginRules({ security, openAccount, needsSecret = false }: DoorT
     for (const user of account.users) (user.isNkey === true ? byKey : byName).set(user.user, prepare(account, user));
   }
   const permissions = token === undefined ? undefined : tokenPermissions;
-  const unnamed = prepare(accounts.get(GLOBAL_ACCOUNT)!, { user: '', password: token ?? '', permissions });
+  const unnamed = prepare(accounts.get(GLOBAL_ACCOUNT)!, {
+    user: token ? TOKEN_USER : '',
+    password: token ?? '',
+    permissions,
+  });
   const noAuthUser = anonymous.kind === 'user' ? (byName.get(anonymous.user) ?? byKey.get(anonymous.user)) : undefined;
   const account = openAccount ?? GLOBAL_ACCOUNT;
   return {

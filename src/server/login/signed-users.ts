@@ -38,7 +38,7 @@ export function decideByClaims(rules: OperatorRules, proofs: Proofs, nowMs: numb
 
 function decideUser(rules: OperatorRules, { accounts }: Proofs, login: UserLogin, nowMs: number): Decision {
   const name = accountOfUser(login.claims);
-  if (!isPinned(rules, name)) return refused(NOT_PINNED);
+  if (!isPinned(rules, name)) return refused(NOT_PINNED, 'notPinned');
   if (!accounts.has(name)) return { kind: 'needsAccount', account: name };
   const account = accounts.get(name);
   if (account === undefined) return refused('the account is not known');

@@ -1,19 +1,22 @@
-/** Owns the facts about a client connection that monitoring shows. */
+/** Owns the facts about a connection that monitoring shows. */
 import type { SignedUser } from '../../base/signed-user.ts';
-import type { ClientType, ConnectionReport } from '../client/connection-report.ts';
+import type { ClientType, ConnectionReport, SubscriptionReport } from '../client/connection-report.ts';
 import type { FrontEnd } from '../client/front-end.ts';
+import type { OpenLink } from '../leafnode/index.ts';
+import type { RoutePeer, SubjectRouter } from '../router/index.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
 
 export interface ConnectionFacts {
   readonly cid: number;
-  readonly type: ClientType;
+  /** Undefined for a leaf link. */
+  readonly type: ClientType | undefined;
   /** The client id of an MQTT client. */
   readonly mqttClient?: string | undefined;
   readonly ip: string;
   readonly port: number;
   readonly startUs: number;
   readonly lastActivityUs: number;
-  /** Undefined until the first ping was answered. */
+  /** Undefined until it is known. */
   readonly rttUs: number | undefined;
   readonly pendingBytes: number;
   readonly inMsgs: number;
@@ -54,8 +57,14 @@ export function openConnection(connection: Connection): ConnectionFacts {
 }
 
 export function connectionSubscriptions(connection: Connection): SubscriptionFacts[] {
-  const { account, connectionId } = connection.report();
-  return connection.subscriptionReports().map(({ subject, queue, sid, delivered, max }) => ({
+  return subscriptionFacts(connection.report(), connection.subscriptionReports());
+}
+
+export function subscriptionFacts(
+  { account, connectionId }: ConnectionReport,
+  subscriptions: readonly SubscriptionReport[],
+): SubscriptionFacts[] {
+  return subscriptions.map(({ subject, queue, sid, delivered, max }) => ({
     account,
     subject,
     queue,
@@ -67,7 +76,7 @@ export function connectionSubscriptions(connection: Connection): SubscriptionFac
 }
 
 export function connectionFacts(
-  report: ConnectionReport,
+  report: Omit<ConnectionReport, 'clientType'> & { readonly clientType?: ClientType },
   subscriptions: () => readonly SubscriptionFacts[],
 ): ConnectionFacts {
   return {
@@ -96,4 +105,43 @@ export function connectionFacts(
     security: report.security,
     closed: report.stopUs === undefined ? undefined : { atUs: report.stopUs, reason: report.reason ?? 'Client Closed' },
   };
+}
+
+export function openLink(link: OpenLink): ConnectionFacts {
+  const { connection, account, traffic, wanted, terms, pendingBytes } = link;
+  const { connectionId, host: ip, port } = connection.address;
+  const report = {
+    ...link.description,
+    ...traffic,
+    connectionId,
+    ip,
+    port,
+    account,
+    pendingBytes,
+    lastActivityUs: connection.lastActivityUs,
+    subscriptionCount: wanted.size,
+    signed: terms.identity?.signed,
+    stalls: 0,
+    security: undefined,
+    stopUs: undefined,
+    reason: undefined,
+  };
+  return connectionFacts(report, () => Array.from(wanted.keys(), (key) => farSubscription(key, account, connectionId)));
+}
+
+/** Describes the interest of another node. `peer` is undefined until its link carries messages. */
+export function routeSubscriptions(router: SubjectRouter, peer: RoutePeer | undefined, rid: number) {
+  const accounts =
+    peer === undefined ? [] : Array.from(router.accounts(), (each) => [each.name, each.subscriptionsOf(peer)] as const);
+  return {
+    subscriptionCount: accounts.reduce((sum, [, { size }]) => sum + size, 0),
+    subscriptions: () =>
+      accounts.flatMap(([name, all]) => Array.from(all.keys(), (key) => farSubscription(key, name, rid))),
+  };
+}
+
+/** `key`: `subject`, or `subject queue`. */
+function farSubscription(key: string, account: string, cid: number): SubscriptionFacts {
+  const [subject = '', queue] = key.split(' ');
+  return { account, subject, queue, sid: key, msgs: 0, max: 0, cid };
 }

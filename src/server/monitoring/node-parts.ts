@@ -24,6 +24,8 @@ export interface MonitoredParts {
   readonly port: (listener: ListenerName) => number | undefined;
   /** Undefined: there are no leaf links. */
   readonly leafNodes: () => LeafNodes | undefined;
+  /** Counts logins that were refused because of `resolver_pinned_accounts`. */
+  readonly unpinnedLogins: () => number;
   readonly listening: () => boolean;
   /** Undefined until JetStream runs, and always if it is not configured. */
   readonly jetStream: () => RunningJetStream | undefined;

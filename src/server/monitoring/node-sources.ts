@@ -10,7 +10,14 @@ import { GLOBAL_ACCOUNT } from '../config/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
 import { summaryOf, sumByStorage } from '../jetstream/stream-summary.ts';
-import { connectionFacts, connectionSubscriptions, openConnection } from './connection-facts.ts';
+import {
+  connectionFacts,
+  connectionSubscriptions,
+  openConnection,
+  openLink,
+  routeSubscriptions,
+  subscriptionFacts,
+} from './connection-facts.ts';
 import { contactProblem, HEALTHY_LAG, replicaProblem } from './group-contact.ts';
 import { consumerDocument, streamDocument } from './info-documents.ts';
 import { createLoadSources } from './node-loads.ts';
@@ -50,10 +57,16 @@ export function createMonitoringSources(parts: MonitoredParts): MonitoringSource
     }),
     traffic: () => traffic(parts),
     connections: () => Array.from(frontEnd.connections(), (connection) => openConnection(connection)),
-    closedConnections: () => frontEnd.history.all().map((report) => connectionFacts(report, () => [])),
+    closedConnections: () =>
+      frontEnd.history
+        .all()
+        .map((report) =>
+          connectionFacts(report, () => subscriptionFacts(report, frontEnd.history.subscriptionsOf(report))),
+        ),
+    leafConnections: () => Array.from(parts.leafNodes()?.links() ?? [], (link) => openLink(link)),
     routes: () => routes(parts),
     leafs: () => leafs(parts),
-    subscriptions: () => subscriptionTotals(frontEnd),
+    subscriptions: (account) => subscriptionTotals(frontEnd, account),
     listSubscriptions: () => listSubscriptions(frontEnd),
     accounts: () => accounts(parts),
     accountOptions: parts.accounts,
@@ -104,6 +117,7 @@ function traffic(parts: MonitoredParts) {
     slowConsumers,
     staleConnections,
     stalledClients,
+    unpinnedLogins: parts.unpinnedLogins(),
   };
 }
 
@@ -115,10 +129,12 @@ function routes(parts: MonitoredParts): RouteFacts[] {
   const others = cluster.nodes().filter(({ node, up }) => up && node !== cluster.node);
   return others.map(({ node, clusterUrl, lastContactMs }, i) => {
     const [ip, port] = splitAddress(clusterUrl);
-    const statistics = peers.get(node)?.statistics;
+    const peer = peers.get(node);
+    const statistics = peer?.statistics;
     const link = parts.routeWatch()?.of(node);
+    const rid = link?.id ?? i + 1;
     return {
-      rid: link?.id ?? i + 1,
+      rid,
       remoteId: link?.serverId ?? node,
       remoteName: node,
       solicited: true,
@@ -133,7 +149,7 @@ function routes(parts: MonitoredParts): RouteFacts[] {
       inBytes: statistics?.inBytes ?? 0,
       outMsgs: statistics?.outMessages ?? 0,
       outBytes: statistics?.outBytes ?? 0,
-      subscriptionCount: 0,
+      ...routeSubscriptions(parts.frontEnd.router, peer, rid),
     };
   });
 }
@@ -167,7 +183,7 @@ function splitAddress(address: string): [host: string, port: number] {
   return [address.slice(0, Math.max(0, colon)), Number(address.slice(colon + 1)) || 0];
 }
 
-function subscriptionTotals(frontEnd: FrontEnd) {
+function subscriptionTotals(frontEnd: FrontEnd, only: string | undefined) {
   const sum = {
     count: 0,
     inserts: 0,
@@ -179,12 +195,13 @@ function subscriptionTotals(frontEnd: FrontEnd) {
     fanOut: 0,
   };
   for (const account of frontEnd.router.accounts()) {
+    if (only !== undefined && account.name !== only) continue;
     const { inserts, removes, matches, computed } = account.statistics;
     sum.inserts += inserts;
     sum.removes += removes;
     sum.matches += matches;
     sum.cacheHits += matches - computed;
-    sum.count += account.subscriptions;
+    sum.count += account.subscriptions + account.farSubscriptions;
     sum.cacheEntries += account.cachedMatches;
     const fanOut = account.fanOut();
     sum.maxFanOut = Math.max(sum.maxFanOut, fanOut.most);
@@ -205,15 +222,15 @@ function accounts(parts: MonitoredParts) {
   const links = countByAccount(parts.leafNodes()?.links() ?? []);
   const trafficOf = frontEnd.trafficByAccount();
   return parts.accounts().map(({ name, jetStream }) => {
-    const { connections, inMessages, inBytes, outMessages, outBytes } = trafficOf(name);
+    const { inMessages, inBytes, outMessages, outBytes } = trafficOf(name);
+    const { subscriptions, farSubscriptions } = frontEnd.router.account(name);
     return {
       name,
       isSystem: name === systemAccount,
       jetStream: running && jetStream !== undefined,
       connections: clients.get(name) ?? 0,
       leafNodes: links.get(name) ?? 0,
-      totalConnections: connections,
-      subscriptions: frontEnd.router.account(name).subscriptions,
+      subscriptions: subscriptions + farSubscriptions,
       sentMsgs: outMessages,
       sentBytes: outBytes,
       receivedMsgs: inMessages,

@@ -34,12 +34,12 @@ export class Query {
   count(name: string, fallback: number): number {
     const value = this.text(name);
     if (value === '') return fallback;
-    if (!/^[+-]?\d{1,15}$/.test(value)) {
+    if (!/^[+-]?\d{1,19}$/.test(value)) {
       throw new BadParameter(
         `Error decoding int for '${name}': strconv.Atoi: parsing ${JSON.stringify(value)}: invalid syntax`,
       );
     }
-    return Number(value) < 0 ? fallback : Number(value);
+    return Number(value) < 0 ? fallback : Math.min(Number(value), Number.MAX_SAFE_INTEGER);
   }
 
   /** The id of a connection; 0 if none is given. @throws {BadParameter} */

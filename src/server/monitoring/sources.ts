@@ -27,11 +27,14 @@ export interface MonitoringSources {
   connections(): readonly ConnectionFacts[];
   /** Returns the last closed connections, as many as the server keeps. */
   closedConnections(): readonly ConnectionFacts[];
+  /** Returns the leaf links as `/connz` lists them among the clients. */
+  leafConnections(): readonly ConnectionFacts[];
   /** Returns the connections to other nodes, one per node. */
   routes(): readonly RouteFacts[];
   /** Returns the leaf links, to servers outside the cluster. */
   leafs(): readonly LeafFacts[];
-  subscriptions(): SubscriptionTotals;
+  /** Returns the totals of one account, or of all. */
+  subscriptions(account?: string): SubscriptionTotals;
   /** Returns all subscriptions of this server's clients. The list may be long, so it is created only on request. */
   listSubscriptions(): Iterable<SubscriptionFacts>;
   accounts(): readonly AccountFacts[];
@@ -75,6 +78,8 @@ export interface TrafficTotals {
   readonly slowConsumers: number;
   readonly staleConnections: number;
   readonly stalledClients: number;
+  /** Logins that were refused because of `resolver_pinned_accounts`. */
+  readonly unpinnedLogins: number;
 }
 
 export interface RouteFacts {
@@ -97,6 +102,7 @@ export interface RouteFacts {
   readonly outBytes: number;
   /** Number of subjects that the other node is interested in. */
   readonly subscriptionCount: number;
+  readonly subscriptions: () => readonly SubscriptionFacts[];
 }
 
 export interface LeafFacts {
@@ -141,7 +147,6 @@ export interface AccountFacts {
   readonly jetStream: boolean;
   readonly connections: number;
   readonly leafNodes: number;
-  readonly totalConnections: number;
   readonly subscriptions: number;
   readonly sentMsgs: number;
   readonly sentBytes: number;

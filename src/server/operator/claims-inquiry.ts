@@ -1,4 +1,4 @@
-/** Owns requesting claims through the system account: from the cluster's other servers, and from its hub. */
+/** Owns requesting claims through the system account: from other nodes, the hub, or an account service. */
 import { randomToken } from '../../base/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { SubjectRouter } from '../router/index.ts';
@@ -24,10 +24,10 @@ export class ClaimsInquiry {
 
   /**
    * Resolves with the first answer that contains claims, or with undefined after `timeoutMs` or if there is no other
-   * server.
+   * server and no account service.
    */
   lookup(account: string, timeoutMs: number): Promise<string | undefined> {
-    if (!this.#hasOthers()) return Promise.resolve(undefined);
+    if (!this.#hasOthers() && !this.#isServedByClient(lookupSubject(account))) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const end = this.#ask(lookupSubject(account), Buffer.alloc(0), (payload) => {
         if (payload.length > 0) finish(payload.toString('utf8'));
@@ -55,6 +55,12 @@ export class ClaimsInquiry {
 
   #hasOthers(): boolean {
     return [...this.#router.peers()].length > 0 || this.#hasHub();
+  }
+
+  #isServedByClient(subject: string): boolean {
+    const { plain, queues } = this.#router.account(this.#systemAccount).match(Buffer.from(subject), 0, subject.length);
+    // Subscriptions of the server itself have negative ids.
+    return queues.length > 0 || plain.some(({ subscriber }) => subscriber.connectionId > 0);
   }
 
   #ask(subject: string, payload: Buffer, onAnswer: (payload: Buffer) => void): () => void {

@@ -5,6 +5,7 @@
 import { errorText } from '../../base/error-text.ts';
 import { textsIn } from '../../base/json-fields.ts';
 import { decodeClaims } from '../../base/nats-jwt.ts';
+import { isNkey } from '../../base/nkey.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { DirectoryResolverOptions, OperatorOptions } from '../config/index.ts';
 import type { ReceivedMessage, Router } from '../router/types.ts';
@@ -48,14 +49,18 @@ export class ClaimsServices {
   }
 
   start(): void {
-    const { store } = this.#options;
+    const { store, router, systemAccount, header } = this.#options;
     const update = (message: ReceivedMessage): Promise<Outcome> => this.#update(message);
     this.#serve('$SYS.REQ.ACCOUNT.*.CLAIMS.UPDATE', update);
     this.#serve('$SYS.ACCOUNT.*.CLAIMS.UPDATE', update);
     const { directory, directoryOptions: from } = store;
     if (directory === undefined || from === undefined) return;
     this.#serve('$SYS.REQ.CLAIMS.UPDATE', update);
-    if (from.kind === 'full') this.#serveDirectory(directory, from);
+    this.#serve('$SYS.REQ.CLAIMS.DELETE', (message) => this.#delete(message, directory, from));
+    router.subscribe(systemAccount, '$SYS.REQ.CLAIMS.LIST', ({ reply }) => {
+      this.#answer(reply, JSON.stringify({ server: header(), data: directory.accounts() }));
+    });
+    if (from.kind === 'full') this.#serveDirectory(directory);
     this.#syncLater(from, FIRST_SYNC_MS);
   }
 
@@ -63,12 +68,8 @@ export class ClaimsServices {
     this.#timer?.cancel();
   }
 
-  #serveDirectory(directory: ClaimsDirectory, from: DirectoryResolverOptions): void {
-    const { router, systemAccount, header } = this.#options;
-    this.#serve('$SYS.REQ.CLAIMS.DELETE', (message) => this.#delete(message, directory, from));
-    router.subscribe(systemAccount, '$SYS.REQ.CLAIMS.LIST', ({ reply }) => {
-      this.#answer(reply, JSON.stringify({ server: header(), data: directory.accounts() }));
-    });
+  #serveDirectory(directory: ClaimsDirectory): void {
+    const { router, systemAccount } = this.#options;
     router.subscribe(systemAccount, '$SYS.REQ.ACCOUNT.*.CLAIMS.LOOKUP', ({ subject, reply }) => {
       this.#answer(reply, directory.get(accountIn(subject)) ?? '');
     });
@@ -110,14 +111,15 @@ export class ClaimsServices {
     const account = decoded.claims.subject;
     const failed = (reason: string): Outcome => ({ account, failed: `jwt update resulted in error - ${reason}` });
     if (named !== undefined && named !== account) return failed('subject does not match jwt content');
-    const { accounts, store, operator } = this.#options;
+    const { accounts, store, operator, systemAccount } = this.#options;
     // Differs from the reference server, which also stores claims that are not valid.
     const read = readAccount(jwt, operator.trustedKeys);
     if (!read.ok) return { account, failed: `jwt validation failed - ${read.reason}` };
     const isNew = accounts.get(account) === undefined;
     const kind = store.directoryOptions?.kind;
-    if (isNew && kind === 'cache') return { account, done: 'jwt update skipped, the account is not in use here' };
-    if (isNew && kind !== 'full') return failed('the account is not known here');
+    if (isNew && kind === 'cache' && account !== systemAccount)
+      return { account, done: 'jwt update skipped, the account is not in use here' };
+    if (isNew && kind === undefined) return failed('the account is not known here');
     const refused = await store.keep(account, jwt);
     if (refused !== undefined) return failed(refused);
     accounts.put(jwt);
@@ -127,31 +129,35 @@ export class ClaimsServices {
   async #delete(
     { payload }: ReceivedMessage,
     directory: ClaimsDirectory,
-    { allowDelete, hardDelete }: DirectoryResolverOptions,
+    { kind, allowDelete, hardDelete }: DirectoryResolverOptions,
   ): Promise<Outcome> {
     const failed = (reason: string): Outcome => ({
       account: 'n/a',
       failed: `delete accounts request failed - ${reason}`,
     });
-    if (!allowDelete) return failed('delete must be enabled in server config');
+    // A cache holds only copies. It must follow a deletion, or the account's users would still get in here.
+    const isCache = kind === 'cache';
+    if (!allowDelete && !isCache) return failed('delete must be enabled in server config');
     const decoded = decodeClaims(payload.toString('utf8'));
     if (!decoded.ok) return failed(decoded.reason);
     const { issuer, subject, nats } = decoded.claims;
     const { operator, systemAccount, accounts } = this.#options;
     if (issuer !== subject || !operator.trustedKeys.includes(issuer)) return failed('not trusted');
     const named = textsIn(nats, 'accounts');
-    if (!Array.isArray(nats['accounts'])) return failed('malformed request');
+    const isList = Array.isArray(nats['accounts']) && named.every((account) => isNkey('account', account));
+    if (!isList) return failed('malformed request');
     if (named.includes(systemAccount)) return failed('the system account can not be deleted');
     const known = named.filter((account) => directory.get(account) !== undefined);
     for (const account of known) {
       try {
-        await directory.delete(account, { forever: hardDelete });
+        await directory.delete(account, { forever: hardDelete || isCache });
       } catch (error) {
         return failed(errorText(error));
       }
       accounts.remove(account);
     }
-    return { account: 'n/a', done: `deleted ${known.length} accounts` };
+    // Accounts that are gone already count too, so a repeated request gets the same answer.
+    return { account: 'n/a', done: `deleted ${named.length} accounts` };
   }
 
   #syncLater(from: DirectoryResolverOptions, delayMs: number): void {

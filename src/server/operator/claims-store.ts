@@ -40,6 +40,12 @@ export class ClaimsStore {
     return directory.entries().map(([, jwt]) => jwt);
   }
 
+  /** Logs a warning if the configured URL does not answer. The server starts anyway, because it may do so later. */
+  async probe(): Promise<void> {
+    const { resolver } = this.#operator;
+    if (resolver.kind === 'url') await this.#download(resolver.url, '');
+  }
+
   /** Asks the configured URL or the other servers for an account. Resolves with undefined if it is not found. */
   async find(account: string): Promise<string | undefined> {
     const { resolver } = this.#operator;
@@ -70,7 +76,7 @@ export class ClaimsStore {
       const { downloadClaims } = await import('./claims-download.ts');
       return await downloadClaims(url + account, this.#operator.resolverTls);
     } catch (error) {
-      this.#logger.warn({ account, error: String(error) }, 'account.notResolved');
+      this.#logger.warn({ account: account || undefined, error: String(error) }, 'account.notResolved');
       return undefined;
     }
   }

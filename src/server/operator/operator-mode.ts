@@ -55,6 +55,7 @@ export class OperatorMode {
   async loadAccounts(): Promise<void> {
     const { logger, operator, systemAccount } = this.#options;
     const missing = 'error resolving system account: account missing';
+    void this.#store.probe();
     const refused = this.#accounts.putAll(await this.#store.known());
     for (const reason of new Set(refused)) logger.warn({ reason }, 'account.claimsRefused');
     if (operator.systemAccount === undefined) logger.warn({}, 'Trusted Operators should utilize a System Account');
@@ -91,6 +92,7 @@ export class OperatorMode {
       this.#review(account);
       this.#clusterClients?.limitChanged(account);
     });
+    if (systemAccount === '') return;
     const shared = { accounts: this.#accounts, store: this.#store, inquiry, router, header };
     this.#services = new ClaimsServices({ ...this.#options, ...shared });
     this.#services.start();

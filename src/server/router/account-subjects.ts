@@ -90,6 +90,16 @@ export class AccountSubjects implements Flushable {
     return this.#subscriptions;
   }
 
+  /** Number of subscriptions that stand for other nodes, and for servers beyond leaf links. */
+  get farSubscriptions(): number {
+    return [...this.#byPeer.values()].reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /** Returns what another server has subscribed to, by `filter` or `filter queue`. */
+  subscriptionsOf(peer: Peer): ReadonlyMap<string, Subscription<Peer>> {
+    return this.#byPeer.get(peer) ?? new Map();
+  }
+
   /** True if so much interest has changed in this turn that further subscriptions should wait for the next one. */
   get hasManyChanges(): boolean {
     return this.#changed.size >= CHANGES_PER_TURN;

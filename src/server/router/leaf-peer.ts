@@ -27,17 +27,20 @@ export class LeafPeer implements LinkPeer {
   readonly spokeCluster: string;
   /** Whether the server must not learn of the interest of spokes. */
   readonly isolated: boolean;
+  /** Whether the server continues the traces of messages. */
+  readonly traces: boolean;
   /** Whether this node subscribes at the hub for the handlers of the whole cluster. */
   isDelegate = false;
   readonly #port: LeafPort;
 
-  constructor(port: LeafPort, terms: Pick<LeafPeer, 'name' | 'isHub' | 'cluster' | 'isolated'>) {
+  constructor(port: LeafPort, terms: Pick<LeafPeer, 'name' | 'isHub' | 'cluster' | 'isolated' | 'traces'>) {
     this.#port = port;
     this.name = terms.name;
     this.isHub = terms.isHub;
     this.cluster = terms.cluster;
     this.spokeCluster = terms.isHub ? '' : terms.cluster;
     this.isolated = terms.isolated;
+    this.traces = terms.traces;
   }
 
   /** The origin of messages from this server. */

@@ -81,6 +81,7 @@ export interface LinkPeer {
   readonly isHub: boolean;
   readonly spokeCluster: string;
   readonly isolated: boolean;
+  readonly traces: boolean;
   readonly origin: Origin;
   readonly pendingBytes: number;
   mayLeave(message: Message): boolean;

@@ -56,8 +56,8 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
     this.#options.frontEnd.watchConnections(this);
     this.#reportStatistics(FIRST_STATSZ_MS);
     this.#repeat(CONNECTIONS_MS, () => {
-      for (const { name, connections } of this.#options.sources.accounts()) {
-        if (connections > 0) this.#tellConnections(name);
+      for (const { name, connections, leafNodes } of this.#options.sources.accounts()) {
+        if (connections + leafNodes > 0) this.#tellConnections(name);
       }
     });
   }
@@ -147,7 +147,7 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
    */
   accountConnections(account: string): object | undefined {
     const facts = this.#options.sources.accounts().find(({ name }) => name === account);
-    if (facts === undefined || facts.connections === 0) return undefined;
+    if (facts === undefined || facts.connections + facts.leafNodes === 0) return undefined;
     return this.#event('account_connections', accountStatistics(this.#options.sources, facts));
   }
 
@@ -241,6 +241,7 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
   }
 
   #publishIfHeard(subject: string, body: () => object, account = this.#systemAccount): void {
+    if (account === '') return;
     const { router } = this.#options.frontEnd;
     const bytes = Buffer.from(byteString(subject), 'latin1');
     if (router.account(account).match(bytes, 0, bytes.length).empty) return;

@@ -53,7 +53,7 @@ export function isMeant(body: Body, server: { readonly name: string; readonly op
   const domain = text(body, 'domain');
   return (
     matches('server_name', server.name) &&
-    matches('cluster', options.cluster?.name ?? '') &&
+    matches('cluster', options.clusterName ?? '') &&
     matches('host', options.host) &&
     tags.every((tag) => ownTags.has(tag)) &&
     (domain === '' || domain === options.jetStream?.domain)

@@ -14,12 +14,12 @@ export class ServerHeader {
 
   next(): object {
     const { identity } = this.#sources;
-    const { host, cluster, jetStream, serverTags, serverMetadata, featureFlags } = this.#sources.options();
+    const { host, clusterName, jetStream, serverTags, serverMetadata, featureFlags } = this.#sources.options();
     return {
       name: identity.serverName,
       host,
       id: identity.serverId,
-      cluster: cluster?.name,
+      cluster: clusterName,
       domain: jetStream?.domain,
       ver: identity.version,
       tags: serverTags.length > 0 ? serverTags : undefined,

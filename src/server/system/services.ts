@@ -128,8 +128,10 @@ export class SystemServices {
     for (const document of ['CONNZ', 'LEAFZ', 'SUBSZ', 'JSZ', 'INFO', 'STATZ', 'CONNS']) {
       this.#answer(`$SYS.REQ.ACCOUNT.*.${document}`, (body, subject) => {
         const account = Buffer.from(subject.split('.')[3]!, 'latin1').toString('utf8');
-        if (account !== 'PING') return this.#ofAccount(document, account, body);
-        return document === 'STATZ' ? this.#accountStatistics(list(body, 'accounts'), body) : undefined;
+        const isForAll = account === 'PING' && document === 'STATZ';
+        return isForAll
+          ? this.#accountStatistics(list(body, 'accounts'), body)
+          : this.#ofAccount(document, account, body);
       });
     }
   }
@@ -196,7 +198,9 @@ export class SystemServices {
 
   async #ofAccount(document: string, account: string, body: Body): Promise<Reply> {
     const { endpoints, sources } = this.#options;
-    if (!sources.accounts().some(({ name }) => name === account)) {
+    // Lists are just empty for an unknown account. Under an operator, a server knows only the accounts in use there.
+    const isList = !['INFO', 'JSZ'].includes(document);
+    if (!isList && !sources.accounts().some(({ name }) => name === account)) {
       return { ...this.#failed(500, `Account ${account} does not exist`), data: null };
     }
     const parameters = parametersOf(document, body);

@@ -1,4 +1,5 @@
 /** Owns answering `$SYS.REQ.USER.INFO`: a client asks its own server for its user, account and permissions. */
+import { ERR } from '../../protocol/index.ts';
 import type { PermissionOptions, SubjectRules } from '../config/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import { accountTitle, type MonitoringSources } from '../monitoring/index.ts';
@@ -30,7 +31,10 @@ export class UserInfo implements ServiceHandler {
       account_name: accountTitle(this.#sources, account),
       user_name: signed?.name || undefined,
       permissions: permissions?.options && permissionsJson(permissions.options),
-      expires: expiry && Math.round(expiry.atMs * 1000 - this.#sources.nowUs()) * NS_PER_US,
+      expires:
+        expiry?.error !== ERR.userExpired
+          ? undefined
+          : Math.round(expiry.atMs * 1000 - this.#sources.nowUs()) * NS_PER_US,
     };
     const subject = buffer.toString('latin1', replyStart, replyEnd);
     const payload = Buffer.from(JSON.stringify({ server: this.#header.next(), data }));

@@ -73,9 +73,10 @@ export class TlsHandshakes {
 
   /**
    * Waits for the client to start the handshake on `socket`. Bytes read too early must have been unshifted. Calls
-   * `succeeded` with the decrypted stream. If the handshake fails, the socket is closed and `succeeded` is not called.
+   * `succeeded` with the decrypted stream. If the handshake fails, the socket is closed, and `failed` is called
+   * unless the client was only a probe.
    */
-  begin(socket: Socket, succeeded: (stream: TLSSocket) => void): void {
+  begin(socket: Socket, succeeded: (stream: TLSSocket) => void, failed?: () => void): void {
     const key = endsOf(socket);
     if (key === undefined || this.#isOverRate()) {
       socket.destroy();
@@ -94,8 +95,11 @@ export class TlsHandshakes {
     const fail = (reason: string): void => {
       if (!finish()) return;
       // A health probe connects and leaves without a byte.
-      if (socket.bytesRead > 0 || reason === 'timeout') this.#logFailure(host, reason);
+      const isProbe = socket.bytesRead === 0 && reason !== 'timeout';
       socket.destroy();
+      if (isProbe) return;
+      this.#logFailure(host, reason);
+      failed?.();
     };
     // The timeout of Node.js starts again with every byte.
     const timer = this.#runtime.after(timeoutMs, () => {

@@ -85,8 +85,10 @@ export function mappedCertificate(security: ConnectionSecurity | undefined): Aut
 export interface Authenticator {
   /** Shown as `auth_required` in the first INFO. */
   readonly advertised: boolean;
-  /** Identity of clients that have not sent CONNECT. Undefined: CONNECT must come first. */
+  /** Identity of clients that have not sent CONNECT. Undefined: a login must come first. */
   readonly anonymous: Identity | undefined;
+  /** Whether a user is configured for clients without credentials. */
+  readonly hasDefaultUser?: boolean;
   /** Whether clients log in with a token. Old clients send it as the user name, so neither may be shown. */
   readonly expectsToken?: boolean;
   /**

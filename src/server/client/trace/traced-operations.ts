@@ -55,6 +55,10 @@ export class TracedOperations implements OperationHandler {
     return this.#handler.onConnect(json);
   }
 
+  onMissingConnect(): void {
+    this.#handler.onMissingConnect?.();
+  }
+
   onFailure(failure: ParseFailure): void {
     this.#handler.onFailure(failure);
   }

@@ -182,7 +182,7 @@ function matches({ search, account }: ViewRequest, own: string, texts: readonly 
   return search === '' || texts.some((text) => text.toLowerCase().includes(search));
 }
 
-function detailsOf({ type, lastActivityUs, closed, subscriptions }: ConnectionFacts): ConnectionDetails {
+function detailsOf({ type = 'nats', lastActivityUs, closed, subscriptions }: ConnectionFacts): ConnectionDetails {
   return {
     type,
     activeMs: lastActivityUs / 1000,

@@ -1,6 +1,6 @@
 /** Owns the part of `/accountz` that shows an account's settings: exports, imports, mappings and signed claims. */
 import { numberIn, objectIn, textsIn } from '../../../base/json-fields.ts';
-import { decodeClaims, untimely } from '../../../base/nats-jwt.ts';
+import { decodeClaims, decodedPayload, untimely } from '../../../base/nats-jwt.ts';
 import type { AccountOptions, ExportOptions, ImportOptions, SubjectMappingOptions } from '../../config/index.ts';
 import { formatTime, unlessEmpty } from '../format.ts';
 
@@ -64,7 +64,7 @@ function claimsJson(jwt: string, nowUs: number): object {
     jwt,
     issuer_key: claims.issuer,
     ...unlessEmpty('tags', textsIn(claims.nats, 'tags')),
-    decoded_jwt: JSON.parse(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString()) as unknown,
+    decoded_jwt: decodedPayload(jwt),
     ...(revoked.length > 0 && { revoked_user: Object.fromEntries(revoked) }),
   };
 }

@@ -47,7 +47,7 @@ export function accstatz(sources: MonitoringSources, query: Query) {
     now: formatTime(sources.nowUs()),
     account_statz: sources
       .accounts()
-      .filter((account) => unused || account.connections > 0)
+      .filter((account) => unused || account.connections + account.leafNodes > 0)
       .map((account) => accountStatistics(sources, account)),
   };
 }
@@ -60,7 +60,7 @@ export function accountStatistics(sources: MonitoringSources, account: AccountFa
     name: accountTitle(sources, account.name),
     conns: account.connections,
     leafnodes: account.leafNodes,
-    total_conns: account.totalConnections,
+    total_conns: account.connections + account.leafNodes,
     num_subscriptions: account.subscriptions,
     sent: { msgs: account.sentMsgs, bytes: account.sentBytes, ...others },
     received: { msgs: account.receivedMsgs, bytes: account.receivedBytes, ...others },

@@ -1,4 +1,4 @@
-/** Owns the document `/connz`: client connections, sorted and in pages. */
+/** Owns the document `/connz`: clients and leaf links, sorted and in pages. */
 import { signedUserJson } from '../../../base/signed-user.ts';
 import { subjectsCollide } from '../../../base/subjects.ts';
 import { accountTitle } from './account-titles.ts';
@@ -8,11 +8,11 @@ import { BadParameter, cut, type Query } from '../query.ts';
 import type { ClientCertificate } from '../../tls/index.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import type { MonitoringSources } from '../sources.ts';
-import { subscriptionDetail } from './subscription-list.ts';
+import { subscriptionFields } from './subscription-list.ts';
 
 const DEFAULT_ACCOUNT = '$G';
 
-type Order = (a: ConnectionFacts, b: ConnectionFacts) => number;
+type Order = (a: ConnectionFacts, b: ConnectionFacts, nowUs: number) => number;
 
 const descending =
   (key: (connection: ConnectionFacts) => number): Order =>
@@ -20,6 +20,10 @@ const descending =
     key(b) - key(a);
 
 const byReason: Order = (a, b) => compareText(a.closed?.reason ?? '', b.closed?.reason ?? '');
+
+function uptimeUs({ startUs, closed }: ConnectionFacts, nowUs: number): number {
+  return (closed?.atUs ?? nowUs) - startUs;
+}
 
 function compareText(a: string, b: string): number {
   if (a === b) return 0;
@@ -38,7 +42,8 @@ const ORDERS: Readonly<Record<string, Order>> = {
   last: descending((connection) => connection.lastActivityUs),
   // The longest idle connections come first.
   idle: (a, b) => a.lastActivityUs - b.lastActivityUs,
-  uptime: (a, b) => a.startUs - b.startUs,
+  // The youngest connections come first.
+  uptime: (a, b, nowUs) => uptimeUs(a, nowUs) - uptimeUs(b, nowUs),
   rtt: descending((connection) => connection.rttUs ?? 0),
   stop: descending((connection) => connection.closed?.atUs ?? 0),
   reason: byReason,
@@ -69,9 +74,10 @@ export function connz(sources: MonitoringSources, query: Query) {
 function select(sources: MonitoringSources, query: Query, cid: number): readonly ConnectionFacts[] {
   const state = readState(query);
   const order = readOrder(query, state);
+  const nowUs = sources.nowUs();
   const [user, account, mqttClient] = [query.text('user'), query.text('acc'), query.text('mqtt_client')];
   const all = [
-    ...(state === 'closed' ? [] : sources.connections()),
+    ...(state === 'closed' ? [] : [...sources.connections(), ...sources.leafConnections()]),
     ...(state === 'open' ? [] : sources.closedConnections()),
   ];
   return all
@@ -82,7 +88,7 @@ function select(sources: MonitoringSources, query: Query, cid: number): readonly
         (account === '' || connection.account === account) &&
         (mqttClient === '' || connection.mqttClient === mqttClient),
     )
-    .sort(order);
+    .sort((a, b) => order(a, b, nowUs));
 }
 
 /** Keeps the connections with a subscription that shares a subject with `filter_subject`. */
@@ -123,7 +129,7 @@ function describe(
   const endUs = connection.closed?.atUs ?? nowUs;
   return {
     cid: connection.cid,
-    kind: 'Client',
+    kind: connection.type === undefined ? 'Leafnode' : 'Client',
     type: connection.type,
     ip: connection.ip,
     port: connection.port,
@@ -133,7 +139,7 @@ function describe(
       ? {}
       : { stop: formatTime(connection.closed.atUs), reason: connection.closed.reason }),
     ...(connection.rttUs === undefined ? {} : { rtt: formatRtt(connection.rttUs) }),
-    uptime: formatUptime(endUs - connection.startUs),
+    uptime: formatUptime(uptimeUs(connection, nowUs)),
     idle: formatUptime(endUs - connection.lastActivityUs),
     pending_bytes: connection.pendingBytes,
     in_msgs: connection.inMsgs,
@@ -156,17 +162,6 @@ function securityFields(security: ConnectionFacts['security']) {
   if (security === undefined) return {};
   const { version, cipherSuite, first } = security;
   return { tls_version: version, tls_cipher_suite: cipherSuite, ...unlessEmpty('tls_first', first) };
-}
-
-function subscriptionFields(connection: ConnectionFacts, subs: 'none' | 'list' | 'detail') {
-  if (subs === 'none') return {};
-  const list = connection.subscriptions();
-  return subs === 'list'
-    ? unlessEmpty(
-        'subscriptions_list',
-        list.map((subscription) => subscription.subject),
-      )
-    : unlessEmpty('subscriptions_list_detail', list.map(subscriptionDetail));
 }
 
 function authFields(connection: ConnectionFacts, title: string) {

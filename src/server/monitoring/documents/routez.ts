@@ -2,10 +2,11 @@
 import { formatRtt, formatTime, formatUptime } from '../format.ts';
 import type { Query } from '../query.ts';
 import type { MonitoringSources, RouteFacts } from '../sources.ts';
+import { subscriptionFields } from './subscription-list.ts';
 
 /** @throws {BadParameter} */
 export function routez(sources: MonitoringSources, query: Query) {
-  query.detail('subs');
+  const subs = query.detail('subs');
   const nowUs = sources.nowUs();
   const routes = sources.routes().toSorted((a, b) => a.rid - b.rid);
   return {
@@ -13,7 +14,7 @@ export function routez(sources: MonitoringSources, query: Query) {
     server_name: sources.identity.serverName,
     now: formatTime(nowUs),
     num_routes: routes.length,
-    routes: routes.map((route) => describe(route, nowUs)),
+    routes: routes.map((route) => ({ ...describe(route, nowUs), ...subscriptionFields(route, subs) })),
   };
 }
 

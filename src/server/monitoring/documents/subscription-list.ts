@@ -1,6 +1,6 @@
-/** Owns formatting subscriptions for `/connz` and `/subsz`. */
+/** Owns formatting subscriptions for `/connz`, `/routez` and `/subsz`. */
 import { unlessEmpty } from '../format.ts';
-import type { SubscriptionFacts } from '../connection-facts.ts';
+import type { ConnectionFacts, SubscriptionFacts } from '../connection-facts.ts';
 
 /** A single subscription, for `subs=detail`. */
 export function subscriptionDetail(subscription: SubscriptionFacts) {
@@ -14,4 +14,18 @@ export function subscriptionDetail(subscription: SubscriptionFacts) {
     ...unlessEmpty('max', subscription.max),
     cid: subscription.cid,
   };
+}
+
+export function subscriptionFields(
+  connection: Pick<ConnectionFacts, 'subscriptions'>,
+  subs: 'none' | 'list' | 'detail',
+) {
+  if (subs === 'none') return {};
+  const list = connection.subscriptions();
+  return subs === 'list'
+    ? unlessEmpty(
+        'subscriptions_list',
+        list.map((subscription) => subscription.subject),
+      )
+    : unlessEmpty('subscriptions_list_detail', list.map(subscriptionDetail));
 }

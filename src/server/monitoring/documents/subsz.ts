@@ -11,7 +11,7 @@ import { subscriptionDetail } from './subscription-list.ts';
 /** @throws {BadParameter} */
 export async function subsz(sources: MonitoringSources, query: Query) {
   const page = query.page();
-  const totals = sources.subscriptions();
+  const totals = sources.subscriptions(query.text('acc') || undefined);
   const test = readTestSubject(query);
   const listed =
     query.boolean('subs') || test !== ''

@@ -1,6 +1,7 @@
 /** Owns the document `/varz`: the server's identity, configuration and traffic. */
 import { availableParallelism } from 'node:os';
 import { formatAddress } from '../../../base/address.ts';
+import { decodedPayload } from '../../../base/nats-jwt.ts';
 import { memoryUsage } from '../../../base/platform/memory-usage.ts';
 import {
   type LeafRemoteOptions,
@@ -79,8 +80,18 @@ export function varz(sources: MonitoringSources, cpu: CpuMeter, requestCounts: R
     ...unlessEmpty('tags', options.serverTags),
     ...(Object.keys(options.serverMetadata).length > 0 ? { metadata: options.serverMetadata } : {}),
     feature_flags: options.featureFlags,
-    system_account: options.security.systemAccount,
+    ...operatorFields(options.security),
+    ...unlessEmpty('system_account', options.security.systemAccount),
+    ...unlessEmpty('pinned_account_fails', sources.traffic().unpinnedLogins),
     disk_io_wait_stats: { waiters: 0, waits: 0, wait_time: 0, max_wait_time: 0 },
+  };
+}
+
+function operatorFields({ operator }: SecurityOptions) {
+  const jwts = operator?.jwts ?? [];
+  return {
+    ...unlessEmpty('trusted_operators_jwt', jwts),
+    ...unlessEmpty('trusted_operators_claim', jwts.map(decodedPayload)),
   };
 }
 
@@ -94,7 +105,7 @@ function limitFields(options: ServerOptions, listeners: Listeners) {
     http_port: options.monitoring?.secure === true ? 0 : (listeners.port('monitoring') ?? 0),
     http_base_path: options.monitoring?.basePath ?? '',
     https_port: options.monitoring?.secure === true ? (listeners.port('monitoring') ?? 0) : 0,
-    auth_timeout: AUTH_TIMEOUT_S,
+    auth_timeout: options.security.timeoutMs / 1000,
     max_control_line: options.maxControlLineBytes,
     max_payload: options.maxPayloadBytes,
     max_pending: options.maxPendingBytes,
@@ -116,7 +127,7 @@ function notAfter(tls: TlsOptions): string {
 
 function clusterFields(options: ServerOptions, listeners: Listeners) {
   const cluster = options.cluster;
-  if (cluster === undefined) return {};
+  if (cluster === undefined) return unlessEmpty('name', options.clusterName);
   return {
     name: cluster.name,
     addr: cluster.host,

@@ -15,13 +15,14 @@ const ROUTE = 1;
 const LEAF = 4;
 const NO_ECHO = 'Not delivered because of no echo';
 const NOT_TAKEN = 'Not delivered because the client is closing or may not receive it';
+const NO_TRACING = 'The other server does not trace messages';
 const DESTINATION = 'Nats-Trace-Dest';
 const HOP = 'Nats-Trace-Hop';
 const ORIGIN = 'Nats-Trace-Origin-Account';
 
 export class MessageTrace implements Trace {
   readonly events: object[] = [];
-  /** Number of nodes to which the message was forwarded. They send events of their own. */
+  /** Number of servers to which the message was forwarded. They send events of their own. */
   hops = 0;
   /** Whether the message must be neither delivered nor stored. */
   readonly only: boolean;
@@ -40,11 +41,19 @@ export class MessageTrace implements Trace {
     this.#hop = terms.hop;
   }
 
-  /** Records the publisher. `given`: the message as the client sent it. */
-  published(publisher: Publisher, given: Message): void {
-    const { connectionId: cid, account: acc, description } = publisher;
+  /** Records the publisher. `given`: the message as it was sent. `error`: why it was refused. */
+  published(publisher: Publisher, given: Message, error?: string): void {
+    const { connectionId: cid, account: acc, description, leaf } = publisher;
+    const kind = leaf === undefined ? CLIENT : LEAF;
     this.#account = acc;
-    this.#note('in', { kind: CLIENT, cid, name: description.name || undefined, acc, subj: textOf(given) });
+    this.#note('in', {
+      kind,
+      cid,
+      name: description.name || undefined,
+      acc,
+      subj: textOf(given),
+      error: error && text(error),
+    });
   }
 
   arrived(from: NodeId, acc: string, message: Message): void {
@@ -87,25 +96,30 @@ export class MessageTrace implements Trace {
     });
   }
 
-  /** Sends the message to another server. A node gets headers with which it continues the trace. */
+  /** Sends the message to another server. It gets headers with which it continues the trace, if it can. */
   forward({ peer, via, groups }: Hop, message: Message, source: Sender, plain: boolean): boolean {
-    if (peer.kind === 'link') {
+    const isElsewhere = source.account.name !== this.#origin;
+    // A server beyond a link can publish only in the account of that link.
+    if (peer.kind === 'link' && (!peer.traces || isElsewhere || via !== undefined)) {
       if (via !== undefined) this.exported(via, message);
-      if (via?.allowTrace === false) return this.only || peer.send(message.copy(untraced(message)), source, groups);
-      this.#note('eg', { kind: LEAF, name: peer.name });
-      return this.only || peer.send(message, source, groups);
+      if (via?.allowTrace !== false)
+        this.#note('eg', { kind: LEAF, name: peer.name, error: peer.traces ? undefined : NO_TRACING });
+      return this.only || peer.send(message.copy(untraced(message)), source, groups);
     }
     this.hops++;
     const hop = this.#hop === '' ? String(this.hops) : `${this.#hop}.${this.hops}`;
-    this.#note('eg', { kind: ROUTE, name: peer.node, hop });
+    this.#note(
+      'eg',
+      peer.kind === 'link' ? { kind: LEAF, name: peer.name, hop } : { kind: ROUTE, name: peer.node, hop },
+    );
     const headers = withOnlyHeader(message.buffer.subarray(message.headersStart, message.headersEnd), HOP, hop);
     // The origin header names the account that gets the trace, so a client's own value is replaced or removed.
-    const isElsewhere = source.account.name !== this.#origin;
     const forwarded = message.copy(
       isElsewhere
         ? withOnlyHeader(headers, ORIGIN, this.#origin)
         : withoutHeaders(headers, (header) => header.isNamed(ORIGIN)),
     );
+    if (peer.kind === 'link') return peer.send(forwarded, source, groups);
     if (!this.only) return peer.send(forwarded, source, groups, plain);
     peer.ask(forwarded, source, groups, plain);
     return true;

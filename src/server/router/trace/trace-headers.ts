@@ -41,13 +41,18 @@ export interface TracedHop extends TraceRequest {
 
 /** Returns the trace that the header block in buffer[start, end) asks for. Undefined for messages without a trace. */
 export function traceRequest(buffer: Buffer, start: number, end: number): TraceRequest | undefined {
+  if (!hasTraceHeader(buffer, start, end)) return undefined;
+  const request = requestIn(buffer.subarray(start, end));
+  return request.destination !== '' || request.only ? request : undefined;
+}
+
+export function hasTraceHeader(buffer: Buffer, start: number, end: number): boolean {
   for (cursor.open(buffer, start, end); cursor.next();) {
     if (!cursor.nameStartsWith(PREFIX)) continue;
     cursor.close();
-    const request = requestIn(buffer.subarray(start, end));
-    return request.destination !== '' || request.only ? request : undefined;
+    return true;
   }
-  return undefined;
+  return false;
 }
 
 /** Returns all values by name, in the sender's order and spelling. */

@@ -6,14 +6,21 @@ import type { AccountSubjects } from '../account-subjects.ts';
 import type { MessagePath } from '../message-path.ts';
 import type { Source } from '../source.ts';
 import { MessageTrace } from './message-trace.ts';
-import { headerValues, isRecorded, tracedHop, type TraceRequest, traceRequest } from './trace-headers.ts';
+import {
+  hasTraceHeader,
+  headerValues,
+  isRecorded,
+  tracedHop,
+  type TraceRequest,
+  traceRequest,
+} from './trace-headers.ts';
 
 export interface TracedPublish {
   /** The message as the client sent it. */
   readonly given: Message;
   /** The message after the account's subject mappings. */
   readonly message: Message;
-  readonly trace: TraceRequest;
+  readonly trace: TraceRequest & { readonly hop?: string };
 }
 
 export interface TracedMessagesOptions {
@@ -40,12 +47,31 @@ export class TracedMessages {
     return isSampled ? { destination: trace.destination, only: false, isOwn: false } : undefined;
   }
 
-  /** Delivers a client's message, and publishes its trace. Returns false if there was no receiver. */
+  /** Like `request`, for a message from a leaf link. The other server marks a message that it traces with its hop. */
+  requestOverLink({ trace }: AccountSubjects, message: Message): TracedPublish['trace'] | undefined {
+    const { buffer, headersStart, payloadStart } = message;
+    if (!hasTraceHeader(buffer, headersStart, payloadStart)) return undefined;
+    const asked = tracedHop(buffer, headersStart, payloadStart);
+    if (asked.hop === '') return { ...asked, destination: '' };
+    if (asked.destination !== '' || trace === undefined || !isRecorded(buffer, headersStart, payloadStart))
+      return asked;
+    return { ...asked, destination: trace.destination, isOwn: false };
+  }
+
+  /** Publishes the trace of a client's message that was refused with `error`. */
+  refused(source: Source, { given, trace }: Omit<TracedPublish, 'message'>, error: string): void {
+    const { name, ownPublisher } = source.account;
+    const steps = new MessageTrace(this.#options.runtime, { only: true, origin: name, hop: '' });
+    steps.published(source.publisher ?? ownPublisher, given, error);
+    this.#tell(name, trace.destination, given, steps);
+  }
+
+  /** Delivers a message of a client or link, and publishes its trace. Returns false if there was no receiver. */
   publish(source: Source, { given, message, trace }: TracedPublish): boolean {
     // The sender wants only the trace, but there is no valid subject for it.
     if (trace.destination === '') return false;
     const { name, ownPublisher } = source.account;
-    const steps = new MessageTrace(this.#options.runtime, { only: trace.only, origin: name, hop: '' });
+    const steps = new MessageTrace(this.#options.runtime, { only: trace.only, origin: name, hop: trace.hop ?? '' });
     steps.published(source.publisher ?? ownPublisher, given);
     if (message !== given) steps.mapped(message);
     const taken = this.#deliver(source, message, steps);
