@@ -21,6 +21,8 @@ import { anonymousBytes, MemoryCgroups } from './memory-cgroups.ts';
 const MIB = 2 ** 20;
 const ROUND_MS = 8000;
 const MOST_LOADS = 4;
+/** Longer than a round, because the loads don't answer. */
+const PING_SECONDS = 20;
 const SAMPLE_MS = 10;
 /** Chance that the streams are emptied after a round. Otherwise the next round begins with what they hold. */
 const TIDY_CHANCE = 0.25;
@@ -138,6 +140,19 @@ async function runRounds(servers: Servers, connection: NatsConnection): Promise<
   console.log(`No node ended; the peak was ${Math.round(peak / MIB)} of ${limitBytes / MIB} MiB.`);
 }
 
+/**
+ * A node still serves what it has received from clients that are gone, which can be gigabytes once it is inflated. The
+ * pressure ends when its next PING finds their sockets closed.
+ */
+async function waitForCrowdsToLeave(servers: Servers): Promise<void> {
+  const startMs = performance.now();
+  for (const node of servers.nodes) {
+    const hasLeft = async () => (await node.document<{ connections: number }>('/varz')).connections <= 1;
+    await waitFor(`the end of the loads' connections to ${node.name}`, hasLeft, 6 * PING_SECONDS * 1000);
+  }
+  console.log(`The last connection of a load has ended after ${((performance.now() - startMs) / 1000).toFixed(1)} s.`);
+}
+
 async function checkRecovery(servers: Servers, connection: NatsConnection): Promise<void> {
   const startMs = performance.now();
   await tidy(connection);
@@ -162,6 +177,7 @@ async function run(servers: Servers): Promise<void> {
   try {
     await createStreams(connection);
     await runRounds(servers, connection);
+    await waitForCrowdsToLeave(servers);
     await checkRecovery(servers, connection);
   } catch (error) {
     for (const node of servers.nodes)
@@ -185,7 +201,7 @@ try {
     nodes,
     binary: cgroups.launcher,
     jetstream: `max_memory_store: ${limitBytes}`,
-    config: 'websocket { listen: "127.0.0.1:-1", no_tls: true, compression: true }',
+    config: `ping_interval: ${PING_SECONDS}s, websocket { listen: "127.0.0.1:-1", no_tls: true, compression: true }`,
     env: syncMs > 0 ? { NODE_OPTIONS: `--require ${JSON.stringify(SLOW_SYNCS)}`, SLOW_SYNC_MS: `${syncMs}` } : {},
   });
   await run(servers).finally(() => servers.stop('SIGKILL'));
