@@ -22,13 +22,20 @@ const MAX_CHUNK_BYTES = MAX_BLOCK_BYTES + MAX_BLOCK_BYTES / 8;
 /** A chunk is stored uncompressed if compression saves less than this part. */
 const LEAST_GAIN = 1 / 8;
 
+type Compress = (data: Buffer) => Buffer;
+
+let loading: Promise<Compress> | undefined;
+
 /**
  * The library has native code, and is loaded only when needed. Its results are copied, and it runs on this thread: V8
  * doesn't count the library's own buffers, and on other threads they kept hundreds of megabytes.
  */
-export async function loadCompress(): Promise<(data: Buffer) => Buffer> {
-  const { default: snappy } = await import('snappy');
-  return (data) => snappy.compressSync(data, { copyOutputData: true });
+export function loadCompress(): Promise<Compress> {
+  return (loading ??= import('snappy').then(
+    ({ default: snappy }) =>
+      (data: Buffer) =>
+        snappy.compressSync(data, { copyOutputData: true }),
+  ));
 }
 
 export class S2Encoder {

@@ -2,6 +2,7 @@
 import type { SecureContextOptions } from 'node:tls';
 import type { NodeId } from '../base/brand.ts';
 import type { Logger } from '../base/logger.ts';
+import type { MemoryBudget } from '../base/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { StrangerBounds } from '../base/strangers.ts';
 import type { RaftHost } from '../raft/index.ts';
@@ -31,6 +32,8 @@ export interface LinkOptions {
   readonly tls?: PeerTlsOptions | undefined;
   /** Bounds on connections that have not shown the secret. Default: none. */
   readonly strangers?: StrangerBounds;
+  /** Is told the memory that frames take on their way, so that its garbage is collected in time. */
+  readonly memoryBudget?: Pick<MemoryBudget, 'allocated'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
 }

@@ -16,6 +16,8 @@ const LIVENESS_TICK_MS = 250;
 /** Limits the memory that a faulty peer can make this node use. Clusters have few nodes. */
 const MAX_PEERS = 1024;
 const STOP_GRACE_MS = 50;
+/** A frame is copied into its packet, and that into a message of gRPC. */
+const FRAME_COPIES = 3;
 
 export class NodeLinks implements Links {
   readonly raft: RaftTransport = {
@@ -82,6 +84,7 @@ export class NodeLinks implements Links {
 
   send(to: NodeId, link: LinkName, kind: number, body: Buffer): boolean {
     if (body.length > MAX_FRAME_BYTES) return false;
+    this.#options.memoryBudget?.allocated(body.length * FRAME_COPIES);
     return this.#peers.get(to)?.send(link, kind, body, isEssential(kind)) ?? false;
   }
 
@@ -159,7 +162,10 @@ export class NodeLinks implements Links {
         down: () => {
           listener.down(node);
         },
-        frame: (kind, body) => listener.frame(node, kind, body),
+        frame: (kind, body) => {
+          this.#options.memoryBudget?.allocated(body.length * FRAME_COPIES);
+          return listener.frame(node, kind, body);
+        },
       },
     });
     this.#peers.set(node, peer);

@@ -309,7 +309,6 @@ class Host implements RaftHost, GroupHost<Group> {
   }
 
   receive(from: NodeId, frame: Buffer): void {
-    this.#budget.allocated(frame.length);
     if (!this.#stopped) this.#intake.receive(from, frame);
   }
 

@@ -74,7 +74,7 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
   const unnamed = jetStream === undefined ? parts.serverId : UNNAMED_NODE;
   const node = (options.serverName ?? unnamed) as NodeId;
   const named: Named = { node, clusterName: clusterOptions?.name ?? '', runtime, logger };
-  const links = clusterOptions && (await openLinks(options, named, machine));
+  const links = clusterOptions && (await openLinks(options, named, parts));
   const storage = await (jetStream === undefined ? openVolatileStorage(named) : openStorage(jetStream, named, machine));
   const transport = links?.raft ?? NO_TRANSPORT;
   const host = createRaftHost({ ...named, transport, storage, metrics, memoryBudget, onFatal: fatal });
@@ -82,7 +82,7 @@ export async function openNode(options: ServerOptions, parts: NodeParts): Promis
   return { cluster: late.cluster, storage, links };
 }
 
-function openLinks(options: ServerOptions, named: Named, machine: Machine): Promise<NodeLinks> {
+function openLinks(options: ServerOptions, named: Named, { machine, memoryBudget }: NodeParts): Promise<NodeLinks> {
   const cluster = options.cluster!;
   if (isOpenToStrangers(cluster)) {
     const text = 'Anybody who reaches the cluster port can join the cluster; set cluster.tls or cluster.authorization';
@@ -91,7 +91,14 @@ function openLinks(options: ServerOptions, named: Named, machine: Machine): Prom
   const listen = { host: cluster.host, port: Math.max(0, cluster.port) };
   const { tls, loginTimeoutMs } = LISTENERS.cluster.terms(options)!;
   const strangers = { ...LISTENERS.cluster.strangers, limitMs: (tls?.timeoutMs ?? 0) + loginTimeoutMs };
-  return machine.peers.createLinks({ ...named, listen, strangers, secret: secretOf(cluster), tls: peerTls(cluster) });
+  return machine.peers.createLinks({
+    ...named,
+    listen,
+    strangers,
+    memoryBudget,
+    secret: secretOf(cluster),
+    tls: peerTls(cluster),
+  });
 }
 
 async function openStorage(jetStream: JetStreamOptions, named: Named, machine: Machine): Promise<NodeStorage> {

@@ -40,7 +40,7 @@ const ANSWER_TIMEOUT_MS = 1_000;
 const NO_ANSWERS = Buffer.alloc(0);
 
 export interface RemoteGetsOptions {
-  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'request' | 'serve'>;
+  readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'request' | 'serve' | 'pendingTraffic'>;
   readonly route: LeaderRoute;
   readonly replicas: Pick<ReadableReplicas, 'caughtUp' | 'currentReplica' | 'seenIndex'>;
   readonly router: Pick<Router, 'publishReplies' | 'flushSoon'>;
@@ -59,7 +59,7 @@ export class RemoteGets {
   /** Connects to the cluster, which must not have been started yet. */
   constructor(options: RemoteGetsOptions) {
     this.#options = options;
-    options.cluster.serve(SERVICE, (_from, question) => this.#answerPeer(question));
+    options.cluster.serve(SERVICE, (from, question) => this.#answerPeer(from, question));
   }
 
   /** False if the stream's gets need the normal path. While its members change, some of them may lack its data. */
@@ -117,14 +117,16 @@ export class RemoteGets {
     router.flushSoon();
   }
 
-  async #answerPeer(question: Buffer): Promise<Buffer> {
-    const { cluster, replicas } = this.#options;
+  async #answerPeer(from: NodeId, question: Buffer): Promise<Buffer> {
+    const { cluster, replicas, memoryBudget } = this.#options;
     if (question.length < QUESTION_HEADER_BYTES) return NO_ANSWERS;
     const assignment = cluster.catalogue.streamOfGroup(readUint32(question, 0) as GroupId);
     if (assignment?.members.includes(cluster.node) !== true) return NO_ANSWERS;
     const { account, name, group } = assignment;
     const index = question.readDoubleBE(4) as LogIndex;
     await replicas.caughtUp(account, name, index);
+    // The normal path waits for the link, and for memory.
+    if (cluster.pendingTraffic(from) > memoryBudget.shares.peerAnswers.limitBytes) return NO_ANSWERS;
     const stream = replicas.currentReplica(account, name);
     // The stream may have left this node meanwhile, or have been created again. A mirror's indexes are its own.
     const isSame = stream?.config.name === name && cluster.catalogue.stream(account, name)?.group === group;

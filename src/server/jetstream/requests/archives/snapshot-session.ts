@@ -9,7 +9,7 @@ import { type Runtime, type Timer, yieldToEventLoop } from '../../../../base/run
 import { ArchiveWriter, S2Encoder } from '../../../../archive/index.ts';
 import { lineageOfBackup, type StreamCursor } from '../../../../stream/index.ts';
 import { archivedConsumerJson, streamStateJson, type ApiStream, type SnapshotRequest } from '../../../../api/index.ts';
-import type { Router } from '../../../router/types.ts';
+import type { RouteHandle, Router } from '../../../router/types.ts';
 
 /** Time limit for the receiver to subscribe. */
 const INTEREST_TIMEOUT_MS = 2_000;
@@ -17,6 +17,8 @@ const INTEREST_TIMEOUT_MS = 2_000;
 const ACK_TIMEOUT_MS = 5_000;
 /** How many bytes are compressed at once. */
 const BLOCK_BYTES = 128 * 1024;
+/** Further chunks wait while this much is on its way to the receiver, or to the receiver's node. */
+const MAX_BACKLOG_BYTES = 2 * 1024 * 1024;
 const NO_INTEREST = 'NATS/1.0 408 No Interest\r\n\r\n';
 const NO_FLOW_RESPONSE = 'NATS/1.0 408 No Flow Response\r\n\r\n';
 const INTERNAL_ERROR = 'NATS/1.0 500 internal error\r\n\r\n';
@@ -49,6 +51,7 @@ export class SnapshotSession {
   readonly #encoder = new S2Encoder();
   readonly #writer = new ArchiveWriter();
   readonly #ackSubject: string;
+  readonly #route: RouteHandle;
   /** Compressed bytes that do not fill a chunk yet. */
   #framed: Buffer = NOTHING;
   #chunks = 0;
@@ -59,6 +62,9 @@ export class SnapshotSession {
   constructor(options: SnapshotSessionOptions) {
     this.#options = options;
     this.#ackSubject = byteString(`$JS.SNAPSHOT.ACK.${options.local.stream.config.name}.${options.id}`);
+    this.#route = options.router.openRoute(options.account, byteString(options.request.deliverSubject), () => {
+      this.#wake();
+    });
   }
 
   /** Resolves once the backup was sent, or the error instead of it. The result is the error, or undefined. */
@@ -79,6 +85,7 @@ export class SnapshotSession {
       return error.message;
     } finally {
       unsubscribe();
+      this.#route.close();
     }
   }
 
@@ -87,16 +94,9 @@ export class SnapshotSession {
    * drops the chunks that reach its wildcard inbox before that. Any other receiver counts once the time is over.
    */
   async #awaitInterest(): Promise<void> {
-    const { router, account, request } = this.#options;
-    const route = router.openRoute(account, byteString(request.deliverSubject), () => {
-      this.#wake();
-    });
-    try {
-      const isSubscribed = await this.#until(() => route.exactPlain() > 0, INTEREST_TIMEOUT_MS);
-      if (!isSubscribed && !route.taken) throw new Aborted('no interest', NO_INTEREST);
-    } finally {
-      route.close();
-    }
+    const route = this.#route;
+    const isSubscribed = await this.#until(() => route.exactPlain() > 0, INTEREST_TIMEOUT_MS);
+    if (!isSubscribed && !route.taken) throw new Aborted('no interest', NO_INTEREST);
   }
 
   async #sendArchive(): Promise<void> {
@@ -168,10 +168,11 @@ export class SnapshotSession {
     }
   }
 
-  /** The window of one backup may be larger than the node's memory for the output of all clients. */
+  /** The window of one backup may be larger than the node's memory for all output, and than the queue of a link. */
   async #awaitRoomForOutput(): Promise<void> {
     const { budget } = this.#options;
-    const hasRoom = (): boolean => this.#unacked <= 0 || !budget.shares.output.isLow;
+    const hasRoom = (): boolean =>
+      this.#unacked <= 0 || (!budget.shares.output.isLow && this.#route.pendingBytes() < MAX_BACKLOG_BYTES);
     if (!(await this.#until(hasRoom, ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
   }
 
