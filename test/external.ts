@@ -48,7 +48,14 @@ function passes(filters: readonly string[], env: NodeJS.ProcessEnv): Promise<boo
   return succeeds(process.execPath, ['--import', 'tsx', 'test/run.ts', '--require-tools', ...filters], env);
 }
 
-async function referencePassesScenarios(): Promise<boolean> {
+/** The reference server has races of its own, for example when a stream is created again right after its deletion. */
+async function referencePasses(attempt: () => Promise<boolean>): Promise<boolean> {
+  if (await attempt()) return true;
+  console.log('\nThe reference server failed. These tests do not involve Millrace, so they get a second attempt.\n');
+  return attempt();
+}
+
+async function scenariosOnReference(): Promise<boolean> {
   const reference = await startServers({ nodes: 1, binary: PEER });
   try {
     return await passes(['conformance/conformance.test'], { TARGET: reference.urls[0] });
@@ -59,12 +66,15 @@ async function referencePassesScenarios(): Promise<boolean> {
 
 if (!(await succeeds(join(ROOT, 'scripts', 'fetch-test-tools.sh'), [TOOLS]))) process.exit(1);
 
-const results = [
-  await passes([...NEEDING_TOOLS, ...CHECKED_ON_REFERENCE], {
+const PATH = [process.env['PATH'], TOOLS].join(delimiter);
+const results = {
+  'tests that need other programs': await passes(NEEDING_TOOLS, {
     PEER,
-    PATH: [process.env['PATH'], TOOLS].join(delimiter),
+    PATH,
     MIGRATION: process.env['MIGRATION'] ?? '1500',
   }),
-  await referencePassesScenarios(),
-];
-process.exitCode = results.includes(false) ? 1 : 0;
+  'sessions on the reference server': await referencePasses(() => passes(CHECKED_ON_REFERENCE, { PEER })),
+  'scenarios on the reference server': await referencePasses(scenariosOnReference),
+};
+for (const [part, passed] of Object.entries(results)) console.log(`${passed ? 'passed' : 'FAILED'}: ${part}`);
+process.exitCode = Object.values(results).includes(false) ? 1 : 0;

@@ -2,7 +2,7 @@
 import { encodeActivation, newScopedSigner, type ScopedUser, type User } from '@nats-io/jwt';
 import { createAccount, createUser, type KeyPair } from '@nats-io/nkeys';
 import { createTestUser, TestOperator, type TestUser, userCredentials } from '../harness/operator.ts';
-import { type Credentials, runSessions, session, type SessionScenario } from './session-scenarios.ts';
+import { type Credentials, ownSession, runSessions, session, type SessionScenario } from './session-scenarios.ts';
 
 const operator = new TestOperator();
 const [a, b, tight, quiet, signing, scoped, foreign] = Array.from({ length: 7 }, () => createAccount()) as [
@@ -114,7 +114,7 @@ runSessions(
       'PUB default 0\n\nPUB other 0\n\n',
       publishDenied('other'),
     ]),
-    session('users may be limited to no subscriptions', [
+    ownSession('users may be limited to no subscriptions', 'the reference server sends the error twice', [
       'silent',
       'SUB x 1\n',
       "-ERR 'maximum subscriptions exceeded'\n",

@@ -112,37 +112,46 @@ for (const { title, differs, ...reload } of RELOADS) {
   });
 }
 
-test('streams of an account that loses JetStream stay, and store nothing until it has JetStream again', async () => {
-  const config = 'accounts { A { users: [{ user: a, password: a }], jetstream: enabled } }';
-  const servers = await startServers({ nodes: 1, config, ...(binary !== undefined && { binary }) });
-  const { first, directory } = servers;
-  const client = await RawClient.connect(`nats://a:a@127.0.0.1:${first.port}`);
-  const publish = async (): Promise<string> => {
-    const [reply] = await client.request('s', 'x');
-    return reply!.payload || reply!.headers.split('\r\n')[0]!;
-  };
-  const file = join(directory, `${first.name}.conf`);
-  const written = readFileSync(file, 'utf8');
-  let reloads = 0;
-  const reload = async (text: string): Promise<void> => {
-    writeFileSync(file, text);
-    process.kill(first.pid!, 'SIGHUP');
-    reloads++;
-    await waitFor('the reload', async () => (await first.log()).split('Reloaded server conf').length > reloads);
-  };
-  try {
-    await client.request('$JS.API.STREAM.CREATE.S', JSON.stringify({ name: 'S', subjects: ['s'], storage: 'memory' }));
-    const answers = [await publish()];
-    await reload(written.replace(', jetstream: enabled', ''));
-    answers.push(await publish());
-    await reload(written);
-    answers.push(await publish());
-    assert.deepEqual(answers, ['{"stream":"S","seq":1}', 'NATS/1.0 503', '{"stream":"S","seq":2}']);
-  } finally {
-    client.close();
-    await servers.stop();
-  }
-});
+// The reference server drops the account's memory streams.
+const skip = binary !== undefined && 'an intended difference';
+test(
+  'streams of an account that loses JetStream stay, and store nothing until it has JetStream again',
+  { skip },
+  async () => {
+    const config = 'accounts { A { users: [{ user: a, password: a }], jetstream: enabled } }';
+    const servers = await startServers({ nodes: 1, config });
+    const { first, directory } = servers;
+    const client = await RawClient.connect(`nats://a:a@127.0.0.1:${first.port}`);
+    const publish = async (): Promise<string> => {
+      const [reply] = await client.request('s', 'x');
+      return reply!.payload || reply!.headers.split('\r\n')[0]!;
+    };
+    const file = join(directory, `${first.name}.conf`);
+    const written = readFileSync(file, 'utf8');
+    let reloads = 0;
+    const reload = async (text: string): Promise<void> => {
+      writeFileSync(file, text);
+      process.kill(first.pid!, 'SIGHUP');
+      reloads++;
+      await waitFor('the reload', async () => (await first.log()).split('Reloaded server conf').length > reloads);
+    };
+    try {
+      await client.request(
+        '$JS.API.STREAM.CREATE.S',
+        JSON.stringify({ name: 'S', subjects: ['s'], storage: 'memory' }),
+      );
+      const answers = [await publish()];
+      await reload(written.replace(', jetstream: enabled', ''));
+      answers.push(await publish());
+      await reload(written);
+      answers.push(await publish());
+      assert.deepEqual(answers, ['{"stream":"S","seq":1}', 'NATS/1.0 503', '{"stream":"S","seq":2}']);
+    } finally {
+      client.close();
+      await servers.stop();
+    }
+  },
+);
 
 async function play({ first, directory }: Servers, { before, after, parts }: Omit<Reload, 'title'>): Promise<void> {
   const clients: LineClient[] = [];

@@ -1,5 +1,5 @@
 /** Services in the system account for operators, services for clients about their own account, and events. */
-import { runSessions, session, type SessionScenario, type Step } from './session-scenarios.ts';
+import { ownSession, runSessions, session, type SessionScenario, type Step } from './session-scenarios.ts';
 
 const CONFIG = `
 server_tags: ["az:1", "ssd"]
@@ -60,15 +60,19 @@ runSessions('system services', CONFIG, [
   unanswered('sys', '$SYS.REQ.SERVER.PING.RELOAD'),
   unanswered('sys', '$SYS.REQ.SERVER.PING.FOO'),
   unanswered('sys', '$SYS.REQ.SERVER.FOO.VARZ'),
-  session('a server that a request is not for says nothing, and the next request is answered', [
-    'sys',
-    'SUB _INBOX.r 1\nPUB $SYS.REQ.SERVER.PING.IDZ _INBOX.r 19\n{"server_name":"x"}\nPUB $SYS.REQ.SERVER.PING.IDZ _INBOX.r 14\n{"tags":["x"]}\n' +
-      'PUB $SYS.REQ.SERVER.PING.IDZ _INBOX.r 37\n{"server_name":"n","exact_match":true}\nPUB $SYS.REQ.SERVER.PING.STATSZ _INBOX.r 0\n\n'.replace(
-        '37',
-        '38',
-      ),
-    /^MSG _INBOX\.r 1 +\d+\n\{"server":.*"statsz"/,
-  ]),
+  ownSession(
+    'a server that a request is not for says nothing, and the next request is answered',
+    'the reference server ignores the filters of IDZ',
+    [
+      'sys',
+      'SUB _INBOX.r 1\nPUB $SYS.REQ.SERVER.PING.IDZ _INBOX.r 19\n{"server_name":"x"}\nPUB $SYS.REQ.SERVER.PING.IDZ _INBOX.r 14\n{"tags":["x"]}\n' +
+        'PUB $SYS.REQ.SERVER.PING.IDZ _INBOX.r 37\n{"server_name":"n","exact_match":true}\nPUB $SYS.REQ.SERVER.PING.STATSZ _INBOX.r 0\n\n'.replace(
+          '37',
+          '38',
+        ),
+      /^MSG _INBOX\.r 1 +\d+\n\{"server":.*"statsz"/,
+    ],
+  ),
   ...[
     ['CONNZ', '"num_connections":1'],
     ['LEAFZ', '"leafnodes":0'],
