@@ -1,6 +1,6 @@
 /**
  * Owns one server from start to stop. Its parts are created in the order of their dependencies, started in the order in
- * which others may use them, and stopped in reverse order.
+ * which others may use them, and stopped in reverse order (assembly/planned-stop.ts).
  */
 import { MemoryBudget } from '../base/memory-budget.ts';
 import { wallUsAt, type Runtime } from '../base/runtime.ts';
@@ -14,7 +14,8 @@ import { createLogins, type Logins } from './assembly/logins.ts';
 import { type Machine, systemMachine } from './assembly/machine.ts';
 import { loadMqtt } from './assembly/mqtt-loader.ts';
 import type { RunningMqtt } from './assembly/mqtt.ts';
-import { openNode, type OpenNode } from './assembly/node.ts';
+import { openNode } from './assembly/node.ts';
+import { drain, type RunningNode, stop, type StoppingServer } from './assembly/planned-stop.ts';
 import { PortsFile } from './assembly/ports-file.ts';
 import { reload } from './assembly/reload.ts';
 import { RouterLink } from './assembly/router-link.ts';
@@ -61,8 +62,6 @@ export interface ServerParts {
   /** Called when the server has stopped because an operator drained it. The process must then end. */
   readonly drained: () => void;
 }
-
-type RunningNode = OpenNode & { readonly service: JetStreamService };
 
 export class Server {
   readonly #parts: ServerParts;
@@ -211,7 +210,7 @@ export class Server {
 
   /** Stops everything in order. Leaderships move first, so that other nodes continue without an election. */
   stop(): Promise<void> {
-    this.#stopping ??= this.#stop();
+    this.#stopping ??= stop(this.#partsToStop());
     return this.#stopping;
   }
 
@@ -231,18 +230,7 @@ export class Server {
   }
 
   async #drain(): Promise<void> {
-    this.#state.lameDuck = true;
-    this.#state.listening = false;
-    this.#logger.info({}, 'Entering lame duck mode, stop accepting new clients');
-    this.#events.lameDuck();
-    // MQTT clients know no other node, so only a refusal sends them to one.
-    this.#mqtt?.listener.close();
-    // The other nodes stop telling their clients to come here.
-    this.#cluster?.setClientUrls([], []);
-    await this.#transferLeaderships();
-    const { lameDuckGraceMs, lameDuckDurationMs } = this.#state.options;
-    await this.#frontEnd.lameDuck({ graceMs: lameDuckGraceMs, durationMs: lameDuckDurationMs });
-    this.#listeners.closeForClients();
+    await drain(this.#partsToStop());
     await this.stop();
   }
 
@@ -503,46 +491,29 @@ export class Server {
     this.#portsFile.write(this.#state.options, this.#listeners);
   }
 
-  async #transferLeaderships(): Promise<void> {
-    this.#node?.service.holder.balancer.declineLeaderships();
-    const groups = [...(this.#cluster?.host.groups() ?? [])].filter(({ status }) => status.role === 'leader');
-    await Promise.all(groups.map((group) => group.transferLeadership()));
-  }
-
-  async #stop(): Promise<void> {
-    this.#logger.info({}, 'Initiating Shutdown...');
-    this.#state.listening = false;
-    this.#mqtt?.listener.close();
-    this.#frontEnd.beginStop();
-    const node = this.#node;
-    node?.service.announceStop();
-    // Clients are served until other nodes lead, and until they have received their answers.
-    await this.#transferLeaderships();
-    this.#events.stop();
-    this.#routeWatch?.stop();
-    this.#stoppedStreams?.close();
-    this.#console.stop();
-    this.#logins.operator?.stop();
-    await node?.service.requests.publishesAnswered();
-    node?.service.stop();
-    await this.#frontEnd.closeOnceAnswered();
-    await this.#mqtt?.broker.stop();
-    this.#listeners.closeForClients();
-    await node?.service.requests.publishesAnswered();
-    await node?.service.acksRecorded();
-    await this.#routing.router.lateReplies?.settled();
-    this.#leafNodes?.close();
-    if (node !== undefined) {
-      await node.cluster.host.shutdown({ transferLeaderships: node.cluster.clustered });
-      await node.cluster.stop();
-      await node.storage.close();
-    }
-    await this.#frontEnd.close();
-    this.#routing.router.close();
-    await this.#monitoring?.close();
-    this.#clockReport?.close();
-    this.#metrics.close();
-    this.#portsFile.remove();
-    this.#logger.info({}, 'Server Exiting..');
+  #partsToStop(): StoppingServer {
+    return {
+      state: this.#state,
+      logger: this.#logger,
+      listeners: this.#listeners,
+      frontEnd: this.#frontEnd,
+      events: this.#events,
+      node: () => this.#node,
+      mqtt: () => this.#mqtt,
+      stopReporting: () => {
+        this.#events.stop();
+        this.#routeWatch?.stop();
+        this.#stoppedStreams?.close();
+        this.#console.stop();
+        this.#logins.operator?.stop();
+      },
+      closeLeafLinks: () => this.#leafNodes?.close(),
+      closeMonitoring: async () => {
+        await this.#monitoring?.close();
+        this.#clockReport?.close();
+        this.#metrics.close();
+        this.#portsFile.remove();
+      },
+    };
   }
 }

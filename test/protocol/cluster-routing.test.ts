@@ -108,10 +108,10 @@ test('what a client sends while a stopping node ends its connection is published
   const [client, service] = await Promise.all([TestClient.connected(stopping!), TestClient.connected(other!)]);
   await service.roundTrip('SUB ask.* 1\r\n');
   await client.roundTrip('SUB inbox.* 1\r\n');
-  frontEnd.stopAccepting();
+  frontEnd.plannedClose.begin();
   client.send('PUB ask.early inbox.1 0\r\n\r\n');
   await service.expect('MSG ask.early 1 inbox.1 0\r\n');
-  const done = frontEnd.closeOnceAnswered();
+  const done = frontEnd.plannedClose.closeAll();
   await nextTurn();
   // The client always waits for something. Its time is over, and the end follows what it says next.
   runtime.advance(1_000);
@@ -214,7 +214,7 @@ test('an answer finds its client although that was back at the stopping node in 
   await service.roundTrip('SUB ask 1\r\n');
   for (const asks of [true, false]) {
     const client = await TestClient.connected(stopping!);
-    frontEnd.stopAccepting();
+    frontEnd.plannedClose.begin();
     await client.roundTrip('SUB inbox.* 1\r\n');
     if (asks) client.send('PUB ask inbox.1 0\r\n\r\n');
     await service.expect('MSG ask 1 inbox.1 0\r\n');

@@ -205,7 +205,7 @@ test('lame duck mode tells clients, and closes them one by one after the grace p
   const clients = [await TestClient.connected(server), await TestClient.connected(server)];
   lameDuck = true;
   let gone = false;
-  const done = frontEnd.lameDuck({ graceMs: 10_000, durationMs: 30_000 }).then(() => {
+  const done = frontEnd.plannedClose.closeGradually({ graceMs: 10_000, durationMs: 30_000 }).then(() => {
     gone = true;
   });
   for (const client of clients) await client.expect('"ldm":true');
@@ -227,11 +227,11 @@ test('a planned stop closes a client once it has its answers, and has given thos
   const [asking, answering, idle] = await Promise.all([1, 2, 3].map(() => TestClient.connected(server)));
   await answering!.roundTrip('SUB ask 1\r\n');
   await asking!.roundTrip('SUB inbox 1\r\n');
-  frontEnd.stopAccepting();
+  frontEnd.plannedClose.begin();
   asking!.send('PUB ask inbox 2\r\nhi\r\n');
   await answering!.expect('MSG ask 1 inbox 2\r\nhi\r\n');
   runtime.advance(500);
-  const done = frontEnd.closeOnceAnswered();
+  const done = frontEnd.plannedClose.closeAll();
   await idle!.expectClosed();
   assert.deepEqual([asking!.closed, answering!.closed], [false, false]);
   answering!.send('PUB inbox 2\r\nho\r\n');
@@ -249,7 +249,7 @@ test('a client that comes to a stopping node is let in, and sent on once it has 
   await frontEnd.listen();
   const interest = { account: '$G', subject: 'x', queue: undefined, members: 1 };
   frontEnd.router.remoteInterest('n2' as NodeId, interest);
-  frontEnd.beginStop();
+  frontEnd.plannedClose.begin();
   const client = await TestClient.connected(server);
   await client.roundTrip('SUB inbox 1\r\n');
   assert.equal(client.closed, false);
@@ -257,7 +257,7 @@ test('a client that comes to a stopping node is let in, and sent on once it has 
     runtime.advance(1);
     return client.closed;
   });
-  const done = frontEnd.closeOnceAnswered();
+  const done = frontEnd.plannedClose.closeAll();
   await done;
   assert.equal(frontEnd.port, 0);
 });
@@ -267,9 +267,9 @@ test('a planned stop does not wait for ever for answers that never come', async 
   const { frontEnd, runtime } = server;
   const [asking, silent] = await Promise.all([1, 2].map(() => TestClient.connected(server)));
   await silent!.roundTrip('SUB ask 1\r\n');
-  frontEnd.stopAccepting();
+  frontEnd.plannedClose.begin();
   await asking!.roundTrip('SUB inbox 1\r\nPUB ask inbox 2\r\nhi\r\n');
-  const done = frontEnd.closeOnceAnswered();
+  const done = frontEnd.plannedClose.closeAll();
   await nextTurn();
   runtime.advance(900);
   assert.equal(frontEnd.connectionCount, 2);

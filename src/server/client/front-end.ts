@@ -22,8 +22,7 @@ import {
 } from './connection-context.ts';
 import { ConnectionHistory, MAX_REMEMBERED_SUBSCRIPTIONS } from './connection-history.ts';
 import { ClientMemory } from './memory/client-memory.ts';
-import { closeOnceAnswered, sendOn } from './planned-close.ts';
-import { QueueDepartures } from './queue-departures.ts';
+import { PlannedClose } from './planned-close.ts';
 import { type ConnectionReport, failedHandshake, type TrafficCounters } from './connection-report.ts';
 import { ClientConnection, type ConnectionOrigin, HANDOVER_MS, MAX_TICK_MS } from './connection.ts';
 import { NO_PROTOCOL_LOG, type ProtocolLog } from '../logging/protocol-log.ts';
@@ -38,13 +37,6 @@ import type { SubjectRouter, TurnEnd } from '../router/index.ts';
 const MIN_TICK_MS = 20;
 /** Time for clients to read their last bytes when the server stops. */
 const SHUTDOWN_MS = HANDOVER_MS + 200;
-/** Clients try to reconnect within this time, even busy ones. */
-const RETURN_MS = 500;
-/** After this time, the stopping server refuses clients that still reconnect to it. */
-const MAX_RETURNS_MS = 5_000;
-const POLL_MS = 10;
-/** Longest time between closing two connections in lame duck mode. It limits the time for few clients. */
-const MAX_LAME_DUCK_GAP_MS = 1_000;
 
 export interface FrontEndOptions {
   readonly runtime: Runtime;
@@ -118,13 +110,13 @@ export class FrontEnd {
   /** Counts refused logins and publishes. */
   readonly refusals = new RefusalCounts();
   readonly accountClients = new AccountClients();
+  readonly plannedClose: PlannedClose;
   readonly #options: FrontEndOptions;
   readonly #limits: ConnectionLimits;
   readonly #context: ConnectionContext;
   readonly #listener: ClientDoor;
   /** For each additional listener: the limits in force, and those that it sets itself. */
   readonly #entranceLimits: { readonly inForce: ConnectionLimits; readonly own: Partial<ConnectionLimits> }[] = [];
-  readonly #departures: QueueDepartures;
   readonly #connections = new Map<number, ClientConnection | ForeignClient>();
   readonly #leafLinks = new Map<number, RightsHolder>();
   /** Traffic of closed connections, by account. */
@@ -135,12 +127,9 @@ export class FrontEnd {
   /** Number of open transports. Those of closed connections stay open until their output is written. */
   #transports = 0;
   #onEmpty: (() => void) | undefined;
-  /** True if new clients are accepted, and soon disconnected, so that they try another node. */
-  #sendsOn = false;
 
   constructor(options: FrontEndOptions, { router, turnEnd, memoryBudget }: Routing) {
     this.#options = options;
-    this.#departures = new QueueDepartures(options.runtime);
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
     const { runtime, protocolLog = NO_PROTOCOL_LOG } = options;
     this.router = router;
@@ -177,6 +166,16 @@ export class FrontEnd {
       },
     };
     this.#listener = options.createDoor?.(this.accept.bind(this)) ?? this.#createListener();
+    this.plannedClose = new PlannedClose({
+      runtime,
+      router,
+      connections: this.#connections,
+      listener: this.#listener,
+      broadcastInfo: () => {
+        this.broadcastInfo();
+      },
+      outputWritten: () => this.#outputWritten(),
+    });
   }
 
   #createListener(): ClientDoor {
@@ -325,14 +324,7 @@ export class FrontEnd {
     const connection = new ClientConnection(transport, { connectionId, ...origin }, context);
     this.#open(connection, context, hasRoom);
     if (context.authenticator.anonymous !== undefined) origin.admitted?.();
-    if (this.#sendsOn && !connection.closed) {
-      connection.watchQuestions({ isNew: true });
-      void sendOn(connection, {
-        runtime: this.#options.runtime,
-        departures: this.#departures,
-        reason: 'Server Shutdown',
-      });
-    }
+    this.plannedClose.accepted(connection);
     return connection;
   }
 
@@ -395,94 +387,15 @@ export class FrontEnd {
     for (const connection of this.natsClients()) if (connection.takesInfo) connection.sendInfo();
   }
 
-  /**
-   * Disconnects all clients gradually. First it notifies them (`serverInfo` must already say `lameDuck`). After
-   * `graceMs` it closes one connection after another within the rest of `durationMs`. Resolves when all are closed.
-   */
-  async lameDuck(options: { readonly graceMs: number; readonly durationMs: number }): Promise<void> {
-    const { runtime } = this.#options;
-    this.beginStop();
-    this.broadcastInfo();
-    if (this.#connections.size === 0) return;
-    await delay(runtime, options.graceMs);
-    const slotMs = (options.durationMs - options.graceMs) / Math.max(1, this.#connections.size);
-    const gapMs = Math.min(slotMs, MAX_LAME_DUCK_GAP_MS);
-    const closed: Promise<void>[] = [];
-    for (const connection of [...this.#connections.values()]) {
-      closed.push(this.#closeOnceAnswered(connection, 'Server Shutdown'));
-      // The random part keeps clients from reconnecting in step.
-      if (this.#connections.size > 0) await delay(runtime, (gapMs * (1 + runtime.random())) / 2);
-    }
-    await Promise.all(closed);
-    if (this.#sendsOn) await this.#returnsOver();
-    this.#listener.close();
-    await this.#empty();
-  }
-
-  /**
-   * Begins a planned stop: from now on, the open requests of all clients are known. New clients are sent on to other
-   * nodes, or refused if there are none.
-   */
-  beginStop(): void {
-    if (this.#isAlone || this.port === 0) {
-      this.stopAccepting();
-      return;
-    }
-    this.#sendsOn = true;
-    this.#watchQuestions();
-  }
-
-  /** Does the same as `beginStop`, and refuses new clients. */
-  stopAccepting(): void {
-    this.#listener.close();
-    this.#watchQuestions();
-  }
-
-  #watchQuestions(): void {
-    for (const connection of this.natsClients()) connection.watchQuestions();
-    if (!this.#isAlone) this.router.keepLateReplies();
-  }
-
-  /** True if clients can connect to no other node. */
-  get #isAlone(): boolean {
-    return [...this.router.peers()].length === 0;
-  }
-
-  /** Closes each connection once its client has all answers. Resolves when all are closed, within a few seconds. */
-  async closeOnceAnswered(reason: CloseReason = 'Server Shutdown'): Promise<void> {
-    const connections = [...this.#connections.values()];
-    await Promise.all(connections.map((connection) => this.#closeOnceAnswered(connection, reason)));
-    if (this.#sendsOn && connections.length > 0) await this.#returnsOver();
-    this.#listener.close();
-    await this.#empty();
-  }
-
-  /** Resolves once no client has been connected for `RETURN_MS`. */
-  async #returnsOver(): Promise<void> {
-    const { runtime } = this.#options;
-    const untilMs = runtime.monotonicMs() + MAX_RETURNS_MS;
-    let lastSeenMs = runtime.monotonicMs();
-    while (runtime.monotonicMs() < Math.min(untilMs, lastSeenMs + RETURN_MS)) {
-      await delay(runtime, POLL_MS);
-      if (this.#connections.size > 0) lastSeenMs = runtime.monotonicMs();
-    }
-  }
-
-  #closeOnceAnswered(connection: ClientConnection | ForeignClient, reason: CloseReason): Promise<void> {
-    if (!(connection instanceof ClientConnection)) return connection.leave(reason);
-    const { runtime } = this.#options;
-    return closeOnceAnswered(connection, { runtime, departures: this.#departures, isAlone: this.#isAlone, reason });
-  }
-
   /** Closes the listener, and all connections after their pending output. Resolves within about a second. */
   async close(reason: CloseReason = 'Server Shutdown'): Promise<void> {
     this.#listener.close();
     for (const connection of [...this.#connections.values()]) connection.close(reason);
-    await this.#empty();
+    await this.#outputWritten();
     this.#tickTimer?.cancel();
   }
 
-  async #empty(): Promise<void> {
+  async #outputWritten(): Promise<void> {
     if (this.#transports === 0) return;
     await new Promise<void>((resolve) => {
       const timer = this.#options.runtime.after(SHUTDOWN_MS, resolve);
@@ -557,10 +470,4 @@ function addTraffic(sum: AccountTraffic, more: Readonly<TrafficCounters & Partia
   sum.inBytes += more.inBytes;
   sum.outMessages += more.outMessages;
   sum.outBytes += more.outBytes;
-}
-
-function delay(runtime: Runtime, delayMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    runtime.after(delayMs, resolve);
-  });
 }
