@@ -2,6 +2,7 @@
  * Owns the stored form of a session, and what is due for it while its client is away. The record has the members of the
  * reference server's record, and all else under `millrace`. A record without that member is the reference's.
  */
+import { isLiteralSubject } from '../../base/subjects.ts';
 import type { Qos, Version } from '../codec/packets.ts';
 import { decodeHeaders, encodeHeaders } from '../message/headers.ts';
 import { filterOfSubject, parseFilter } from '../message/topics.ts';
@@ -29,7 +30,7 @@ export interface SessionRecord {
   readonly clientId: string;
   /** Names this life of the session, and its consumer. Empty: the reference server wrote the record. */
   key: string;
-  /** Id of the node that serves the client or tidies up after it. Undefined: no node does. */
+  /** Id of the node that serves the client or does what follows its connection. Undefined: no node does. */
   owner: string | undefined;
   /** Name of the last owner. */
   server: string;
@@ -137,12 +138,26 @@ export function decodeRecord(bytes: Buffer, storedMs: number): SessionRecord | u
     const json = JSON.parse(bytes.toString()) as RecordJson;
     if (typeof json.id !== 'string') return undefined;
     const record = json.millrace === undefined ? referenceRecord(json, storedMs) : ownRecord(json.id, json.millrace);
-    return hasShapeOf(newRecord('', ''), record) && record.outbox.flights.every(({ id }) => id > 0 && id <= 0xffff)
-      ? record
-      : undefined;
+    return isSound(record) ? record : undefined;
   } catch {
     return undefined; // It is not JSON, or a member has another type.
   }
+}
+
+/** Names from a record become parts of subjects, and numbers parts of packets. */
+function isSound(record: SessionRecord): boolean {
+  const { key, owner = '', heldAs = '', former, filters, outbox, will } = record;
+  const names: unknown[] = [key, owner, heldAs, ...former.map(({ name }) => name)];
+  return (
+    hasShapeOf(newRecord('', ''), record) &&
+    names.every((name) => typeof name === 'string' && !/[.*> \t\r\n\f]/.test(name)) &&
+    filters.every(
+      ({ qos, subscriptionId }) =>
+        [0, 1, 2].includes(qos) && Number.isInteger(subscriptionId) && subscriptionId >= 0 && subscriptionId < 2 ** 28,
+    ) &&
+    outbox.flights.every(({ id }) => Number.isInteger(id) && id > 0 && id <= 0xffff) &&
+    (will === undefined || (isLiteralSubject(will.message.subject) && will.delayS >= 0))
+  );
 }
 
 /** Whether each member of `model` that is defined has the same type in `value`. */
@@ -159,7 +174,7 @@ function ownRecord(clientId: string, { will, filters, ...rest }: OwnJson): Sessi
     ...rest,
     will: will && {
       message: {
-        subject: will.subject.trim(),
+        subject: will.subject,
         envelope: decodeHeaders(Buffer.from(will.headers), 'stored', 0),
         payload: Buffer.from(will.payload, 'base64'),
       },

@@ -30,6 +30,8 @@ export class MqttAccount implements SessionStores {
   readonly directory: Directory;
   readonly sessions: Sessions;
   readonly janitor: Janitor;
+  /** Number of SUBSCRIBE packets that this node is working on. */
+  subscribing = 0;
 
   constructor(context: BrokerContext, name: string, place: AccountPlace) {
     this.link = new StreamLink(context, name, place.remoteDomain);

@@ -75,8 +75,8 @@ export class Broker {
     this.#isStopped = true;
     const accounts = [...this.#accounts.values()];
     for (const { janitor } of accounts) janitor.stop();
-    const vacated = Promise.all(accounts.map(({ sessions }) => sessions.vacated())).then(() => undefined);
-    await waitAtMost(this.#parts.runtime, STOP_MS, vacated);
+    const released = Promise.all(accounts.map(({ sessions }) => sessions.released())).then(() => undefined);
+    await waitAtMost(this.#parts.runtime, STOP_MS, released);
     for (const { services } of this.#known.values()) services.close();
     for (const account of this.#accounts.values()) account.close();
   }

@@ -1,7 +1,4 @@
-/**
- * Owns one MQTT connection as a client of the front end: its transport, its login, its time limits and its end. The
- * transport may be a TCP socket, or a TLS or WebSocket stream.
- */
+/** Owns one MQTT connection as a client of the front end: its login, its time limits, its packets' handlers and its end. */
 import type { Duplex } from 'node:stream';
 import { formatAddress } from '../../../base/address.ts';
 import { randomToken } from '../../../base/random-token.ts';
@@ -14,8 +11,6 @@ import {
   encodeDisconnect,
   type FilterRequest,
   PacketError,
-  type PacketHandler,
-  PacketReader,
   parseFilter,
   PING_RESPONSE,
   type Properties,
@@ -24,38 +19,28 @@ import {
   PUBREL,
   REASON,
 } from '../../../mqtt/index.ts';
-import { type CloseReason, ProtocolWriter } from '../../../protocol/index.ts';
+import type { CloseReason } from '../../../protocol/index.ts';
 import type { ForeignClient } from '../../client/client.ts';
 import type { ConnectionContext, ConnectionLimits } from '../../client/connection-context.ts';
-import { ConnectionReadGate } from '../../client/connection-read-gate.ts';
 import type { ConnectionReport, SubscriptionReport, TrafficCounters } from '../../client/connection-report.ts';
 import type { ConnectionOrigin } from '../../client/connection.ts';
-import { ConnectionMemory } from '../../client/memory/connection-memory.ts';
 import { mqttAttempt } from '../../client/mqtt/mqtt-login.ts';
 import { AllowedAnswers } from '../../client/rights/allowed-answers.ts';
 import type { AuthenticationAttempt, AuthenticationOutcome, Identity } from '../../client/rights/connection-auth.ts';
 import { mayPublish } from '../../client/rights/permissions.ts';
 import { refusalText } from '../../client/rights/refusal-text.ts';
 import { printable, quoted } from '../../logging/printable.ts';
-import type { Flushable } from '../../router/index.ts';
 import type { Publisher } from '../../router/types.ts';
 import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
 import { Superseded } from '../sessions/claim.ts';
-import { API_CODE, type StoreError } from '../store/store-error.ts';
+import type { StoreError } from '../store/store-error.ts';
 import type { Device, Ending } from './device.ts';
-import { connackReason, endingOf, failureEnding, isOrdinary, refusalKind } from './endings.ts';
+import { connackReason, endingOf, failureEnding, isOrdinary, refusalKind, storeEnding } from './endings.ts';
 import { PacketOutput } from './packet-output.ts';
-import { Visit } from './visit.ts';
+import { PacketTransport, type TransportOwner } from './packet-transport.ts';
+import { SessionLifecycle } from './session-lifecycle.ts';
 
-/** If more output than this is collected, it is written immediately, not at the end of the turn. */
-const FLUSH_BYTES = 256 * 1024;
-/** Shares of `max_pending` at which publishers on this node, and on others, are slowed down. */
-const STALL_SHARE = 0.75;
-const BEHIND_SHARE = 0.5;
-const TRIFLING_BYTES = 1024;
-/** How long a client can still read its last packets before its transport is destroyed. */
-const LINGER_MS = 2000;
 /** Time for CONNECT where no login is needed. */
 const CONNECT_MS = 10_000;
 const LEAVE_MS = 2000;
@@ -68,95 +53,43 @@ export interface BrokerAccess {
   accountOf(name: string): MqttAccount;
 }
 
-export class MqttConnection implements ForeignClient, Device, PacketHandler, Flushable {
+export class MqttConnection implements ForeignClient, Device, TransportOwner {
   readonly connectionId: number;
+  readonly transport: PacketTransport;
   readonly traffic: TrafficCounters = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
   identity: Identity | undefined;
   answers: AllowedAnswers | undefined;
   closeReason: CloseReason | undefined;
   maxPayload: number;
-  readonly #transport: Duplex;
   readonly #origin: ConnectionOrigin;
   readonly #context: ConnectionContext;
   readonly #broker: BrokerAccess;
-  readonly #reader: PacketReader;
-  readonly #writer: ProtocolWriter;
-  readonly #gate: ConnectionReadGate;
-  readonly #memory: ConnectionMemory;
   /** Each is undefined until CONNECT has been read, or has been found in order. */
   #output: PacketOutput | undefined;
   #attempt: AuthenticationAttempt | undefined;
-  #visit: Visit | undefined;
-  #visited: Promise<void> | undefined;
+  #lifecycle: SessionLifecycle | undefined;
+  #endStored: Promise<void> | undefined;
   #withdrawLogin: (() => void) | undefined;
   #refusedUser = '';
   #isAccepted = false;
-  /** Set if the transport has ended before all of its packets were read. */
-  #peerEnd: CloseReason | undefined;
-  #isFlushPending = false;
   readonly #openedMs: number;
-  #lastActivityMs: number;
-  /** Since when the client has been silent while it could have been heard. */
-  #silentSinceMs: number;
   #stoppedMs: number | undefined;
 
-  constructor(transport: Duplex, origin: ConnectionOrigin, context: ConnectionContext, broker: BrokerAccess) {
-    const { runtime } = context;
+  constructor(stream: Duplex, origin: ConnectionOrigin, context: ConnectionContext, broker: BrokerAccess) {
     this.connectionId = origin.connectionId;
     this.maxPayload = context.limits.maxPayload;
-    this.#transport = transport;
     this.#origin = origin;
     this.#context = context;
     this.#broker = broker;
-    const writer = new ProtocolWriter(transport, { pool: context.pool, nowMs: () => runtime.monotonicMs() });
-    this.#writer = writer;
-    this.#gate = new ConnectionReadGate({
-      runtime,
-      transport,
-      writer,
-      parser: {
-        pause: () => {
-          this.#reader.pause();
-        },
-      },
-      parseOn: () => {
-        this.#read(undefined);
-      },
-    });
-    this.#memory = new ConnectionMemory(context.memory, {
-      gate: this.#gate,
-      writer,
-      isEncrypted: origin.security !== undefined,
-      isWebSocket: context.connectionType === 'MQTT_WS',
-      evict: (why) => {
-        if (why === undefined) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
-        else this.close('Memory Limit Exceeded', undefined, why);
-        this.#destroy();
-      },
-    });
-    this.#reader = new PacketReader(this, this.#memory);
-    this.#openedMs = this.#lastActivityMs = this.#silentSinceMs = runtime.monotonicMs();
+    this.transport = new PacketTransport(stream, context, this, origin.security !== undefined);
+    this.#openedMs = context.runtime.monotonicMs();
   }
 
   // ---- the front end's client ------------------------------------------------------------------------------------
 
   open(): void {
     this.#debug('Client connection created');
-    this.#transport.on('data', (chunk: Buffer) => {
-      this.#read(chunk);
-    });
-    this.#transport.on('end', () => {
-      this.#transportEnded('Client Closed');
-    });
-    this.#transport.on('close', () => {
-      this.#transportEnded('Client Closed');
-      this.#memory.releaseAll();
-      this.#context.onGone();
-    });
-    this.#transport.on('error', (error: NodeJS.ErrnoException) => {
-      this.#transportEnded(error.syscall?.startsWith('write') === true ? 'Write Error' : 'Read Error');
-      this.#transport.destroy();
-    });
+    this.transport.open();
   }
 
   get admitted(): ConnectionOrigin['admitted'] {
@@ -180,19 +113,17 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
     const { limits, authenticator, runtime, statistics } = this.#context;
     const connectMs =
       authenticator.anonymous === undefined ? limits.authTimeoutMs : Math.max(limits.authTimeoutMs, CONNECT_MS);
-    const keepAliveMs = (this.#visit?.keepAliveS ?? 0) * 1000;
-    if (this.#gate.isPaused) this.#silentSinceMs = nowMs;
-    if (this.#writer.stalledMs(nowMs) >= limits.writeDeadlineMs) {
-      this.#closeSlowConsumer('Slow Consumer (Write Deadline)');
-    } else if (runtime.wallUs() >= (this.identity?.expiry?.atMs ?? Infinity) * 1000) {
+    const keepAliveMs = (this.#lifecycle?.keepAliveS ?? 0) * 1000;
+    this.transport.tick(nowMs);
+    if (runtime.wallUs() >= (this.identity?.expiry?.atMs ?? Infinity) * 1000) {
       this.close('Authentication Expired');
     } else if (this.#output === undefined && nowMs - this.#openedMs >= connectMs) {
       this.close('Authentication Timeout');
-    } else if (keepAliveMs > 0 && nowMs - this.#silentSinceMs >= keepAliveMs * KEEP_ALIVE_FACTOR) {
+    } else if (keepAliveMs > 0 && nowMs - this.transport.silentSinceMs >= keepAliveMs * KEEP_ALIVE_FACTOR) {
       statistics.staleConnections++;
       this.close('Stale Connection');
     } else {
-      this.#visit?.session?.deliveries?.tick(nowMs);
+      this.#lifecycle?.session?.deliveries?.tick(nowMs);
     }
   }
 
@@ -200,8 +131,8 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
     this.maxPayload = Math.min(this.#context.limits.maxPayload, this.identity?.maxPayload ?? Infinity);
     if (this.identity === undefined) return;
     // Version 5 has been told a limit for the whole packet. In 3.1.1 the topic comes on top.
-    const beside = this.#reader.version === 5 ? 0 : PUBLISH_FRAMING_BYTES + this.limits.maxControlLine;
-    this.#reader.maxPacketBytes = this.maxPayload + beside;
+    const beside = this.transport.reader.version === 5 ? 0 : PUBLISH_FRAMING_BYTES + this.limits.maxControlLine;
+    this.transport.reader.maxPacketBytes = this.maxPayload + beside;
   }
 
   protocolLogChanged(): void {
@@ -212,7 +143,7 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
     this.identity = identity;
     this.answers = identity.responses && new AllowedAnswers(this.#context.runtime, identity.responses);
     this.termsChanged();
-    this.#visit?.rightsChanged();
+    this.#lifecycle?.rightsChanged();
   }
 
   reviewLogin(): void {
@@ -238,9 +169,9 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
   async leave(reason: CloseReason): Promise<void> {
     const { runtime } = this.#context;
     if (!this.closed) this.hold();
-    await waitAtMost(runtime, LEAVE_MS, this.#visit?.intake?.idle() ?? Promise.resolve());
+    await waitAtMost(runtime, LEAVE_MS, this.#lifecycle?.intake?.idle() ?? Promise.resolve());
     this.close(reason);
-    await waitAtMost(runtime, LEAVE_MS, this.#visited ?? Promise.resolve());
+    await waitAtMost(runtime, LEAVE_MS, this.#endStored ?? Promise.resolve());
   }
 
   report(): ConnectionReport {
@@ -253,13 +184,13 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
       ip: host,
       port,
       startUs: wallUsAt(runtime, this.#openedMs),
-      lastActivityUs: wallUsAt(runtime, this.#lastActivityMs),
+      lastActivityUs: wallUsAt(runtime, this.transport.lastReadMs),
       stopUs: this.#stoppedMs === undefined ? undefined : wallUsAt(runtime, this.#stoppedMs),
       reason: this.closeReason,
       roundTripMs: undefined,
       pendingBytes: this.outputBytes,
-      stalls: this.#gate.stalls,
-      subscriptionCount: this.#visit?.session?.deliveries?.subscriptions().length ?? 0,
+      stalls: this.transport.gate.stalls,
+      subscriptionCount: this.#lifecycle?.session?.deliveries?.subscriptions().length ?? 0,
       name: '',
       lang: '',
       version: '',
@@ -272,7 +203,7 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
   }
 
   subscriptionReports(): SubscriptionReport[] {
-    return (this.#visit?.session?.deliveries?.subscriptions() ?? []).map(({ subject, queue, delivered }) => {
+    return (this.#lifecycle?.session?.deliveries?.subscriptions() ?? []).map(({ subject, queue, delivered }) => {
       return { subject, queue, sid: subject, delivered, max: 0 };
     });
   }
@@ -283,10 +214,9 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
     const { context } = this.#broker;
     const clientId = connect.clientId || randomToken(context.runtime, ASSIGNED_ID_LENGTH);
     this.#output = new PacketOutput(connect, {
-      writer: this.#writer,
+      transport: this.transport,
       context,
       traffic: this.traffic,
-      written: this.#written,
     });
     this.#attempt = mqttAttempt({ ...connect, clientId }, this.#origin, this.#context.connectionType);
     this.#trace(
@@ -313,14 +243,14 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
         `PUBLISH ${buffer.toString('utf8', topicStart, topicEnd)} qos=${qos} id=${id} size=${payloadEnd - payloadStart}`,
       );
     }
-    return this.#visit!.intake!.publish(packet);
+    return this.#lifecycle!.intake!.publish(packet);
   }
 
   onAck(type: AckType, id: number, reason: number): boolean {
-    const { intake, session } = this.#visit!;
+    const { intake, session } = this.#lifecycle!;
     if (type === PUBREL) return intake!.release(id);
-    session!.deliveries!.outbox.answered(type, id, reason, this.#lastActivityMs);
-    this.flushSoon();
+    session!.deliveries!.outbox.answered(type, id, reason, this.transport.lastReadMs);
+    this.transport.flushSoon();
     return true;
   }
 
@@ -328,12 +258,12 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
     this.#trace(`SUBSCRIBE ${filters.map(({ filter, qos }) => `${filter} qos=${qos}`).join(', ')}`);
     if (filters.some(({ filter, noLocal }) => noLocal && parseFilter(filter)?.group !== undefined))
       throw new PacketError(REASON.protocolError, 'a shared subscription has No Local');
-    this.#visit!.session!.subscribe(id, filters);
+    this.#lifecycle!.session!.subscribe(id, filters);
   }
 
   onUnsubscribe(id: number, filters: readonly string[]): void {
     this.#trace(`UNSUBSCRIBE ${filters.join(', ')}`);
-    this.#visit!.session!.unsubscribe(id, filters);
+    this.#lifecycle!.session!.unsubscribe(id, filters);
   }
 
   onPing(): void {
@@ -342,7 +272,7 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
 
   onDisconnect(reason: number, properties: Properties): void {
     this.#trace(`DISCONNECT reason=${reason}`);
-    this.#visit!.disconnected(reason, properties);
+    this.#lifecycle!.disconnected(reason, properties);
     this.close('Client Closed');
   }
 
@@ -366,13 +296,19 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
     this.changeIdentity(outcome.identity);
     this.#context.onConnected(this.connectionId);
     try {
-      this.#visit = new Visit(this.#broker.context, this.#broker.accountOf(account), this, connect, clientId);
+      this.#lifecycle = new SessionLifecycle(
+        this.#broker.context,
+        this.#broker.accountOf(account),
+        this,
+        connect,
+        clientId,
+      );
     } catch (error) {
       if (!(error instanceof PacketError)) throw error;
       this.onFailure(error);
       return;
     }
-    this.#visited = this.#visit.run(connect, (acceptance) => {
+    this.#endStored = this.#lifecycle.run(connect, (acceptance) => {
       this.#accept(acceptance);
     });
   }
@@ -381,9 +317,9 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
     const { version } = this.output;
     this.#isAccepted = true;
     this.#broker.context.counters.connections[version === 5 ? '5' : '3.1.1']++;
-    this.#silentSinceMs = this.#context.runtime.monotonicMs();
-    this.#writer.bytes(encodeConnack(version, acceptance)!);
-    this.flushSoon();
+    this.transport.silentSinceMs = this.#context.runtime.monotonicMs();
+    this.transport.writer.bytes(encodeConnack(version, acceptance)!);
+    this.transport.flushSoon();
     this.resume();
   }
 
@@ -402,11 +338,7 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
   }
 
   get outputBytes(): number {
-    return this.#writer.pendingBytes;
-  }
-
-  get isFallingBehind(): boolean {
-    return this.#isAbove(BEHIND_SHARE, this.outputBytes);
+    return this.transport.writer.pendingBytes;
   }
 
   get description(): Publisher['description'] {
@@ -420,42 +352,30 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
   }
 
   pause(): void {
-    this.#gate.pause();
+    this.transport.gate.pause();
   }
 
   hold(): void {
-    this.#gate.pause({ listening: true });
+    this.transport.gate.pause({ listening: true });
   }
 
   resume(): void {
-    this.#gate.resume();
+    this.transport.gate.resume();
   }
 
   stall(): void {
-    if (this.#gate.stall(this.#context.pool.share.isUsedUp)) this.#context.statistics.stalledClients++;
+    if (this.transport.gate.stall(this.#context.pool.share.isUsedUp)) this.#context.statistics.stalledClients++;
   }
 
-  checkBacklog(publisher: Publisher | undefined, queuedBytes: number): void {
-    const bytes = this.#writer.pendingBytes + queuedBytes;
-    if (bytes > this.#context.limits.maxPending) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
-    else if (this.#isAbove(STALL_SHARE, bytes)) publisher?.stall?.();
+  afterRead(): void {
+    this.#lifecycle?.intake?.closeBatch();
   }
 
-  flushSoon(): void {
-    if (this.#isFlushPending) return;
-    this.#isFlushPending = true;
-    this.#context.turnEnd.add(this);
-  }
-
-  flush(): void {
-    const deliveries = this.#visit?.session?.deliveries;
-    this.#isFlushPending = false;
+  beforeFlush(): boolean {
+    const deliveries = this.#lifecycle?.session?.deliveries;
     deliveries?.flush();
     PacketOutput.releaseBuffers();
-    this.#writer.flush();
-    if (this.closed || this.outputBytes === 0) return;
-    if (this.outputBytes > this.limits.maxPending) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
-    else if (deliveries?.isPaused === true) this.#writer.whenDrained(this.#written);
+    return deliveries?.isPaused === true;
   }
 
   logRefusal(kind: string, subject: string): void {
@@ -467,17 +387,11 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
   storeFailed(error: StoreError): void {
     if (this.closed) return;
     if (error instanceof Superseded && this.#isAccepted) {
-      this.#visit!.evict(REASON.takenOver);
+      this.#lifecycle!.evict(REASON.takenOver);
       return;
     }
     this.#broker.context.counters.storeFailures++;
-    const otherwise = !this.#isAccepted
-      ? REASON.unavailable
-      : error.isPassing
-        ? REASON.busy
-        : REASON.implementationSpecific;
-    const code = error.code === API_CODE.storeFailed ? REASON.quotaExceeded : otherwise;
-    this.end({ code, reason: 'JetStream Failure', why: `connection closed: ${error.message}` });
+    this.end(storeEnding(error, this.#isAccepted));
   }
 
   /** The client can still read its pending output, which ends with the reason if its version can say that. */
@@ -498,27 +412,15 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
     this.closeReason = reason;
     this.#stoppedMs = runtime.monotonicMs();
     this.#withdrawLogin?.();
-    this.#reader.stop();
     this.#context.onClosed(this.connectionId);
     if (this.identity !== undefined) accountClients.leave(this.identity.account, this.connectionId);
-    this.#visit?.closed();
-    // Further input is read and ignored. Closing with unread input would reset the connection, and lose the reason.
-    this.#gate.open();
-    if (this.#transport.destroyed) {
-      this.#writer.discard();
-      return;
-    }
-    this.#writer.whenDrained(() => this.#transport.end());
-    this.#writer.flush();
-    const linger = runtime.after(LINGER_MS, () => this.#transport.destroy());
-    this.#transport.once('close', () => {
-      linger.cancel();
-    });
+    this.#lifecycle?.closed();
+    this.transport.finish();
   }
 
   #sayFarewell({ code, reason, why }: Ending): void {
     const { counters } = this.#broker.context;
-    const version = this.#reader.version ?? (code === REASON.unsupportedVersion ? 4 : undefined);
+    const version = this.transport.reader.version ?? (code === REASON.unsupportedVersion ? 4 : undefined);
     if (this.#isAccepted) counters.connections[version === 5 ? '5' : '3.1.1']--;
     if (code === REASON.success) return;
     if (!this.#isAccepted) counters.refusedConnects[refusalKind(code)]++;
@@ -532,54 +434,7 @@ export class MqttConnection implements ForeignClient, Device, PacketHandler, Flu
     const packet = this.#isAccepted
       ? encodeDisconnect(code, properties)
       : encodeConnack(version, { reason: connackReason(code), properties });
-    if (packet !== undefined) this.#writer.bytes(packet);
-  }
-
-  // ---- the transport ---------------------------------------------------------------------------------------------
-
-  /** Reads a new chunk, or without one the input that was held back. */
-  #read(chunk: Buffer | undefined): void {
-    if (this.closed) return;
-    if (chunk === undefined) {
-      this.#reader.resume();
-    } else {
-      this.#lastActivityMs = this.#silentSinceMs = this.#context.runtime.monotonicMs();
-      this.#gate.chunkArrived(chunk.length);
-      this.#context.memory.budget.allocated(chunk.length);
-      this.#reader.feed(chunk);
-    }
-    this.#visit?.intake?.closeBatch();
-    this.#memory.parsed(this.#reader.heldBytes);
-    if (this.#peerEnd !== undefined) this.#transportEnded(this.#peerEnd);
-  }
-
-  /** Clients often close right after their last PUBLISH or their DISCONNECT, which must still be read. */
-  #transportEnded(reason: CloseReason): void {
-    this.#peerEnd ??= reason;
-    if (!this.#reader.hasUnread) this.close(this.#peerEnd);
-  }
-
-  readonly #written = (): void => {
-    if (this.#writer.gatheredBytes > FLUSH_BYTES) this.#writer.flush();
-    if (this.#context.pool.share.isOverdrawn) this.#context.memory.closeSlowestReaders();
-    this.flushSoon();
-  };
-
-  #isAbove(share: number, bytes: number): boolean {
-    const { limits, memory } = this.#context;
-    return bytes > TRIFLING_BYTES && (bytes > limits.maxPending * share || memory.budget.outputMustWait(bytes));
-  }
-
-  #closeSlowConsumer(reason: CloseReason): void {
-    if (this.closed) return;
-    this.#context.statistics.slowConsumers++;
-    this.close(reason);
-    this.#destroy();
-  }
-
-  #destroy(): void {
-    this.#writer.discard();
-    this.#transport.destroy();
+    if (packet !== undefined) this.transport.writer.bytes(packet);
   }
 
   get #label(): string {

@@ -1,5 +1,5 @@
 /**
- * Owns the ways by which messages reach one connected session. What is published with QoS 0, and all for a
+ * Owns the paths by which messages reach one connected session. What is published with QoS 0, and all for a
  * subscription of QoS 0, comes live from the router. The rest comes from the session's consumer, or from that of a
  * shared subscription. The outbox then decides what is sent when.
  */
@@ -37,23 +37,23 @@ import { asStoreError } from '../store/store-error.ts';
 import { MESSAGE_PREFIX } from '../store/streams.ts';
 import type { Device } from './device.ts';
 
-/** With more than this on its way to the client, stored messages stay in their stream. */
+/** With more than this on its kind to the client, stored messages stay in their stream. */
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
 
-/** A subscription in the router, with the way that it stands for. */
-class Way extends Subscription {
-  readonly way: 'live' | 'stored' | 'shared';
+/** A subscription in the router, with the kind of messages that it brings. */
+class DeviceSubscription extends Subscription {
+  readonly kind: 'live' | 'stored' | 'shared';
   /** Undefined for `stored`. */
   readonly filter: Filter | undefined;
 
   constructor(
     subscriber: Subscriber,
-    way: Way['way'],
+    kind: DeviceSubscription['kind'],
     terms: { subject: string; queue?: string | undefined; filter?: Filter },
   ) {
     const { subject, queue, filter } = terms;
     super(subscriber, { subject: byteString(subject), queue: queue === undefined ? undefined : byteString(queue) });
-    this.way = way;
+    this.kind = kind;
     this.filter = filter;
   }
 }
@@ -72,15 +72,17 @@ export class Deliveries implements Subscriber, OutboxEffects {
   readonly wantsNoResponders = false;
   readonly outbox: Outbox;
   readonly save: () => void;
+  /** Defined from a SUBSCRIBE to its SUBACK, at which it resolves. */
+  subscribing: Promise<void> | undefined;
   readonly #context: BrokerContext;
   readonly #account: MqttAccount;
   readonly #device: Device;
   readonly #key: string;
   readonly #position: FeedPosition;
   #filters: readonly Filter[] = [];
-  #ways: Way[] = [];
+  #subscriptions: DeviceSubscription[] = [];
   /** `paused`: the client's backlog is too large, and the consumer must restart when that is gone. */
-  #feed: Way | 'paused' | undefined;
+  #feed: DeviceSubscription | 'paused' | undefined;
   #isRestarting = false;
   /** True while the session skips what has waited for it beyond `max_queued_messages`. */
   #isOverLimit = false;
@@ -119,7 +121,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
   }
 
   get isFallingBehind(): boolean {
-    return this.#device.isFallingBehind;
+    return this.#device.transport.isFallingBehind;
   }
 
   get isCongested(): boolean {
@@ -131,17 +133,17 @@ export class Deliveries implements Subscriber, OutboxEffects {
 
   /** The subscriptions of the filters, for monitoring. */
   subscriptions(): Subscription[] {
-    return this.#ways.filter(({ way }) => way === 'live');
+    return this.#subscriptions.filter(({ kind }) => kind === 'live');
   }
 
   /** Subscribes to exactly these filters. */
   setFilters(filters: readonly Filter[]): void {
     const subjects = this.#account.link.account;
     const [before, wanted] = [new Set(this.#filters), new Set(filters)];
-    const added = filters.filter((filter) => !before.has(filter)).flatMap((filter) => this.#waysOf(filter));
-    for (const way of added) subjects.subscribe(way);
-    for (const way of this.#ways) if (!wanted.has(way.filter!)) subjects.unsubscribe(way);
-    this.#ways = this.#ways.filter(({ closed }) => !closed).concat(added);
+    const added = filters.filter((filter) => !before.has(filter)).flatMap((filter) => this.#subscriptionsOf(filter));
+    for (const each of added) subjects.subscribe(each);
+    for (const each of this.#subscriptions) if (!wanted.has(each.filter!)) subjects.unsubscribe(each);
+    this.#subscriptions = this.#subscriptions.filter(({ closed }) => !closed).concat(added);
     this.#filters = filters;
   }
 
@@ -156,20 +158,20 @@ export class Deliveries implements Subscriber, OutboxEffects {
   }
 
   detach(): void {
-    if (this.#feed instanceof Way) this.#account.link.account.unsubscribe(this.#feed);
+    if (this.#feed instanceof DeviceSubscription) this.#account.link.account.unsubscribe(this.#feed);
     this.#feed = undefined;
   }
 
   deliver(subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean {
-    if (!(subscription instanceof Way) || subscription.closed || this.#device.closed) return false;
-    const { way, filter } = subscription;
-    if (way === 'stored') return this.#takeStored(message);
-    if (way === 'shared') return this.#takeShared(filter!, message);
+    if (!(subscription instanceof DeviceSubscription) || subscription.closed || this.#device.closed) return false;
+    const { kind, filter } = subscription;
+    if (kind === 'stored') return this.#takeStored(message);
+    if (kind === 'shared') return this.#takeShared(filter!, message);
     if (filter!.noLocal && publisher?.connectionId === this.#device.connectionId) return false;
     const outcome = this.#takePlain(filter!, message) || this.#takeLive(filter!, message);
     if (outcome !== true) return outcome === 'comesStored';
     subscription.delivered++;
-    this.#device.checkBacklog(publisher, this.outbox.queuedBytes);
+    this.#device.transport.checkBacklog(publisher, this.outbox.queuedBytes);
     return true;
   }
 
@@ -189,13 +191,13 @@ export class Deliveries implements Subscriber, OutboxEffects {
 
   ackThrough(reply: string): void {
     this.#floorReply = reply;
-    this.#device.flushSoon();
+    this.#device.transport.flushSoon();
   }
 
   ackShared(reply: string): void {
     this.#shared?.delete(identityOf(parseDelivery(reply)!));
     (this.#sharedAcks ??= []).push(reply);
-    this.#device.flushSoon();
+    this.#device.transport.flushSoon();
   }
 
   /** Call it at the end of a turn in which anything has happened, and when the client has read its output. */
@@ -243,14 +245,16 @@ export class Deliveries implements Subscriber, OutboxEffects {
     );
   }
 
-  #waysOf(filter: Filter): Way[] {
-    const ways = filter.subjects.map((subject) => new Way(this, 'live', { subject, queue: filter.group, filter }));
-    if (filter.group === undefined || filter.qos === 0) return ways;
+  #subscriptionsOf(filter: Filter): DeviceSubscription[] {
+    const live = filter.subjects.map(
+      (subject) => new DeviceSubscription(this, 'live', { subject, queue: filter.group, filter }),
+    );
+    if (filter.group === undefined || filter.qos === 0) return live;
     const subject = this.#account.consumers.deliverSubject(shareKey(filter));
-    return [...ways, new Way(this, 'shared', { subject, queue: SHARE_QUEUE, filter })];
+    return [...live, new DeviceSubscription(this, 'shared', { subject, queue: SHARE_QUEUE, filter })];
   }
 
-  /** Quick way for a message of QoS 0 that has nothing but a topic and a payload. False: it needs `#takeLive`. */
+  /** Quick path for a message of QoS 0 that has nothing but a topic and a payload. False: it needs `#takeLive`. */
   #takePlain(filter: Filter, message: Message): boolean | 'comesStored' {
     const { buffer, headersStart, headersEnd } = message;
     const qos = headersEnd === headersStart ? 0 : bareQos(buffer, headersStart, headersEnd);
@@ -278,7 +282,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
     const nowMs = wallMs(this.#context);
     const message = { subject, envelope, payload: given.buffer.subarray(given.payloadStart, given.payloadEnd) };
     this.outbox.live(outgoing(message, [filter], { maxQos: 0, publishedMs: nowMs, nowMs }));
-    this.#device.flushSoon();
+    this.#device.transport.flushSoon();
     return true;
   }
 
@@ -296,7 +300,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
     if (this.isCongested) {
       this.detach();
       this.#feed = 'paused';
-      this.#device.flushSoon();
+      this.#device.transport.flushSoon();
       return false;
     }
     let verdict = this.#position.judge(delivery);
@@ -311,7 +315,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
       this.outbox.storedAgain(delivery.seq, reply, { nowMs, overdueMs: this.#overdueMs(nowMs) }, () =>
         this.#storedCopy(given, delivery),
       );
-    this.#device.flushSoon();
+    this.#device.transport.flushSoon();
     return true;
   }
 
@@ -357,7 +361,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
       this.#copyFor([filter], message, delivery, 1),
       this.#context.runtime.monotonicMs(),
     );
-    this.#device.flushSoon();
+    this.#device.transport.flushSoon();
     return true;
   }
 
@@ -377,7 +381,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
   }
 
   #subscribeToFeed(): void {
-    this.#feed = new Way(this, 'stored', { subject: this.#account.consumers.deliverSubject(this.#key) });
+    this.#feed = new DeviceSubscription(this, 'stored', { subject: this.#account.consumers.deliverSubject(this.#key) });
     this.#account.link.account.subscribe(this.#feed);
   }
 

@@ -7,6 +7,7 @@ import type { Identity } from '../../client/rights/connection-auth.ts';
 import type { Publisher } from '../../router/types.ts';
 import type { StoreError } from '../store/store-error.ts';
 import type { PacketOutput } from './packet-output.ts';
+import type { PacketTransport } from './packet-transport.ts';
 
 /** Why the broker ends a connection. */
 export interface Ending {
@@ -29,13 +30,9 @@ export interface Device extends Publisher {
   readonly traffic: TrafficCounters;
   /** Output that the client has not read yet. */
   readonly outputBytes: number;
-  readonly isFallingBehind: boolean;
+  readonly transport: PacketTransport;
   /** Reads no further packet until `resume`, but notices if the client disconnects. */
   hold(): void;
-  /** Flushes the session at the end of the turn. */
-  flushSoon(): void;
-  /** Call it after a delivery, with the bytes that wait in the session. Slows the publisher, or closes a slow client. */
-  checkBacklog(publisher: Publisher | undefined, queuedBytes: number): void;
   /** Logs, at a bounded rate, that an operation was refused. `kind` is a fixed text. */
   logRefusal(kind: string, subject: string): void;
   end(ending: Ending): void;

@@ -2,6 +2,7 @@
 import { type PacketError, REASON } from '../../../mqtt/index.ts';
 import type { CloseReason } from '../../../protocol/index.ts';
 import type { MqttCounters } from '../counters.ts';
+import { API_CODE, type StoreError } from '../store/store-error.ts';
 import type { Ending } from './device.ts';
 
 /** `success` means that the client is told nothing, because it has gone. */
@@ -39,6 +40,14 @@ export function endingOf(reason: CloseReason, why: string | undefined): Ending {
 
 export function failureEnding({ reason: code, message }: PacketError): Ending {
   return { code, reason: REASONS.get(code) ?? 'Protocol Violation', why: message };
+}
+
+/** `isAccepted`: the client has had its CONNACK. */
+export function storeEnding({ code, isPassing, message }: StoreError, isAccepted: boolean): Ending {
+  const ending = { reason: 'JetStream Failure', why: `connection closed: ${message}` } as const;
+  if (code === API_CODE.storeFailed) return { ...ending, code: REASON.quotaExceeded };
+  if (!isAccepted) return { ...ending, code: REASON.unavailable };
+  return { ...ending, code: isPassing ? REASON.busy : REASON.implementationSpecific };
 }
 
 /** For any other reason the server has thrown the client out, which the log tells. */

@@ -30,6 +30,7 @@ import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
 import { type Author, Receipts } from '../publish/dispatch.ts';
 import { API_CODE, asStoreError, type StoreError } from '../store/store-error.ts';
+import { Deliveries } from './deliveries.ts';
 import type { Device } from './device.ts';
 import { MAX_TOPIC_ALIASES } from './packet-output.ts';
 
@@ -95,6 +96,8 @@ export class Intake {
   /** Packet ids of the PUBRELs that wait. The first ones are in progress. */
   readonly #releases: number[] = [];
   #isHolding = false;
+  /** A batch waits for subscribers only once, because there may be new ones all the time. */
+  #hasWaited = false;
   #onIdle: (() => void)[] | undefined;
 
   constructor(context: BrokerContext, account: MqttAccount, device: Device, session: IntakeSession) {
@@ -109,6 +112,7 @@ export class Intake {
   publish(packet: PublishView): boolean {
     const { qos, payloadStart, payloadEnd } = packet;
     if (qos > 0 && this.#isBatchClosed) return this.#wait();
+    if (qos > 0 && this.#account.subscribing > 0 && this.#waitsForSubscribers(packet)) return false;
     if (qos > 0 || !this.#publishPlain(packet)) this.#publishAny(packet);
     this.#context.counters.received[qos]++;
     this.#device.traffic.inMessages++;
@@ -202,6 +206,27 @@ export class Intake {
     this.#account.dispatch.publish(message, this.#author, receipts);
   }
 
+  /**
+   * A subscription takes a few writes, whereas a broker without a store has it at once. Clients count on that: a message
+   * that arrives here after a matching SUBSCRIBE waits for it.
+   */
+  #waitsForSubscribers({ buffer, topicStart, topicEnd }: PublishView): boolean {
+    if (this.#hasWaited) return false;
+    const subject = Buffer.from(subjectOfTopic(buffer.toString('utf8', topicStart, topicEnd)) ?? '');
+    if (subject.length === 0) return false;
+    const { plain: matches } = this.#source.account.match(subject, 0, subject.length);
+    const waits = matches.flatMap(
+      ({ subscriber }) => (subscriber instanceof Deliveries && subscriber.subscribing) || [],
+    );
+    if (waits.length === 0) return false;
+    this.#device.hold();
+    void Promise.all(waits).then(() => {
+      this.#hasWaited = true;
+      this.#device.resume();
+    });
+    return true;
+  }
+
   get #author(): Author {
     return { user: this.#device.rights.user, publisher: this.#device };
   }
@@ -269,7 +294,7 @@ export class Intake {
       }
     }
     this.#batch = [];
-    this.#isBatchClosed = false;
+    this.#isBatchClosed = this.#hasWaited = false;
     this.#resumeInput();
   }
 

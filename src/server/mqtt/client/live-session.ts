@@ -27,7 +27,7 @@ import { type Claim, Superseded } from '../sessions/claim.ts';
 import { removeFormerConsumers } from '../sessions/reference-session.ts';
 import type { ConsumerInfo } from '../store/consumers.ts';
 import type { RetainedMessage } from '../store/retained.ts';
-import { asStoreError } from '../store/store-error.ts';
+import { API_CODE, asStoreError } from '../store/store-error.ts';
 import { MESSAGES } from '../store/streams.ts';
 import { SharedRun } from '../store/turns.ts';
 import { Deliveries } from './deliveries.ts';
@@ -43,6 +43,16 @@ const FEW_FILTERS_BYTES = 16 * 1024;
 /** Further retained messages wait while the client has more than this to read. */
 const RETAINED_BACKLOG_BYTES = 256 * 1024;
 const POLL_MS = 5;
+/** `Filter.afterSeq` of a subscription whose start is not known yet. */
+const NOT_YET = Infinity;
+
+interface SubscribePlan {
+  /** All filters that the session will have. */
+  readonly filters: readonly Filter[];
+  /** The codes for SUBACK. */
+  readonly reasons: number[];
+  readonly wantRetained: readonly Filter[];
+}
 
 export class LiveSession implements IntakeSession {
   readonly claim: Claim;
@@ -123,46 +133,49 @@ export class LiveSession implements IntakeSession {
   }
 
   subscribe(id: number, requests: readonly FilterRequest[]): void {
-    this.#change(async () => {
-      const before = this.claim.record.filters;
-      const byText = new Map(before.map((filter) => [filter.filter, filter]));
-      // Older messages may still wait in the consumer, or be kept in the stream for other sessions.
-      const mayLag = this.claim.record.hasConsumer && requests.some(({ qos }) => qos > 0);
-      const afterSeq = mayLag ? (await this.#account.streams.info(MESSAGES)).state.last_seq : 0;
-      const room = this.#roomBeside(before);
-      const wanted: Filter[] = [];
-      const reasons = requests.map((request) => {
-        const former = byText.get(request.filter);
-        const filter = this.#granted(request, former !== undefined && isStored(former) ? former.afterSeq : afterSeq);
-        if (typeof filter === 'number') return filter;
-        if (former === undefined && !room.take(filter))
-          return this.#refuse('Subscription Limit', filter.filter, REASON.quotaExceeded);
-        byText.set(filter.filter, filter);
-        const { sendRetained } = request;
-        if (
-          filter.group === undefined &&
-          (sendRetained === 'always' || (sendRetained === 'ifNew' && former === undefined))
-        )
-          wanted.push(filter);
-        return filter.qos;
-      });
-      await this.#subscribe(id, [...byText.values()], reasons, wanted);
+    const deliveries = this.deliveries!;
+    const done = this.#change(() => this.#subscribe(id, this.#plan(requests)));
+    this.#account.subscribing++;
+    deliveries.subscribing = done.then(() => {
+      this.#account.subscribing--;
+      deliveries.subscribing = undefined;
     });
   }
 
-  async #subscribe(id: number, filters: Filter[], reasons: number[], wantRetained: Filter[]): Promise<void> {
+  #plan(requests: readonly FilterRequest[]): SubscribePlan {
+    const before = this.claim.record.filters;
+    const byText = new Map(before.map((filter) => [filter.filter, filter]));
+    const room = this.#roomBeside(before);
+    const wantRetained: Filter[] = [];
+    const reasons = requests.map((request) => {
+      const former = byText.get(request.filter);
+      const filter = this.#granted(request, former !== undefined && isStored(former) ? former.afterSeq : NOT_YET);
+      if (typeof filter === 'number') return filter;
+      if (former === undefined && !room.take(filter))
+        return this.#refuse('Subscription Limit', filter.filter, REASON.quotaExceeded);
+      byText.set(filter.filter, filter);
+      const isWanted = request.sendRetained === 'always' || (request.sendRetained === 'ifNew' && former === undefined);
+      if (isWanted && filter.group === undefined) wantRetained.push(filter);
+      return filter.qos;
+    });
+    return { filters: [...byText.values()], reasons, wantRetained };
+  }
+
+  async #subscribe(id: number, { filters, reasons, wantRetained }: SubscribePlan): Promise<void> {
     const { output } = this.#device;
     const { outbox } = this.deliveries!;
     const before = this.claim.record.filters;
     let lastSeq = 0;
     outbox.hold();
     try {
-      if (!reasons.every(isFailure)) await this.#setFilters(filters);
+      this.#useFilters(filters);
+      if (!reasons.every(isFailure)) await this.#setFilters(await this.#withStarts(filters));
       // The subscriptions are live by now, so no message falls between them and this position.
       if (wantRetained.length > 0) lastSeq = await this.#account.retained.lastSeq();
     } catch (error) {
       const failure = asStoreError(error);
       if (failure.isPassing || failure instanceof Superseded) throw failure;
+      if (failure.code === API_CODE.streamNotFound) this.#account.streams.forget();
       this.#context.counters.storeFailures++;
       this.#device.logRefusal('Subscription Refused By A Stream', failure.message);
       await this.#setFilters(before);
@@ -173,8 +186,15 @@ export class LiveSession implements IntakeSession {
     else this.#sendRetained(wantRetained, lastSeq).catch(this.#failed);
   }
 
+  /** A consumer that lags would bring older messages for a new filter, which the stream keeps for other sessions. */
+  async #withStarts(filters: readonly Filter[]): Promise<Filter[]> {
+    const mayLag = this.claim.record.hasConsumer && filters.some((each) => isStored(each) && each.afterSeq === NOT_YET);
+    const afterSeq = mayLag ? (await this.#account.streams.info(MESSAGES)).state.last_seq : 0;
+    return filters.map((filter) => (filter.afterSeq === NOT_YET ? { ...filter, afterSeq } : filter));
+  }
+
   unsubscribe(id: number, texts: readonly string[]): void {
-    this.#change(async () => {
+    void this.#change(async () => {
       const { output } = this.#device;
       const before = this.claim.record.filters;
       const left = new Map(before.map((filter) => [filter.filter, filter]));
@@ -188,7 +208,7 @@ export class LiveSession implements IntakeSession {
   rightsChanged(): void {
     if (this.deliveries === undefined || this.claim.record.filters.every((filter) => this.#maySubscribe(filter)))
       return;
-    this.#change(() => this.#setFilters(this.claim.record.filters.filter((filter) => this.#maySubscribe(filter))));
+    void this.#change(() => this.#setFilters(this.claim.record.filters.filter((filter) => this.#maySubscribe(filter))));
   }
 
   /** Call it after the connection has closed. Resolves when the record has the last state, and no write is open. */
@@ -203,7 +223,7 @@ export class LiveSession implements IntakeSession {
   }
 
   /** The client's further packets wait, because they may depend on the change. */
-  #change(task: () => Promise<void>): void {
+  #change(task: () => Promise<void>): Promise<void> {
     this.#device.hold();
     const done = (this.#changes ?? Promise.resolve())
       .then(task)
@@ -212,7 +232,7 @@ export class LiveSession implements IntakeSession {
         if (this.#changes === done) this.#changes = undefined;
         this.#device.resume();
       });
-    this.#changes = done;
+    return (this.#changes = done);
   }
 
   readonly #failed = (error: unknown): void => {
@@ -251,8 +271,8 @@ export class LiveSession implements IntakeSession {
     return undefined;
   }
 
-  #useFilters(): void {
-    const { filters, key } = this.claim.record;
+  #useFilters(filters = this.claim.record.filters): void {
+    const { key } = this.claim.record;
     if (this.#device.closed) return;
     this.deliveries!.setFilters(filters);
     this.from = filters.some(({ noLocal }) => noLocal) ? key : undefined;
@@ -327,11 +347,11 @@ export class LiveSession implements IntakeSession {
         const allowed = page.filter(({ subject }) => deliveries.mayReceive(filter, subject));
         for (const message of allowed)
           outbox.retained(message.seq, this.#retainedCopy(message, [filter]), runtime.monotonicMs());
-        this.#device.flushSoon();
+        this.#device.transport.flushSoon();
       }
     }
     outbox.release(runtime.monotonicMs());
-    this.#device.flushSoon();
+    this.#device.transport.flushSoon();
   }
 
   /** The retained messages that the last connection has left unacknowledged, by packet id. */

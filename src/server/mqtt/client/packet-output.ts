@@ -20,6 +20,7 @@ import {
 import type { Message, ProtocolWriter } from '../../../protocol/index.ts';
 import type { TrafficCounters } from '../../client/connection-report.ts';
 import { type BrokerContext, wallMs } from '../context.ts';
+import type { PacketTransport } from './packet-transport.ts';
 
 /** Most aliases in each direction. Those that the broker assigns stay with their first topic. */
 export const MAX_TOPIC_ALIASES = 64;
@@ -32,35 +33,34 @@ export class PacketOutput {
   readonly #writer: ProtocolWriter;
   readonly #context: BrokerContext;
   readonly #traffic: TrafficCounters;
-  readonly #written: () => void;
+  readonly #transport: PacketTransport;
   readonly #maxAliases: number;
   #aliases: Map<string, number> | undefined;
 
-  /** `written` is called after each packet. */
   constructor(
     { version, properties }: Pick<Connect, 'version' | 'properties'>,
-    parts: { writer: ProtocolWriter; context: BrokerContext; traffic: TrafficCounters; written: () => void },
+    parts: { transport: PacketTransport; context: BrokerContext; traffic: TrafficCounters },
   ) {
     this.version = version;
     this.maxPacketBytes = properties.maximumPacketBytes ?? Infinity;
     this.#maxAliases = Math.min(properties.topicAliasMaximum ?? 0, MAX_TOPIC_ALIASES);
-    this.#writer = parts.writer;
+    this.#writer = parts.transport.writer;
     this.#context = parts.context;
     this.#traffic = parts.traffic;
-    this.#written = parts.written;
+    this.#transport = parts.transport;
   }
 
   packet(bytes: Buffer): void {
     if (bytes.length > this.maxPacketBytes) return;
     this.#writer.bytes(bytes);
-    this.#written();
+    this.#transport.written();
   }
 
   ack(type: AckType, id: number, reason: number = REASON.success): void {
     const writer = this.#writer;
     const chunk = writer.reserve(MAX_ACK_BYTES);
     writer.wrote(writeAck(chunk, writer.position, type, id, this.version === 5 ? reason : REASON.success));
-    this.#written();
+    this.#transport.written();
   }
 
   /** Writes a message of QoS 0 without properties, and allocates nothing. False: it needs `publish`. */
@@ -123,7 +123,7 @@ export class PacketOutput {
     this.#context.counters.sent[qos]++;
     this.#traffic.outMessages++;
     this.#traffic.outBytes += payloadBytes;
-    this.#written();
+    this.#transport.written();
   }
 }
 

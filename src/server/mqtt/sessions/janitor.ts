@@ -48,7 +48,7 @@ export class Janitor {
     this.#sessions = sessions;
     this.#place = place;
     sessions.onAbsent = (hash, record) => {
-      this.#watchDeadline(hash, record);
+      this.#watchDeadline(hash, entryOf(0, record));
     };
     this.#roundAfter(0);
   }
@@ -103,10 +103,10 @@ export class Janitor {
   #needsWork(hash: string, entry: Entry, dueByMs: number): boolean {
     const { key, owner } = entry;
     if (key === '' && owner === undefined) return false;
-    if (owner === undefined) return this.#dueAtMs(entry) <= dueByMs && !this.#sessions.isOccupied(hash);
-    if (owner === this.#context.serverId) return !this.#sessions.isOccupied(hash);
+    if (owner === undefined) return this.#dueAtMs(entry) <= dueByMs && !this.#sessions.isHeld(hash);
+    if (owner === this.#context.serverId) return !this.#sessions.isHeld(hash);
     const rounds = this.#place.isAlone ? 1 : ROUNDS_UNTIL_FAILED;
-    return (this.#missed.get(owner) ?? 0) >= rounds && !this.#sessions.isOccupied(hash);
+    return (this.#missed.get(owner) ?? 0) >= rounds && !this.#sessions.isHeld(hash);
   }
 
   #dueAtMs(absence: Absence): number {
@@ -121,7 +121,9 @@ export class Janitor {
     if (delayMs > NEAR_MS || this.#isStopped) return;
     const timer = this.#context.runtime.after(Math.max(0, delayMs) + 2, () => {
       this.#nearTimers.delete(hash);
-      void this.#review(hash);
+      // The time of day may run more slowly than timers do.
+      if (this.#dueAtMs(absence) > wallMs(this.#context)) this.#watchDeadline(hash, absence);
+      else void this.#review(hash);
     });
     this.#nearTimers.set(hash, timer);
   }
@@ -132,7 +134,7 @@ export class Janitor {
       if (record === undefined || !this.#needsWork(hash, entryOf(seq, record), wallMs(this.#context))) return;
       const { owner = this.#context.serverId } = record;
       if (owner !== this.#context.serverId && this.#sessions.owners.isReachable(owner)) return;
-      await this.#sessions.occupy(hash, {}, REASON.takenOver, () => this.#sessions.tidy(hash, seq, record));
+      await this.#sessions.hold(hash, {}, REASON.takenOver, () => this.#sessions.settle(hash, seq, record));
     } catch (error) {
       this.#failed(error);
     }

@@ -37,15 +37,15 @@ export interface SessionStores extends Records {
 }
 
 /** Works on one session on this node, as a connection or the janitor does. */
-export interface Tenant {
+export interface SessionHolder {
   /** Undefined until it has taken the record. */
   readonly claim?: Claim | undefined;
   /** Asks it to finish. `reason` is for its client. */
   evict?(reason: number): void;
 }
 
-interface Tenancy {
-  readonly tenant: Tenant;
+interface Holding {
+  readonly holder: SessionHolder;
   readonly left: Promise<unknown>;
 }
 
@@ -57,47 +57,47 @@ export class Sessions {
   onAbsent: ((hash: string, record: SessionRecord) => void) | undefined;
   readonly #context: BrokerContext;
   readonly #stores: SessionStores;
-  /** The last tenant of each session, who waits for the earlier ones. */
-  readonly #tenancies = new Map<string, Tenancy>();
+  /** The last holder of each session, who waits for the earlier ones. */
+  readonly #holdings = new Map<string, Holding>();
 
   constructor(context: BrokerContext, stores: SessionStores) {
     this.#context = context;
     this.#stores = stores;
     this.owners = new Owners(context, stores.streams.link, async (hash, reason) => {
-      const tenancy = this.#tenancies.get(hash);
-      tenancy?.tenant.evict?.(reason === REASON.administrativeAction ? reason : REASON.takenOver);
-      await tenancy?.left;
+      const holding = this.#holdings.get(hash);
+      holding?.holder.evict?.(reason === REASON.administrativeAction ? reason : REASON.takenOver);
+      await holding?.left;
     });
     stores.directory.onRead = (hash, seq, record) => {
-      const tenant = this.#tenancies.get(hash)?.tenant;
-      if (tenant?.claim !== undefined && seq > tenant.claim.seq && record.claim !== tenant.claim.record.claim)
-        tenant.evict?.(REASON.takenOver);
+      const holder = this.#holdings.get(hash)?.holder;
+      if (holder?.claim !== undefined && seq > holder.claim.seq && record.claim !== holder.claim.record.claim)
+        holder.evict?.(REASON.takenOver);
     };
   }
 
-  isOccupied(hash: string): boolean {
-    return this.#tenancies.has(hash);
+  isHeld(hash: string): boolean {
+    return this.#holdings.has(hash);
   }
 
-  /** Resolves when all present tenants have left. */
-  async vacated(): Promise<void> {
-    await Promise.all(Array.from(this.#tenancies.values(), ({ left }) => left));
+  /** Resolves when all present holders have left. */
+  async released(): Promise<void> {
+    await Promise.all(Array.from(this.#holdings.values(), ({ left }) => left));
   }
 
-  /** Evicts the session's tenant on this node with `reason`, and then runs `task` as the only one. @throws {StoreError} */
-  async occupy<T>(hash: string, tenant: Tenant, reason: number, task: () => Promise<T>): Promise<T> {
-    const before = this.#tenancies.get(hash);
-    const work = this.#afterTenant(before).then(task);
-    const tenancy = { tenant, left: Promise.allSettled([before?.left, work]).then(() => undefined) };
-    this.#tenancies.set(hash, tenancy);
-    void tenancy.left.then(() => {
-      if (this.#tenancies.get(hash) === tenancy) this.#tenancies.delete(hash);
+  /** Evicts the session's holder on this node with `reason`, and then runs `task` as the only one. @throws {StoreError} */
+  async hold<T>(hash: string, holder: SessionHolder, reason: number, task: () => Promise<T>): Promise<T> {
+    const before = this.#holdings.get(hash);
+    const work = this.#afterHolder(before).then(task);
+    const holding = { holder, left: Promise.allSettled([before?.left, work]).then(() => undefined) };
+    this.#holdings.set(hash, holding);
+    void holding.left.then(() => {
+      if (this.#holdings.get(hash) === holding) this.#holdings.delete(hash);
     });
-    before?.tenant.evict?.(reason);
+    before?.holder.evict?.(reason);
     return work;
   }
 
-  async #afterTenant(before: Tenancy | undefined): Promise<void> {
+  async #afterHolder(before: Holding | undefined): Promise<void> {
     if (before === undefined) return;
     const state = { hasLeft: false };
     const left = before.left.then(() => void (state.hasLeft = true));
@@ -105,7 +105,7 @@ export class Sessions {
     if (!state.hasLeft) throw new StoreError(API_CODE.unavailable, 'the end of the last connection is not stored yet');
   }
 
-  /** Takes the session for a connection that occupies it. @throws {StoreError} */
+  /** Takes the session for a connection that holds it. @throws {StoreError} */
   async open(arrival: Arrival, isCleanStart: boolean): Promise<{ claim: Claim; isPresent: boolean }> {
     const hash = shortHash(arrival.clientId);
     await this.#stores.streams.ensure();
@@ -159,8 +159,8 @@ export class Sessions {
     this.onAbsent?.(claim.hash, record);
   }
 
-  /** Takes an occupied session whose owner has failed, or for which something is due, and closes it. */
-  async tidy(hash: string, seq: number, record: SessionRecord): Promise<void> {
+  /** Takes a held session whose owner has failed, or for which something is due, and closes it. */
+  async settle(hash: string, seq: number, record: SessionRecord): Promise<void> {
     const hasDoubts = record.owner !== undefined;
     await this.close(this.#claim(hash, seq, record), hasDoubts);
   }
@@ -168,8 +168,8 @@ export class Sessions {
   /** Ends a session, and closes its connection on any node. False: there is none. @throws {StoreError} */
   remove(clientId: string): Promise<boolean> {
     const hash = shortHash(clientId);
-    const wasHere = this.isOccupied(hash);
-    return this.occupy(hash, {}, REASON.administrativeAction, async () => {
+    const wasHere = this.isHeld(hash);
+    return this.hold(hash, {}, REASON.administrativeAction, async () => {
       const existed = wasHere || (await loadRecord(this.#stores, hash)).record !== undefined;
       const { seq, record } = await this.#loadReleased(hash, REASON.administrativeAction);
       if (record !== undefined) await this.close(this.#claim(hash, seq, { ...record, expiryS: 0 }), false);

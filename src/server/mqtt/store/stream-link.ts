@@ -3,6 +3,7 @@
  * streams may be on any node, or in another domain behind a leaf link. Each request gets exactly one outcome.
  */
 import { writeDecimal } from '../../../base/bytes/byte-writing.ts';
+import { randomToken } from '../../../base/random-token.ts';
 import type { Timer } from '../../../base/runtime.ts';
 import { Message, NO_BYTES } from '../../../protocol/index.ts';
 import { type AccountSubjects, type Flushable, Source, streamsIn } from '../../router/index.ts';
@@ -14,6 +15,7 @@ import { Turns } from './turns.ts';
 /** Further calls wait here, where their time limit doesn't run. Timeouts would feed a storm of reconnects. */
 const CALLS_AT_ONCE = 256;
 const CHECK_MS = 250;
+const TOKEN_LENGTH = 12;
 const MAX_NUMBER_DIGITS = 16;
 const ZERO = 0x30;
 const DOT = 0x2e;
@@ -93,7 +95,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
 
   /** `domain`: the JetStream domain that holds the streams. Undefined: this cluster does. */
   constructor(context: BrokerContext, account: string, domain: string | undefined) {
-    const replyPrefix = `$MQTT.JSA.${context.serverId.slice(-12)}.`;
+    const replyPrefix = `$MQTT.JSA.${randomToken(context.runtime, TOKEN_LENGTH)}.`;
     this.account = context.router.account(account);
     this.#context = context;
     this.#apiPrefix = domain === undefined ? '$JS.API.' : `$JS.${domain}.API.`;

@@ -17,7 +17,7 @@ import { Source } from '../../router/index.ts';
 import type { MqttAccount } from '../account.ts';
 import { type BrokerContext, delay, maxExpiryMs, wallMs } from '../context.ts';
 import { type Claim, Superseded } from '../sessions/claim.ts';
-import type { Arrival, Tenant } from '../sessions/sessions.ts';
+import type { Arrival, SessionHolder } from '../sessions/sessions.ts';
 import { API_CODE, asStoreError } from '../store/store-error.ts';
 import type { Device } from './device.ts';
 import { admitted, forwarded, Intake, RECEIVE_MAXIMUM } from './intake.ts';
@@ -26,7 +26,7 @@ import { MAX_TOPIC_ALIASES } from './packet-output.ts';
 
 const RETRY_MS = 500;
 
-export class Visit implements Tenant {
+export class SessionLifecycle implements SessionHolder {
   /** Both are undefined until the session is taken. */
   session: LiveSession | undefined;
   intake: Intake | undefined;
@@ -75,7 +75,7 @@ export class Visit implements Tenant {
       await this.#storeEnd(session);
     };
     await this.#account.sessions
-      .occupy(shortHash(this.#arrival.clientId), this, REASON.takenOver, serve)
+      .hold(shortHash(this.#arrival.clientId), this, REASON.takenOver, serve)
       .catch(this.#failed);
   }
 
