@@ -1,9 +1,10 @@
 /** Owns the loads of the run under memory pressure. Each makes only requests that a server's default limits allow. */
 import { randomBytes } from 'node:crypto';
 import { constants, deflateRawSync } from 'node:zlib';
+import { generate } from 'mqtt-packet';
 import type { Random } from '../sim/random.ts';
 import { frame } from '../websocket/raw-websocket.ts';
-import { CONNECT, type Crowd, type Output, type Pace } from './crowd.ts';
+import { CONNECT, type ClientPlan, type Crowd, type Output, type Pace } from './crowd.ts';
 
 const KIB = 1024;
 /** Leaves room for headers below the default `max_payload`. */
@@ -28,6 +29,7 @@ export interface Stage {
   /** Return a port of any node. */
   readonly port: () => number;
   readonly webSocketPort: () => number;
+  readonly mqttPort: () => number;
   /** Returns a name that no other call returns. */
   readonly name: () => string;
 }
@@ -66,6 +68,14 @@ function payloadOf(random: Random): Buffer {
 function compressed(text: Buffer): Buffer {
   const message = deflateRawSync(text, { finishFlush: constants.Z_SYNC_FLUSH }).subarray(0, -4);
   return frame(message, { reserved: COMPRESSED });
+}
+
+function device({ crowd, mqttPort, name }: Stage, plan: Omit<ClientPlan, 'port' | 'greeting'>): void {
+  crowd.add({ ...plan, port: mqttPort(), greeting: generate({ cmd: 'connect', clientId: name(), keepalive: 20 }) });
+}
+
+function subscribeTo(topics: readonly string[], qos: 0 | 1): Buffer {
+  return generate({ cmd: 'subscribe', messageId: 1, subscriptions: topics.map((topic) => ({ topic, qos })) });
 }
 
 export const LOADS: Readonly<Record<string, (stage: Stage) => void>> = {
@@ -223,6 +233,35 @@ export const LOADS: Readonly<Record<string, (stage: Stage) => void>> = {
     const burst = Buffer.concat(times(60, () => message));
     times(random.pick([1, 60]), () => {
       crowd.add({ port: webSocketPort(), greeting: UPGRADE, first: frame(CONNECT), next: () => burst });
+    });
+  },
+
+  mqttMessages(stage) {
+    const { random } = stage;
+    const [topic, reads, qos] = [stage.name(), random.pick(PACES), random.pick([0, 1, 1, 2] as const)];
+    const terms = { topic, payload: payloadOf(random), qos, messageId: 1, dup: false, retain: random.chance(0.3) };
+    const packet = generate({ cmd: 'publish', ...terms });
+    const first = subscribeTo([random.pick([topic, `$share/all/${topic}`])], 1);
+    times(random.pick([1, 100]), () => {
+      device(stage, { reads, first });
+    });
+    times(random.pick([1, 20, 200]), () => {
+      device(stage, { next: () => packet });
+    });
+  },
+
+  mqttSessions(stage) {
+    const [devices, filters] = stage.random.pick([
+      [3000, 2],
+      [50, 900],
+    ] as const);
+    times(devices, () => {
+      device(stage, {
+        first: subscribeTo(
+          times(filters, () => `${stage.name()}/a/b/+`),
+          1,
+        ),
+      });
     });
   },
 

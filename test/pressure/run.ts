@@ -123,7 +123,8 @@ async function runRounds(servers: Servers, connection: NatsConnection): Promise<
       for (const load of loads) {
         const own = random.fork();
         const [port, webSocketPort] = [() => own.pick(servers.nodes).port, () => own.pick(webSocketPorts)];
-        LOADS[load]!({ crowd, random: own, port, webSocketPort, name: () => `n${names++}` });
+        const mqttPort = (): number => own.pick(servers.nodes).mqttPort;
+        LOADS[load]!({ crowd, random: own, port, webSocketPort, mqttPort, name: () => `n${names++}` });
       }
       const endMs = performance.now() + ROUND_MS;
       const peaks = await watch(servers, () => performance.now() > endMs);
@@ -184,7 +185,7 @@ async function run(servers: Servers): Promise<void> {
       console.log(
         `--- ${node.name}\n${(await node.log())
           .split('\n')
-          .filter((line) => !/\[INF\]| - cid:|Healthcheck|^ *\d+: 0x/.test(line))
+          .filter((line) => !/\[INF\]| - [cm]id:|Healthcheck|^ *\d+: 0x/.test(line))
           .slice(-SHOWN_LINES)
           .join('\n')}`,
       );
@@ -200,6 +201,7 @@ try {
   const servers = await startServers({
     nodes,
     binary: cgroups.launcher,
+    mqtt: '',
     jetstream: `max_memory_store: ${limitBytes}`,
     config: `ping_interval: ${PING_SECONDS}s, websocket { listen: "127.0.0.1:-1", no_tls: true, compression: true }`,
     env: syncMs > 0 ? { NODE_OPTIONS: `--require ${JSON.stringify(SLOW_SYNCS)}`, SLOW_SYNC_MS: `${syncMs}` } : {},

@@ -68,6 +68,15 @@ export class MqttWire {
     if (this.isOpen) this.#socket.write(bytes);
   }
 
+  /** Stops reading, until `resume`. */
+  pause(): void {
+    this.#socket.pause();
+  }
+
+  resume(): void {
+    this.#socket.resume();
+  }
+
   /** Ends the connection after what was written. */
   close(): void {
     if (this.isOpen) this.#socket.close();
