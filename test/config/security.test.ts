@@ -134,3 +134,16 @@ test('a server may have the name of a cluster without being part of one', () => 
   const { cluster, clusterName } = load('cluster { name: shops }').options;
   assert.deepEqual([cluster, clusterName], [undefined, 'shops']);
 });
+
+test('variables may stand among the accounts', () => {
+  const { security } = load(`accounts {
+    READER: { publish: { deny: ">" } }, SECRET: secret
+    A { users: [{ user: a, password: $SECRET, permissions: $READER }] }
+  }`).options;
+  assert.deepEqual(
+    security.accounts.map(({ name }) => name),
+    ['$G', 'A', '$SYS'],
+  );
+  assert.deepEqual(security.accounts[1]?.users[0]?.permissions?.publish.deny, ['>']);
+  assert.deepEqual(problemsOf('accounts { UNUSED: { publish: a } }'), ['1:22: unknown field "publish"']);
+});

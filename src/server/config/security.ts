@@ -19,7 +19,7 @@ import type {
   UserOptions,
 } from './options.ts';
 import { permissions } from './permissions.ts';
-import type { Position, Problems } from './problems.ts';
+import { type Position, Problems } from './problems.ts';
 import { text, texts, timeout, type Reading } from './readers.ts';
 import { assembleSharing } from './import-rules.ts';
 import { accountTrace } from './message-trace.ts';
@@ -27,7 +27,7 @@ import { inert, nested, section, set, unsupported, readMap, within } from './sec
 import { readExports, readImports, type ExportDraft, type ImportDraft } from './sharing.ts';
 import { rowsOf, valuesOf, type DraftOf } from './table.ts';
 import { users } from './users.ts';
-import { type ConfigValue, kindName } from './values.ts';
+import { type ConfigEntry, type ConfigValue, kindName } from './values.ts';
 
 const DEFAULT_SYSTEM_ACCOUNT = '$SYS';
 const DEFAULT_AUTH_TIMEOUT_MS = 2000;
@@ -140,16 +140,26 @@ export function accountsOption(draft: { readonly security: SecurityDraft }, read
   if (new Set(names).size < names.length) problems.warn(position, 'accounts: a name is listed twice');
   const entries =
     value.kind === 'map'
-      ? value.entries.values()
+      ? [...value.entries.values()].filter((entry) => !isOnlyVariable(entry))
       : [...new Set(names)].map((key) => ({ key, position, value: noOptions }));
   for (const entry of entries) {
-    const lists = { users: [], exports: [], imports: [] };
-    const created: AccountDraft = { name: entry.key, position: entry.position, ...lists, limits: {} };
-    const named = { name: `accounts.${entry.key}`, value: entry.value, position: entry.position, problems };
-    readMap(account, created, named);
+    const created = readAccount(entry, problems);
     if (entry.key === GLOBAL_ACCOUNT) problems.error(entry.position, '"$G" is a reserved account');
     else draft.security.accounts.push(created);
   }
+}
+
+function readAccount({ key, value, position }: Omit<ConfigEntry, 'usedAsVariable'>, problems: Problems): AccountDraft {
+  const created: AccountDraft = { name: key, position, users: [], exports: [], imports: [], limits: {} };
+  return readMap(account, created, { name: `accounts.${key}`, value, position, problems });
+}
+
+/** Variables, such as shared permissions, may stand among the accounts. One that reads as an account is also one. */
+function isOnlyVariable(entry: ConfigEntry): boolean {
+  if (!entry.usedAsVariable) return false;
+  const asAccount = new Problems();
+  readAccount(entry, asAccount);
+  return asAccount.errors.length > 0;
 }
 
 const UNLIMITED_JETSTREAM = valuesOf(ACCOUNT_JETSTREAM, {});
