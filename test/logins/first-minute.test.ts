@@ -7,6 +7,7 @@ import { connect, jwtAuthenticator } from '@nats-io/transport-node';
 import { silentLogger } from '../../src/base/logger.ts';
 import { decodeClaims } from '../../src/base/nats-jwt.ts';
 import { DEFAULT_OPTIONS } from '../../src/protocol/index.ts';
+import { readAccount } from '../../src/server/claims/index.ts';
 import { credentialsFor } from '../../src/server/leafnode/credentials.ts';
 import { type CalloutService, Doors } from '../../src/server/login/index.ts';
 import { load } from '../config/fixture.ts';
@@ -95,4 +96,35 @@ test("a callout's user without a name of its own keeps its login name, unless th
     ['joe', 10, undefined],
     ['[REDACTED]', 10, undefined],
   ]);
+});
+
+test("a callout service is told the JWT that counts: a device's password, or else the sentinel's", (t) => {
+  const keyring = new Keyring();
+  t.after(() => {
+    keyring.authority.remove();
+  });
+  const [sentinel, own] = ['key1', 'key2'].map((key) =>
+    keyring.userJwt({ key, account: 'AUTH', isBearer: true, flaw: undefined }),
+  ) as [string, string];
+  const { options } = load(`operator: ${keyring.operatorJwt()}, resolver: MEMORY, default_sentinel: ${sentinel}`);
+  const read = readAccount(keyring.accountJwt('AUTH'), options.security.operator!.trustedKeys);
+  assert.ok(read.ok);
+  const told: string[] = [];
+  const callout: CalloutService = {
+    ask: (attempt) => {
+      told.push(attempt.options.credentials.jwt);
+      return () => undefined;
+    },
+    refused: () => undefined,
+  };
+  const accounts = { current: () => read.account, lookup: () => Promise.resolve(read.account) };
+  const door = new Doors(options, { runtime: new ManualRuntime(), logger: silentLogger, callout, accounts }).door(
+    'mqtt',
+  );
+  for (const pass of [own, 'secret']) {
+    const connect = { ...DEFAULT_OPTIONS, credentials: { ...DEFAULT_OPTIONS.credentials, pass } };
+    const device = { nonce: undefined, host: '127.0.0.1', connectionType: 'MQTT', mqttClient: 'lamp' } as const;
+    door.authenticate({ ...device, options: connect }, () => undefined);
+  }
+  assert.deepEqual(told, [own, sentinel]);
 });

@@ -16,7 +16,7 @@ import { ERR } from '../../protocol/index.ts';
 import { decide, shownName } from './decide.ts';
 import type { Accepted, Need, Refused } from './decision.ts';
 import type { KnownLogins } from './known-logins.ts';
-import { type CalloutAnswer, type CalloutTerms, type Proofs, proofsOf } from './proofs.ts';
+import { type CalloutAnswer, type CalloutTerms, jwtOf, type Proofs, proofsOf } from './proofs.ts';
 import type { LoginRules } from './rules.ts';
 
 /** The accounts that an operator has signed. */
@@ -131,10 +131,14 @@ export class Door implements Authenticator {
         else void accounts.lookup(need.account).then(found);
         return () => (isWanted = false);
       }
-      case 'needsCallout':
-        return callout!.ask({ ...attempt, claims: need.claims }, need.terms, (answer) => {
+      case 'needsCallout': {
+        // Services find the JWT in its usual place, also if it is the sentinel's or came as an MQTT password.
+        const credentials = { ...attempt.options.credentials, jwt: proofs.signed?.jwt ?? jwtOf(attempt) };
+        const asked = { ...attempt, options: { ...attempt.options, credentials }, claims: need.claims };
+        return callout!.ask(asked, need.terms, (answer) => {
           fetched({ ...this.#withAccounts(proofs), answer });
         });
+      }
     }
   }
 

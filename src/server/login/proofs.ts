@@ -95,6 +95,6 @@ export function proofsOf(attempt: AuthenticationAttempt, operator: OperatorOptio
 }
 
 /** MQTT has no field for a JWT, so a device sends it as its password. Other passwords are left to `default_sentinel`. */
-function jwtOf({ mqttClient, options: { credentials } }: AuthenticationAttempt): string {
+export function jwtOf({ mqttClient, options: { credentials } }: AuthenticationAttempt): string {
   return mqttClient !== undefined && JWT.test(credentials.pass) ? credentials.pass : credentials.jwt;
 }
