@@ -2,7 +2,7 @@
 import type { StreamRow, View } from '../../src/console/shapes.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { silentLogger } from '../../src/base/logger.ts';
+import { type Logger, silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import type { Authenticator, Identity } from '../../src/server/client/rights/connection-auth.ts';
 import type { ConsoleOptions } from '../../src/server/config/index.ts';
@@ -77,6 +77,7 @@ interface Setup {
   readonly options?: Partial<ConsoleOptions>;
   readonly peers?: ConsolePeers;
   readonly router?: Router;
+  readonly logger?: Logger;
 }
 
 interface Page {
@@ -97,7 +98,7 @@ async function withConsole(setup: Setup, body: (page: Page) => Promise<void>, ba
     router,
     authenticator,
     runtime: new SystemRuntime(),
-    logger: silentLogger,
+    logger: setup.logger ?? silentLogger,
     loginRefused: () => refused++,
   });
   const metrics = new ServerMetrics();
@@ -326,6 +327,18 @@ test('a user gets messages as the API has them, and may do no more than as a cli
     for (const input of [{ stream: 'a.b' }, { stream: '>' }, { stream: 5 }, { stream: 'S', from: -1 }]) {
       assert.equal((await act('messages', input)).status, 400, JSON.stringify(input));
     }
+  });
+});
+
+test('a change is logged with its user, and without payload or headers', () => {
+  const lines: string[] = [];
+  const logger: Logger = { ...silentLogger, info: (fields, event) => lines.push(JSON.stringify([event, fields])) };
+  const router = apiRouter(() => ({ config: { name: 'S', subjects: ['a.b'] }, stream: 'S', seq: 1 }));
+  return withConsole({ options: { messages: true, actions: true }, router, logger }, async ({ act }) => {
+    await act('publish', { stream: 'S', subject: 'a.b', headers: 'Card: 4711', data: btoa('secret') });
+    assert.equal(lines.length, 1);
+    assert.match(lines[0]!, /^\["console\.action",.*"user":"ops".*"action":"publish".*"subject":"a\.b"/);
+    assert.ok(!lines[0]!.includes('4711') && !lines[0]!.includes(btoa('secret')), lines[0]);
   });
 });
 
