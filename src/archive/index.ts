@@ -5,4 +5,4 @@
 export { ArchiveError } from './archive-error.ts';
 export { ArchiveReader, type ArchivedMessage } from './archive-reader.ts';
 export { ArchiveWriter } from './archive-writer.ts';
-export { loadCompress, S2Decoder, S2Encoder } from './s2-frames.ts';
+export { loadCompress, S2Decoder, S2Encoder, s2Identifier } from './s2-frames.ts';

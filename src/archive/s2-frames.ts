@@ -38,6 +38,11 @@ export function loadCompress(): Promise<Compress> {
   ));
 }
 
+/** Returns the chunk with which an archive begins. It has no data, and may be repeated between any two chunks. */
+export function s2Identifier(): Buffer {
+  return Buffer.concat([chunkHeader(STREAM_IDENTIFIER, IDENTIFIERS[0]!.length), Buffer.from(IDENTIFIERS[0]!)]);
+}
+
 export class S2Encoder {
   #begun = false;
 
@@ -56,7 +61,7 @@ export class S2Encoder {
     const chunk = encodeChunk(pays ? COMPRESSED : UNCOMPRESSED, data, pays ? block : data);
     if (this.#begun) return chunk;
     this.#begun = true;
-    return Buffer.concat([chunkHeader(STREAM_IDENTIFIER, IDENTIFIERS[0]!.length), Buffer.from(IDENTIFIERS[0]!), chunk]);
+    return Buffer.concat([s2Identifier(), chunk]);
   }
 }
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Seq } from '../../src/base/brand.ts';
 import { deadLetterOf } from '../../src/consumer/dead/dead-letter.ts';
 import { emptyStoredMessage, encodeMessage } from '../../src/stream/index.ts';
 import { readMessage } from '../../src/stream/messages/message-format.ts';
@@ -10,7 +9,7 @@ function die(stored: Buffer, holdsDeadLetters: boolean): Buffer | string {
   const message = emptyStoredMessage();
   assert.ok(readMessage(stored, 0, stored.length, message));
   const source = { stream: 'S', consumer: 'c', origin: 'o', holdsDeadLetters };
-  return deadLetterOf(message, { seq: 1 as Seq, deliveries: 1, reason: 'term' }, source, 'dead');
+  return deadLetterOf(message, { seq: 1, deliveries: 1, reason: 'term' }, source, 'dead');
 }
 
 test('a message that has been a dead letter four times is not copied out of a dead-letter stream again', () => {

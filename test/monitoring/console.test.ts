@@ -335,10 +335,10 @@ test('a change is logged with its user, and without payload or headers', () => {
   const logger: Logger = { ...silentLogger, info: (fields, event) => lines.push(JSON.stringify([event, fields])) };
   const router = apiRouter(() => ({ config: { name: 'S', subjects: ['a.b'] }, stream: 'S', seq: 1 }));
   return withConsole({ options: { messages: true, actions: true }, router, logger }, async ({ act }) => {
-    await act('publish', { stream: 'S', subject: 'a.b', headers: 'Card: 4711', data: btoa('secret') });
+    await act('publish', { stream: 'S', subject: 'a.b', headers: 'Card: 4711', data: btoa('"secret"') });
     assert.equal(lines.length, 1);
     assert.match(lines[0]!, /^\["console\.action",.*"user":"ops".*"action":"publish".*"subject":"a\.b"/);
-    assert.ok(!lines[0]!.includes('4711') && !lines[0]!.includes(btoa('secret')), lines[0]);
+    assert.ok(!lines[0]!.includes('4711') && !lines[0]!.includes(btoa('"secret"')), lines[0]);
   });
 });
 

@@ -17,6 +17,7 @@ import { streamInfo } from '../streams/configure.ts';
 import { sendArchive } from '../streams/restore.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
 import { mirrorConfig, takesFromOthers } from './configurations.ts';
+import { keptAlive } from './keep-alive.ts';
 import type { Move, Sides } from './moves.ts';
 import { singleMessages } from './single-messages.ts';
 
@@ -143,7 +144,7 @@ export async function load(
   },
 ): Promise<StreamInfo> {
   try {
-    return await sendArchive(to, name, { state: {}, into_mirror: true }, encodeArchive(content));
+    return await sendArchive(to, name, { state: {}, into_mirror: true }, keptAlive(encodeArchive(content)));
   } catch (error) {
     const code = apiCode(error);
     if (code === INVALID_JSON) {

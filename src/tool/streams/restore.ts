@@ -94,7 +94,10 @@ export async function sendArchive(
   };
   let inFlight: Promise<void>[] = [];
   for await (const chunk of chunks) {
-    inFlight.push(sendChunk(chunk));
+    const sending = sendChunk(chunk);
+    // It may fail while the next chunk is being read. The failure is thrown below.
+    sending.catch(() => undefined);
+    inFlight.push(sending);
     if (inFlight.length < CHUNKS_IN_FLIGHT) continue;
     await Promise.all(inFlight);
     inFlight = [];
