@@ -130,6 +130,13 @@ test('settings that can not do what they say fail the test of the configuration,
   for (const [config, warning] of cases) assert.match(String(load(config).warnings), warning);
 });
 
+test('a login in a route URL causes advice unless the node has its own', () => {
+  const adviceFor = (more: string): string =>
+    String(load(`cluster { port: 6222, routes: ["nats://a:b@h:1"], ${more} }`).advice);
+  assert.match(adviceFor(''), /logins in route URLs are not sent/);
+  assert.equal(adviceFor('authorization { user: a, password: b }'), '');
+});
+
 test('a server may have the name of a cluster without being part of one', () => {
   const { cluster, clusterName } = load('cluster { name: shops }').options;
   assert.deepEqual([cluster, clusterName], [undefined, 'shops']);

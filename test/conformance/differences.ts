@@ -891,4 +891,24 @@ export const DIFFERENCES: readonly Difference[] = [
     what: "After an error that ends a connection, the server reads and drops the client's input for half a second.",
     why: 'Closing with unread input resets the connection, and the client would lose the error.',
   },
+  {
+    topic: 'Cluster',
+    what: 'All nodes need the same `cluster.authorization`. A login in a route URL is not sent.',
+    why: 'Each node opens its own links to every other, so each must prove itself to all.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'The clients of an account that a reload takes out of `resolver_preload` get `Account Authentication Expired`.',
+    why: 'So do those of a deleted account. After a reload the reference server sends `Authorization Violation`.',
+  },
+  {
+    topic: 'Monitoring and traces',
+    what: '`$SYS.REQ.SERVER.PING.IDZ` follows the filters in its request.',
+    why: 'All other requests to `PING` do. The reference server ignores them here.',
+  },
+  {
+    topic: 'Configuration',
+    what: 'With a `ping_interval` below 2 s, a client gets no PING until it has had its first PONG, or 2 s have passed.',
+    why: 'Client libraries take a PING during their handshake for an error.',
+  },
 ];

@@ -43,6 +43,26 @@ for (const [who, sides] of PAIRS) {
 
     after(() => linked.stop());
 
+    test('both sides report their steps of a trace', async () => {
+      for (const [here, there, atHere, atThere, name] of [
+        [hub, leaf, linked.hub, linked.leaf, 'down'],
+        [leaf, hub, linked.leaf, linked.hub, 'up'],
+      ] as const) {
+        const [delivered, traces] = [
+          collect(there.subscribe(`traced.${name}`)),
+          collect(here.subscribe(`traces.${name}`)),
+        ];
+        await Promise.all([interested(atHere, `traced.${name}`), interested(atThere, `traces.${name}`)]);
+        const asking = headers();
+        asking.set('Nats-Trace-Dest', `traces.${name}`);
+        asking.set('Nats-Trace-Only', 'true');
+        here.publish(`traced.${name}`, 'only', { headers: asking });
+        here.publish(`traced.${name}`, 'plain');
+        await waitFor('two traces and a message', () => traces.length === 2 && delivered.length > 0);
+        assert.deepEqual(delivered, ['plain']);
+      }
+    });
+
     test('carries messages, requests and headers both ways', async () => {
       for (const [here, there, side] of [
         [hub, leaf, linked.hub],

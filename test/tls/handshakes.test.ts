@@ -268,3 +268,12 @@ test('connection_rate_limit limits the handshakes per second', { skip }, async (
     for (const outcome of outcomes) if (outcome.status === 'fulfilled') outcome.value.destroy();
   });
 });
+
+test('a plain HTTP request is told that the port needs TLS', { skip }, () =>
+  listening(optionsOf([authority!.issue()]), async ({ port }) => {
+    const socket = connectTcp(port, '127.0.0.1');
+    socket.write('GET / HTTP/1.1\r\nHost: here\r\n\r\n');
+    assert.match(String(await once(socket, 'data')), /^HTTP\/1\.0 400 .*needs TLS/s);
+    socket.destroy();
+  }),
+);

@@ -29,6 +29,17 @@ export interface TrafficCounters {
   outBytes: number;
 }
 
+export function noTraffic(): TrafficCounters {
+  return { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
+}
+
+export function addTraffic(sum: TrafficCounters, more: Readonly<TrafficCounters>): void {
+  sum.inMessages += more.inMessages;
+  sum.inBytes += more.inBytes;
+  sum.outMessages += more.outMessages;
+  sum.outBytes += more.outBytes;
+}
+
 export interface ConnectionReport extends Readonly<TrafficCounters> {
   readonly connectionId: number;
   readonly clientType: ClientType;
@@ -58,7 +69,7 @@ export interface ConnectionReport extends Readonly<TrafficCounters> {
 export function failedHandshake(
   known: Pick<ConnectionReport, 'connectionId' | 'ip' | 'port' | 'startUs' | 'stopUs'>,
 ): ConnectionReport {
-  const traffic = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0, pendingBytes: 0, stalls: 0 };
+  const traffic = { ...noTraffic(), pendingBytes: 0, stalls: 0 };
   const names = { name: '', lang: '', version: '', account: '', user: '' };
   return {
     ...known,

@@ -23,7 +23,13 @@ import {
 import { ConnectionHistory, MAX_REMEMBERED_SUBSCRIPTIONS } from './connection-history.ts';
 import { ClientMemory } from './memory/client-memory.ts';
 import { PlannedClose } from './planned-close.ts';
-import { type ConnectionReport, failedHandshake, type TrafficCounters } from './connection-report.ts';
+import {
+  addTraffic,
+  type ConnectionReport,
+  failedHandshake,
+  noTraffic,
+  type TrafficCounters,
+} from './connection-report.ts';
 import { ClientConnection, type ConnectionOrigin, HANDOVER_MS, MAX_TICK_MS } from './connection.ts';
 import { NO_PROTOCOL_LOG, type ProtocolLog } from '../logging/protocol-log.ts';
 import { createRouting, type Routing, type RoutingOptions } from './routing.ts';
@@ -90,11 +96,6 @@ export type AcceptConnection<C extends Client = ClientConnection> = (
 /** Creates the connection of a client that speaks another protocol. */
 export type CreateClient = (transport: Duplex, origin: ConnectionOrigin, context: ConnectionContext) => ForeignClient;
 
-/** Counters of an account. `connections`: the number of connections, including closed ones. */
-export interface AccountTraffic extends TrafficCounters {
-  connections: number;
-}
-
 interface Arrival {
   readonly transport: Duplex;
   readonly origin: Omit<ConnectionOrigin, 'connectionId'>;
@@ -120,7 +121,7 @@ export class FrontEnd {
   readonly #connections = new Map<number, ClientConnection | ForeignClient>();
   readonly #leafLinks = new Map<number, RightsHolder>();
   /** Traffic of closed connections, by account. */
-  readonly #past = new Map<string, AccountTraffic>();
+  readonly #past = new Map<string, TrafficCounters>();
   #watcher: ConnectionWatcher | undefined;
   #lastConnectionId = 0;
   #tickTimer: Timer | undefined;
@@ -258,26 +259,24 @@ export class FrontEnd {
   }
 
   /** Returns the traffic of clients since the start, for one account or for all. */
-  traffic(account?: string): AccountTraffic {
+  traffic(account?: string): TrafficCounters {
     const sum = noTraffic();
     for (const [name, past] of this.#past) if (account === undefined || name === account) addTraffic(sum, past);
     for (const connection of this.#connections.values()) {
       if (account !== undefined && connection.account !== account) continue;
-      sum.connections++;
       addTraffic(sum, connection.traffic);
     }
     return sum;
   }
 
   /** Like `traffic` for each account, but reads the connections only once. */
-  trafficByAccount(): (account: string) => AccountTraffic {
-    const sums = new Map<string | undefined, AccountTraffic>(
+  trafficByAccount(): (account: string) => TrafficCounters {
+    const sums = new Map<string | undefined, TrafficCounters>(
       Array.from(this.#past, ([name, past]) => [name, { ...past }]),
     );
     for (const { account, traffic } of this.#connections.values()) {
       const sum = sums.get(account) ?? noTraffic();
       sums.set(account, sum);
-      sum.connections++;
       addTraffic(sum, traffic);
     }
     return (account) => sums.get(account) ?? noTraffic();
@@ -414,7 +413,7 @@ export class FrontEnd {
     this.refusals.connectionClosed(report.reason);
     const past = this.#past.get(report.account) ?? noTraffic();
     this.#past.set(report.account, past);
-    addTraffic(past, { ...report, connections: 1 });
+    addTraffic(past, report);
     this.history.add(
       report,
       report.subscriptionCount > MAX_REMEMBERED_SUBSCRIPTIONS ? [] : connection.subscriptionReports(),
@@ -458,16 +457,4 @@ export type LoneFrontEndOptions = FrontEndOptions & Pick<RoutingOptions, 'traffi
 /** Creates a front end with its own router. */
 export function createFrontEnd(options: LoneFrontEndOptions): FrontEnd {
   return new FrontEnd(options, createRouting({ ...options, serverInfo: () => options.serverInfo(0) }));
-}
-
-function noTraffic(): AccountTraffic {
-  return { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0, connections: 0 };
-}
-
-function addTraffic(sum: AccountTraffic, more: Readonly<TrafficCounters & Partial<AccountTraffic>>): void {
-  sum.connections += more.connections ?? 0;
-  sum.inMessages += more.inMessages;
-  sum.inBytes += more.inBytes;
-  sum.outMessages += more.outMessages;
-  sum.outBytes += more.outBytes;
 }

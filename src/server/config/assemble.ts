@@ -155,6 +155,10 @@ function cluster(draft: OptionsDraft, limits: LimitOptions, problems: Problems):
     }
     return undefined;
   }
+  if (given.authorization === undefined && given.routes?.some(({ user }) => user !== undefined) === true) {
+    const text = 'cluster: logins in route URLs are not sent. If other nodes need one, set "authorization" here too';
+    problems.advise(draft.positions.get('cluster'), text);
+  }
   return {
     // With JetStream the name is required: see check().
     name: given.name ?? draft.gateway.name ?? '',

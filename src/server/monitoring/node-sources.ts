@@ -7,6 +7,7 @@ import { META_GROUP, type GroupStatus } from '../../raft/index.ts';
 import { consumerGroupName, peerId } from '../../api/index.ts';
 import { type ClusterOptions, type ServerOptions, configuredListeners } from '../config/index.ts';
 import { GLOBAL_ACCOUNT } from '../config/index.ts';
+import { addTraffic, noTraffic } from '../client/connection-report.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
 import { summaryOf, sumByStorage } from '../jetstream/stream-summary.ts';
@@ -90,19 +91,8 @@ export function connectUrls(
 function traffic(parts: MonitoredParts) {
   const { frontEnd } = parts;
   const { inMessages, inBytes, outMessages, outBytes } = frontEnd.traffic();
-  const routed = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
-  for (const { statistics } of frontEnd.router.peers()) {
-    routed.inMessages += statistics.inMessages;
-    routed.inBytes += statistics.inBytes;
-    routed.outMessages += statistics.outMessages;
-    routed.outBytes += statistics.outBytes;
-  }
-  for (const { traffic: linked } of parts.leafNodes()?.links() ?? []) {
-    routed.inMessages += linked.inMessages;
-    routed.inBytes += linked.inBytes;
-    routed.outMessages += linked.outMessages;
-    routed.outBytes += linked.outBytes;
-  }
+  const routed = parts.leafNodes()?.traffic() ?? noTraffic();
+  for (const { statistics } of frontEnd.router.peers()) addTraffic(routed, statistics);
   const { total, slowConsumers, staleConnections, stalledClients } = frontEnd.statistics;
   return {
     inMsgs: inMessages + routed.inMessages,

@@ -20,6 +20,9 @@ const MAX_OPEN = 1024;
 /** Any host can cause failed handshakes, so only one per interval is logged. */
 const LOG_INTERVAL_MS = 1000;
 
+/** Answers a browser or a tool that has left out the `s` of `wss://` or `https://`. */
+const NEEDS_TLS = 'HTTP/1.0 400 Bad Request\r\n\r\nThis port needs TLS.\n';
+
 interface Handshake {
   readonly socket: Socket;
   readonly succeeded: (stream: TLSSocket) => void;
@@ -135,7 +138,9 @@ export class TlsHandshakes {
       else handshake.fail('certificate not pinned');
     });
     server.on('tlsClientError', (error, stream) => {
-      this.#open.get(endsOf(stream) ?? '')?.fail(reasonOf(error));
+      const handshake = this.#open.get(endsOf(stream) ?? '');
+      if ((error as NodeJS.ErrnoException).code === 'ERR_SSL_HTTP_REQUEST') handshake?.socket.write(NEEDS_TLS);
+      handshake?.fail(reasonOf(error));
     });
     return server;
   }
