@@ -5,6 +5,8 @@ import { type ServerProcess, type Servers, startServers } from '../harness/serve
 import { waitFor } from '../harness/wait-for.ts';
 import { Random } from '../sim/random.ts';
 import { CuttableNetwork } from '../trials/cuttable-network.ts';
+import type { DeviceFigures } from './device-history.ts';
+import { Devices, type MqttVersion } from './devices.ts';
 import type { Fault } from './faults.ts';
 import { type Figures, History } from './history.ts';
 import { NodeClient } from './node-client.ts';
@@ -24,6 +26,8 @@ export interface TrialOptions {
   readonly binary: string;
   /** More lines for the `jetstream` block. */
   readonly jetstream: string;
+  /** Versions that the devices speak. Empty: the servers run without MQTT. */
+  readonly mqtt: readonly MqttVersion[];
   readonly rounds: number;
   readonly seed: number;
 }
@@ -32,6 +36,7 @@ export interface TrialResult extends Figures {
   /** The faults that were injected: fewer than asked if the cluster did not recover. */
   readonly faults: number;
   readonly hasRecovered: boolean;
+  readonly devices: DeviceFigures | undefined;
   readonly remarks: readonly string[];
 }
 
@@ -41,11 +46,13 @@ export async function runChaosTrial(fault: Fault, options: TrialOptions): Promis
   const history = new History();
   const clients: NodeClient[] = [];
   let servers: Servers | undefined;
+  let devices: Devices | undefined;
   try {
     servers = await startServers({
       nodes: NODES.length,
       binary: options.binary,
       jetstream: options.jetstream,
+      ...(options.mqtt.length > 0 && { mqtt: 'stream_replicas: 3' }),
       ...(volumes && { storeRoot: volumes.root }),
       ...(fault.needs === 'network' && { relay: (node: string, port: number) => network.relay(node, port) }),
     });
@@ -53,8 +60,11 @@ export async function runChaosTrial(fault: Fault, options: TrialOptions): Promis
     let lastId = 0;
     for (const node of servers.nodes) clients.push(await NodeClient.open(node, history));
     for (const client of clients) await client.start(() => ++lastId);
-    return await new ChaosTrial({ servers, network, volumes, history, clients }).run(fault, options);
+    if (options.mqtt.length > 0) devices = new Devices(servers.nodes, options.mqtt);
+    await devices?.start();
+    return await new ChaosTrial({ servers, network, volumes, history, clients, devices }).run(fault, options);
   } finally {
+    devices?.close();
     await Promise.all(clients.map((client) => client.close()));
     await servers?.stop('SIGKILL');
     network.close();
@@ -68,6 +78,7 @@ interface Parts {
   readonly volumes: Volumes | undefined;
   readonly history: History;
   readonly clients: readonly NodeClient[];
+  readonly devices: Devices | undefined;
 }
 
 class ChaosTrial {
@@ -94,7 +105,11 @@ class ChaosTrial {
     }
     for (const client of clients) client.stopCalling();
     const pauses = history.figures([]);
-    const replicas = await this.#readReplicas();
+    const [replicas, devices] = await Promise.all([this.#readReplicas(), this.#parts.devices?.finish()]);
+    if (devices !== undefined && devices.unanswered > 0) {
+      this.#remarks.add(`${devices.unanswered} MQTT publishes were never answered`);
+      hasRecovered = false;
+    }
     for (const node of nodes) for (const line of exceptionsInLog(await node.log())) this.#remarks.add(line);
     const { publishPauseMs, deliveryPauseMs } = pauses;
     return {
@@ -103,6 +118,7 @@ class ChaosTrial {
       deliveryPauseMs,
       faults,
       hasRecovered,
+      devices,
       remarks: [...this.#remarks],
     };
   }

@@ -1,6 +1,7 @@
 /** Tests that the figures of a chaos run show each kind of broken promise. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DeviceHistory } from './device-history.ts';
 import { History } from './history.ts';
 
 test('a history counts what is lost, doubled, stale, undelivered and repeated, and the longest pauses', () => {
@@ -23,4 +24,13 @@ test('a history counts what is lost, doubled, stale, undelivered and repeated, a
     ...{ publishPauseMs: 780, deliveryPauseMs: 250 },
   });
   assert.equal(history.figures([]).lost, 4, 'a stream that no node can read is lost');
+});
+
+test('a history of devices counts what is lost, doubled with QoS 2, and out of order, but allows QoS 1 twice', () => {
+  const history = new DeviceHistory();
+  history.subscribed('s');
+  for (const number of [1, 2, 3]) for (const topic of ['one', 'two']) history.acknowledged({ topic, number });
+  for (const number of [1, 2, 1, 3]) history.delivered('s', { topic: 'one', number, qos: 1 }, 100);
+  for (const number of [3, 1, 3]) history.delivered('s', { topic: 'two', number, qos: 2 }, 350);
+  assert.deepEqual(history.figures(), { acknowledged: 6, lost: 1, doubled: 1, reordered: 1, pauseMs: 250 });
 });

@@ -1,0 +1,105 @@
+/**
+ * Owns the MQTT devices of a chaos run, built on MQTT.js: a publisher and a subscriber for each node, with persistent
+ * sessions. A device that loses its node resumes its session at the next one.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { connect, type MqttClient } from 'mqtt';
+import type { ServerProcess } from '../harness/server-process.ts';
+import { waitFor, within } from '../harness/wait-for.ts';
+import { type DeviceFigures, DeviceHistory } from './device-history.ts';
+
+export const PROTOCOL_LEVELS = { '3.1.1': 4, '5': 5 } as const;
+export type MqttVersion = keyof typeof PROTOCOL_LEVELS;
+
+const TICK_MS = 100;
+/** A publisher pauses while so many of its messages are unacknowledged. */
+const MAX_OPEN = 20;
+const KEEP_ALIVE_SECONDS = 2;
+const SESSION_SECONDS = 3600;
+const SETUP_MS = 30_000;
+/** Longer than the default `ack_wait`, after which the reference server sends again. */
+const CATCH_UP_MS = 45_000;
+
+export class Devices {
+  readonly #nodes: readonly ServerProcess[];
+  readonly #versions: readonly MqttVersion[];
+  readonly #history = new DeviceHistory();
+  readonly #clients: MqttClient[] = [];
+  #isRunning = true;
+  #open = 0;
+
+  /** The devices use `versions` in turn. */
+  constructor(nodes: readonly ServerProcess[], versions: readonly MqttVersion[]) {
+    this.#nodes = nodes;
+    this.#versions = versions;
+  }
+
+  async start(): Promise<void> {
+    for (const at of this.#nodes.keys()) await within('an MQTT subscription', this.#subscribe(at), SETUP_MS);
+    for (const at of this.#nodes.keys()) void this.#keepPublishing(at);
+  }
+
+  /** Stops publishing, and waits for the last acknowledgements and deliveries. */
+  async finish(): Promise<DeviceFigures & { readonly unanswered: number }> {
+    this.#isRunning = false;
+    const isComplete = (): boolean => this.#open === 0 && this.#history.figures().lost === 0;
+    // The figures tell what is still missing then.
+    await waitFor('the last MQTT messages', isComplete, CATCH_UP_MS).catch(() => undefined);
+    return { ...this.#history.figures(), unanswered: this.#open };
+  }
+
+  close(): void {
+    this.#isRunning = false;
+    for (const client of this.#clients) client.end(true);
+  }
+
+  #connect(clientId: string, firstNode: number): MqttClient {
+    const nodes = [...this.#nodes.slice(firstNode), ...this.#nodes.slice(0, firstNode)];
+    const client = connect({
+      servers: nodes.map(({ mqttPort }) => ({ host: '127.0.0.1', port: mqttPort })),
+      protocol: 'mqtt',
+      protocolVersion: PROTOCOL_LEVELS[this.#versions[this.#clients.length % this.#versions.length]!],
+      clientId,
+      clean: false,
+      properties: { sessionExpiryInterval: SESSION_SECONDS },
+      // A session that has lost its subscription must show as lost messages.
+      resubscribe: false,
+      keepalive: KEEP_ALIVE_SECONDS,
+      connectTimeout: KEEP_ALIVE_SECONDS * 1000,
+      reconnectPeriod: 100,
+      reconnectOnConnackError: true,
+    });
+    this.#clients.push(client);
+    // Connections fail during faults, and the client tries again.
+    return client.on('error', () => undefined);
+  }
+
+  async #subscribe(node: number): Promise<void> {
+    const name = `subscriber-${node}`;
+    const client = this.#connect(name, node);
+    this.#history.subscribed(name);
+    client.on('message', (topic, payload, { qos }) => {
+      this.#history.delivered(name, { topic, number: Number(payload.toString()), qos }, performance.now());
+    });
+    await waitFor('a SUBACK', () => client.subscribeAsync('readings/#', { qos: 2 }), SETUP_MS);
+  }
+
+  async #keepPublishing(node: number): Promise<void> {
+    const client = this.#connect(`publisher-${node}`, node);
+    let open = 0;
+    for (let number = 0; this.#isRunning; await delay(TICK_MS)) {
+      if (open >= MAX_OPEN || !client.connected) continue;
+      number++;
+      for (const qos of [1, 2] as const) {
+        const reading = { topic: `readings/${node}/qos${qos}`, number };
+        open++;
+        this.#open++;
+        client.publish(reading.topic, String(number), { qos }, (error) => {
+          open--;
+          this.#open--;
+          if (!(error instanceof Error)) this.#history.acknowledged(reading);
+        });
+      }
+    }
+  }
+}
