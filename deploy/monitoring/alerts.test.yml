@@ -268,6 +268,33 @@ tests:
             exp_annotations:
               summary: 'n1 has 95% of the connections it may have'
               runbook_url: docs/operations.md#logins-are-refused
+  - name: MillraceMqttMessagesDropped
+    interval: 1m
+    input_series:
+      - { series: 'millrace_mqtt_dropped_messages_total{instance="n1", reason="queue_limit"}', values: '0x5 9x10' }
+      - { series: 'millrace_mqtt_dropped_messages_total{instance="n2", reason="expired"}', values: '0+60x15' }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: MillraceMqttMessagesDropped
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: n1 }
+            exp_annotations:
+              summary: 'n1 drops the oldest messages of MQTT sessions whose queues are full'
+              runbook_url: docs/mqtt.md#operating
+  - name: MillraceMqttUnavailable
+    interval: 1m
+    input_series:
+      - { series: 'millrace_mqtt_refused_connects_total{instance="n1", reason="unavailable"}', values: '0+60x15' }
+      # A failover refuses clients only for a moment.
+      - { series: 'millrace_mqtt_refused_connects_total{instance="n2", reason="unavailable"}', values: '0x7 500x8' }
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: MillraceMqttUnavailable
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: n1, reason: unavailable }
+            exp_annotations:
+              summary: 'n1 refuses MQTT clients, because it cannot store their sessions'
+              runbook_url: docs/mqtt.md#operating
   - name: MillraceDiskDamaged
     interval: 1m
     input_series:

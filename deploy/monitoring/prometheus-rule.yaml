@@ -168,6 +168,21 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the connections it may have"
             runbook_url: docs/operations.md#logins-are-refused
+        - alert: MillraceMqttMessagesDropped
+          expr: sum by (instance) (increase(millrace_mqtt_dropped_messages_total{reason="queue_limit"}[10m])) > 0
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.instance }} drops the oldest messages of MQTT sessions whose queues are full"
+            runbook_url: docs/mqtt.md#operating
+        - alert: MillraceMqttUnavailable
+          expr: rate(millrace_mqtt_refused_connects_total{reason="unavailable"}[2m]) > 0
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $labels.instance }} refuses MQTT clients, because it cannot store their sessions"
+            runbook_url: docs/mqtt.md#operating
         - alert: MillraceDiskDamaged
           expr: increase(millrace_storage_repaired_records_total[1h]) > 0
           labels:

@@ -278,6 +278,7 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
       limitBytes: { file: 1000, memory: 100 },
       isFull: { file: false, memory: false },
     }),
+    mqtt: () => undefined,
     heldMemory: () => ({ output: 4096, kept: 65_536 }),
     memory: () => ({ used: { process: 90e6, heap: 20e6 }, limits: { process: 2 ** 28, heap: 2 ** 27 } }),
     accountQuotas: () => [],

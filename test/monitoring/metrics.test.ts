@@ -38,6 +38,14 @@ function valueOf(
 const everything = sources({
   loads: loads({
     accountQuotas: () => [{ account: AWKWARD, storage: 'file', usedBytes: 5, limitBytes: 10 }],
+    mqtt: () => ({
+      counters: {
+        ...{ connections: { '3.1.1': 2, '5': 1 }, received: [1, 2, 3], sent: [4, 5, 6] },
+        ...{ refusedConnects: { login: 1 }, dropped: { expired: 2 } },
+        ...{ storeFailures: 1, protocolErrors: 1, takeovers: 1, wills: 1 },
+      },
+      sessionCounts: () => [{ account: AWKWARD, connected: 3, absent: 4 }],
+    }),
     streams: () => [
       streamLoad('GONE', { leader: undefined, isHere: false, replica: undefined }),
       streamLoad(AWKWARD, {

@@ -23,6 +23,8 @@ export interface LoadSources {
   memory(): MemoryLoad | undefined;
   /** The bytes in each share of the memory budget. */
   heldMemory(): Record<string, number>;
+  /** Undefined: the server has no MQTT broker. */
+  mqtt(): MqttLoad | undefined;
   /** Usage of the accounts that have a storage limit. */
   accountQuotas(): readonly QuotaLoad[];
   /** All known servers of the cluster, including this one. Empty on a standalone server. */
@@ -179,4 +181,23 @@ export interface DeadLetterLoad {
   readonly sent: number;
   readonly failed: number;
   readonly isFailing: boolean;
+}
+
+export interface MqttLoad {
+  readonly counters: {
+    /** Open connections by protocol version. */
+    readonly connections: Readonly<Record<string, number>>;
+    /** Messages by QoS. */
+    readonly received: readonly number[];
+    readonly sent: readonly number[];
+    /** By reason. */
+    readonly refusedConnects: Readonly<Record<string, number>>;
+    readonly dropped: Readonly<Record<string, number>>;
+    readonly storeFailures: number;
+    readonly protocolErrors: number;
+    readonly takeovers: number;
+    readonly wills: number;
+  };
+  /** The sessions in the whole cluster, for each account that has had MQTT clients on this server. */
+  sessionCounts(): readonly { readonly account: string; readonly connected: number; readonly absent: number }[];
 }

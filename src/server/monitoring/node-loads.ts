@@ -63,6 +63,7 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       return guard && { used: guard.used(), limits: guard.limits };
     },
     heldMemory: () => parts.frontEnd.memoryBudget.held(),
+    mqtt: parts.mqtt,
     accountQuotas: () => [...(running()?.service.holder.quotas.usage() ?? [])],
     nodes: () => {
       const cluster = running()?.cluster;

@@ -7,6 +7,7 @@ import type { FrontEnd } from '../client/front-end.ts';
 import type { AccountOptions, ServerOptions, StorageBudget, ListenerName } from '../config/index.ts';
 import type { JetStreamService } from '../jetstream/jetstream-service.ts';
 import type { LeafNodes } from '../leafnode/index.ts';
+import type { MqttLoad } from './loads.ts';
 import type { RouteWatch } from './route-watch.ts';
 import type { MonitoredServer } from './sources.ts';
 
@@ -30,6 +31,7 @@ export interface MonitoredParts {
   /** Undefined until JetStream runs, and always if it is not configured. */
   readonly jetStream: () => RunningJetStream | undefined;
   /** Undefined: this server is in no cluster, or not yet. */
+  readonly mqtt: () => MqttLoad | undefined;
   readonly routeWatch: () => RouteWatch | undefined;
   /** Undefined: JetStream is not configured. */
   readonly budget: StorageBudget | undefined;

@@ -5,6 +5,7 @@ import { CLUSTER_FAMILIES } from './cluster-families.ts';
 import { CONSUMER_FAMILIES } from './consumer-families.ts';
 import type { Family } from './family.ts';
 import { JOB_FAMILIES } from './job-families.ts';
+import { MQTT_FAMILIES } from './mqtt-families.ts';
 import { RUNTIME_FAMILIES } from './runtime-families.ts';
 import { SERVER_FAMILIES } from './server-families.ts';
 import { STORAGE_FAMILIES } from './storage-families.ts';
@@ -17,5 +18,6 @@ export const FAMILIES: readonly Family[] = [
   ...STREAM_FAMILIES,
   ...CONSUMER_FAMILIES,
   ...JOB_FAMILIES,
+  ...MQTT_FAMILIES,
   ...RUNTIME_FAMILIES,
 ];
