@@ -1,28 +1,33 @@
 /** Owns writing a world as a configuration file. */
 import type { Keyring } from './keyring.ts';
-import { isKey, type Listener, type User, type World } from './world.ts';
+import { isKey, type Listener, type OwnLogin, type User, type World } from './world.ts';
 
 export type Ports = Readonly<Record<Listener | 'console', number>>;
 
 export function configurationOf(
   world: World,
-  { ports, keyring, isReference }: { ports: Ports; keyring: Keyring; isReference: boolean },
+  { ports, keyring, isReference, storeDir }: { ports: Ports; keyring: Keyring; isReference: boolean; storeDir: string },
 ): string {
   // A busy machine must not refuse a client. But the reference server waits this long after some bad callout answers.
   const timeout = `timeout: ${isReference ? 2 : 30}`;
-  const { mapping, websocket, leafUsers, noAuthUser, hasOperator, users, token } = world;
+  const { mapping, websocket, mqtt, leafUsers, noAuthUser, hasOperator, users, token } = world;
   const tls = (listener: Listener): string => {
     if (!mapping.includes(listener)) return listener === 'websocket' ? 'no_tls: true' : '';
     const { certFile, keyFile } = keyring.certificate('server');
     return `tls { cert_file: "${certFile}", key_file: "${keyFile}", ca_file: "${keyring.authority.caFile}", verify_and_map: true, ${timeout} }`;
+  };
+  const ownLogin = (own: OwnLogin = {}): string => {
+    if (own.token !== undefined) return `authorization { token: "${own.token}", ${timeout} }`;
+    return own.noAuthUser === undefined ? '' : `no_auth_user: "${own.noAuthUser}"`;
   };
   const ofLeaf = (user: User): string => `{ ${credentials(user, keyring)}, account: "${user.account}" }`;
   return [
     `server_name: hub\nlisten: "127.0.0.1:${ports.client}"\nhttp: "127.0.0.1:${ports.console}"`,
     tls('client'),
     `websocket {\nlisten: "127.0.0.1:${ports.websocket}"\nhandshake_timeout: "30s"\n${tls('websocket')}`,
-    websocket?.noAuthUser === undefined ? '' : `no_auth_user: "${websocket.noAuthUser}"`,
-    websocket?.token === undefined ? '}' : `authorization { token: "${websocket.token}", ${timeout} }\n}`,
+    `${ownLogin(websocket)}\n}`,
+    `mqtt {\nlisten: "127.0.0.1:${ports.mqtt}"\n${tls('mqtt')}\n${ownLogin(mqtt)}\n}`,
+    hasOperator ? '' : `jetstream { store_dir: "${storeDir}" }`,
     `leafnodes {\nlisten: "127.0.0.1:${ports.leaf}"\ncompression: off\n${tls('leaf')}`,
     `authorization { ${timeout}${leafUsers === undefined ? '' : `, users: [${leafUsers.map(ofLeaf).join(', ')}]`} }\n}`,
     noAuthUser === undefined ? '' : `no_auth_user: "${keyring.written(noAuthUser)}"`,
@@ -51,7 +56,10 @@ function accountLines({ users, token, callout }: World, keyring: Keyring, timeou
     `auth_callout { issuer: ${keyring.key('AUTH').text}, account: APP, auth_users: ${JSON.stringify(callout.exempt.map((name) => keyring.written(name)))}` +
       `${callout.allowedAccounts.length === 0 ? '' : `, allowed_accounts: ${JSON.stringify(callout.allowedAccounts)}`} }`;
   const authorization = [timeout, usersOf('$G'), token === undefined ? '' : `token: "${token}"`, service ?? ''];
-  const accounts = users.length === 0 ? '' : `accounts {\nAPP { ${usersOf('APP')} }\nOTHER { ${usersOf('OTHER')} }\n}`;
+  const accounts =
+    users.length === 0
+      ? ''
+      : `accounts {\nAPP { jetstream: enabled\n${usersOf('APP')} }\nOTHER { ${usersOf('OTHER')} }\n}`;
   return `authorization {\n${authorization.join('\n')}\n}\n${accounts}`;
 }
 

@@ -45,8 +45,8 @@ const DIFFERENCES: Readonly<Record<string, (finding: Finding) => boolean>> = {
   },
   'it gives no_auth_user to a client with a JWT or key that proves nothing': (finding) => {
     const { world, attempt } = finding;
-    const defaults = world.users.filter(
-      ({ name }) => name === world.noAuthUser || name === world.websocket?.noAuthUser,
+    const defaults = world.users.filter(({ name }) =>
+      [world.noAuthUser, world.websocket?.noAuthUser, world.mqtt?.noAuthUser].includes(name),
     );
     return (
       (attempt.jwt !== undefined || Boolean(attempt.nkey)) &&
@@ -54,7 +54,9 @@ const DIFFERENCES: Readonly<Record<string, (finding: Finding) => boolean>> = {
     );
   },
   'it takes no user name as a token': ({ world, attempt, actual }) =>
-    actual === undefined && attempt.user !== undefined && [world.token, world.websocket?.token].includes(attempt.user),
+    actual === undefined &&
+    attempt.user !== undefined &&
+    [world.token, world.websocket?.token, world.mqtt?.token].includes(attempt.user),
   'it decides about the callout by the nkey field': ({ world, attempt }) =>
     world.callout !== undefined && Boolean(attempt.nkey),
   'it lets the service place a client outside allowed_accounts': (finding) =>

@@ -10,6 +10,7 @@ import {
   isKey,
   type Jwt,
   KEYS,
+  listenerOf,
   type Logins,
   NAMES,
   SERVICE,
@@ -19,7 +20,7 @@ import {
 } from './world.ts';
 
 const PASSWORDS = ['apple', 'birch'];
-const TOKENS = ['token-of-server', 'token-of-websocket'] as const;
+const TOKENS = ['token-of-server', 'token-of-websocket', 'token-of-mqtt'] as const;
 const SERVICE_USER: User = { name: SERVICE, password: 'service', account: 'APP', types: undefined };
 /** Names that are some user's, in some world. */
 const BORROWED = [...NAMES, ...KEYS, SERVICE];
@@ -38,7 +39,7 @@ export function randomSite(random: Random, seed: number): Site {
   const hasUsers = kind === 'users' || kind === 'callout';
   const leafUsers = NAMES.slice(0, 2).map((name) => ({ ...randomUser(random, name), types: undefined }));
   return {
-    mapping: hasUsers ? some(random, ['client', 'websocket', 'leaf'] as const, 0.25) : [],
+    mapping: hasUsers ? some(random, ['client', 'websocket', 'leaf', 'mqtt'] as const, 0.25) : [],
     hasOperator: kind === 'operator',
     callout:
       kind === 'callout'
@@ -50,6 +51,10 @@ export function randomSite(random: Random, seed: number): Site {
     websocket:
       kind === 'token'
         ? perhaps(random, 0.5, [{ token: TOKENS[1] }])
+        : perhaps(random, hasUsers ? 0.3 : 0, [{ noAuthUser: NAMES[0] }]),
+    mqtt:
+      kind === 'token'
+        ? perhaps(random, 0.5, [{ token: TOKENS[2] }])
         : perhaps(random, hasUsers ? 0.3 : 0, [{ noAuthUser: NAMES[0] }]),
     leafUsers: hasUsers && random.chance(0.25) ? leafUsers : undefined,
   };
@@ -97,10 +102,17 @@ export function randomAttempt(random: Random, world: World, doors: readonly Door
   if (door === 'client' && random.chance(0.15)) {
     return { door, certificate: attempt.certificate, answer: attempt.answer, skipsConnect: true };
   }
+  if (listenerOf(door) === 'mqtt') return asDevice(attempt);
   if (door !== 'console') return attempt;
   // The console takes a name and a password, a token, or a JWT.
   const { user = '', pass, token, jwt, certificate, answer } = attempt;
   return { door, certificate, answer, ...(jwt !== undefined ? { jwt } : user === '' ? { token } : { user, pass }) };
+}
+
+/** MQTT has only a name and a password. A token or a JWT is sent as the password, which needs a name. */
+function asDevice({ door, certificate, answer, user = '', pass = '', token = '', jwt }: Attempt): Attempt {
+  const secret = (jwt === undefined ? token || pass : 'the JWT') || undefined;
+  return { door, certificate, answer, user: user || (secret && 'device'), pass: secret, token: secret, jwt };
 }
 
 function rightFields(random: Random, world: World): Partial<Attempt> {

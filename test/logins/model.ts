@@ -25,9 +25,10 @@ export function whoEnters(world: World, attempt: Attempt): Entry {
   if (attempt.skipsConnect && !isOpen && (world.hasOperator || world.noAuthUser === undefined)) return undefined;
   if (world.hasOperator) return underOperator(world, attempt);
 
-  const ownToken = door === 'websocket' ? world.websocket?.token : undefined;
+  const own = listenerOf(door) === 'mqtt' ? world.mqtt : listenerOf(door) === 'websocket' ? world.websocket : undefined;
+  const ownToken = isLeaf ? undefined : own?.token;
   const expectedToken = ownToken ?? world.token;
-  const noAuthUser = (listenerOf(door) === 'websocket' ? world.websocket?.noAuthUser : undefined) ?? world.noAuthUser;
+  const noAuthUser = own?.noAuthUser ?? world.noAuthUser;
   if (world.users.length === 0 && expectedToken === undefined)
     return door === 'console' ? undefined : { account: '$G', user: undefined };
 
@@ -35,7 +36,10 @@ export function whoEnters(world: World, attempt: Attempt): Entry {
   if (door === 'console' && isAnonymous) return undefined;
   const byDefault = isAnonymous && !mapsCertificates && noAuthUser !== undefined;
   const byKey = !mapsCertificates && nkey !== '' && world.users.some(({ name }) => isKey(name));
-  const wanted = mapsCertificates ? attempt.certificate : byDefault ? noAuthUser : byKey ? nkey : user;
+  // Only the WebSocket listener can ask these clients for a certificate.
+  const hasCertificate = door !== 'mqttOverWebSocket' || world.mapping.includes('websocket');
+  const certified = hasCertificate ? attempt.certificate : undefined;
+  const wanted = mapsCertificates ? certified : byDefault ? noAuthUser : byKey ? nkey : user;
   const candidate = world.users.find(({ name }) => name === wanted && (byDefault || isKey(name) === byKey));
 
   if (world.callout !== undefined) {

@@ -1,17 +1,27 @@
 /** Owns one run of the login tester: a server with a random site, reloaded with random logins, against the model. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../harness/free-ports.ts';
 import { MILLRACE, ServerProcess } from '../harness/server-process.ts';
+import { addSparseReserve, fastTemporaryFolder } from '../harness/store-folders.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { Random } from '../sim/random.ts';
 import { configurationOf } from './configuration.ts';
+import { Device } from './device.ts';
 import { randomAttempt, randomLogins, randomSite } from './generator.ts';
 import type { Keyring } from './keyring.ts';
 import { whoEnters } from './model.ts';
 import { consoleEntry, type Place, Visitor } from './visitor.ts';
-import { type Answer, type Attempt, CONNECTION_TYPES, type Door, type Entry, SERVICE, type World } from './world.ts';
+import {
+  type Answer,
+  type Attempt,
+  CONNECTION_TYPES,
+  type Door,
+  type Entry,
+  listenerOf,
+  SERVICE,
+  type World,
+} from './world.ts';
 
 /** So many clients stay connected during each reload. */
 const STAYING = 6;
@@ -40,7 +50,7 @@ export interface TrialResult {
 }
 
 interface Guest {
-  readonly visitor: Visitor;
+  readonly visitor: Visitor | Device;
   readonly attempt: Attempt;
   readonly entry: NonNullable<Entry>;
 }
@@ -54,9 +64,10 @@ export async function runTrial({
 }: TrialOptions): Promise<TrialResult> {
   const random = new Random(seed);
   const site = randomSite(random, seed);
-  const [client, websocket, leaf, console] = (await freePorts(4)) as [number, number, number, number];
-  const place: Place = { site, ports: { client, websocket, leaf, console }, keyring };
-  const directory = await mkdtemp(join(tmpdir(), 'millrace-logins-'));
+  const [client = 0, websocket = 0, leaf = 0, mqtt = 0, console = 0] = await freePorts(5);
+  const place: Place = { site, ports: { client, websocket, leaf, mqtt, console }, keyring };
+  const directory = await mkdtemp(join(fastTemporaryFolder(), 'millrace-logins-'));
+  if (reference === undefined) await addSparseReserve(directory);
   const server = new ServerProcess({
     name: 'hub',
     port: client,
@@ -74,7 +85,10 @@ export async function runTrial({
   try {
     for (let round = 0; round < configurations; round++) {
       const world = { ...site, ...randomLogins(random, site, seed) };
-      await writeFile(server.configFile, configurationOf(world, { ...place, isReference: reference !== undefined }));
+      await writeFile(
+        server.configFile,
+        configurationOf(world, { ...place, isReference: reference !== undefined, storeDir: directory }),
+      );
       if (round > 0 && reference === undefined) await reload(server, round);
       else {
         await server.kill('SIGKILL');
@@ -88,12 +102,14 @@ export async function runTrial({
       for (let i = 0; i < attempts; i++) {
         const attempt = randomAttempt(random, world, doors);
         const name = service.prepare(attempt.answer);
-        const visitor = attempt.door === 'console' ? undefined : await Visitor.arrive(attempt, name, place);
+        const kind = listenerOf(attempt.door) === 'mqtt' ? Device : Visitor;
+        const visitor = attempt.door === 'console' ? undefined : await kind.arrive(attempt, name, place);
         const entry = await (visitor?.entry(attempt, keyring) ?? consoleEntry(attempt, place));
         result[entry === undefined ? 'refused' : 'admitted']++;
         const expected = whoEnters(world, attempt);
         if (!isSame(entry, expected)) result.findings.push({ world, attempt, expected, actual: entry });
-        if (visitor !== undefined && entry !== undefined && guests.length < STAYING && mayStay(attempt, world))
+        const isIn = entry !== undefined && (!(visitor instanceof Device) || visitor.hasSession);
+        if (visitor !== undefined && isIn && guests.length < STAYING && mayStay(attempt, world))
           guests.push({ visitor, attempt, entry });
         else visitor?.leave();
       }
@@ -139,7 +155,7 @@ async function checkGuest(world: World, { visitor, attempt, entry }: Guest, { fi
     findings.push({ world, attempt, expected, actual: isConnected ? 'stayed' : 'was disconnected' });
 }
 
-function staysConnected(visitor: Visitor): Promise<boolean> {
+function staysConnected(visitor: Guest['visitor']): Promise<boolean> {
   return waitFor('the end of the connection', async () => !(await visitor.isConnected())).then(
     () => false,
     () => true,
@@ -183,9 +199,16 @@ class CalloutService {
         continue;
       }
       const { nats } = JSON.parse(Buffer.from(claims, 'base64url').toString()) as {
-        nats: { user_nkey: string; server_id: { id: string }; connect_opts: { name?: string } };
+        nats: {
+          user_nkey: string;
+          server_id: { id: string };
+          connect_opts: { name?: string };
+          client_info: { mqtt_id?: string };
+        };
       };
-      const number = Number(/^visitor-(\d+)$/.exec(nats.connect_opts.name ?? '')?.[1] ?? -1);
+      const number = Number(
+        /^visitor-(\d+)$/.exec(nats.connect_opts.name ?? nats.client_info.mqtt_id ?? '')?.[1] ?? -1,
+      );
       const body = keyring.answer(this.#answers.at(number)!, {
         user: nats.user_nkey,
         server: nats.server_id.id,

@@ -11,11 +11,19 @@ export const CONNECTION_TYPES = {
   websocket: 'WEBSOCKET',
   leaf: 'LEAFNODE',
   leafOverWebSocket: 'LEAFNODE_WS',
+  mqtt: 'MQTT',
+  mqttOverWebSocket: 'MQTT_WS',
   console: 'STANDARD',
 } as const;
 
 export type Door = keyof typeof CONNECTION_TYPES;
-export type Listener = 'client' | 'websocket' | 'leaf';
+export type Listener = 'client' | 'websocket' | 'leaf' | 'mqtt';
+
+/** What a listener's block sets in place of the server's. */
+export interface OwnLogin {
+  readonly noAuthUser?: string;
+  readonly token?: string;
+}
 
 export interface User {
   /** A name, or one of `KEYS`. */
@@ -32,7 +40,8 @@ export interface Site {
   readonly hasOperator: boolean;
   /** `exempt`: the `auth_users`. */
   readonly callout: { readonly exempt: readonly string[]; readonly allowedAccounts: readonly string[] } | undefined;
-  readonly websocket: { readonly noAuthUser?: string; readonly token?: string } | undefined;
+  readonly websocket: OwnLogin | undefined;
+  readonly mqtt: OwnLogin | undefined;
   readonly leafUsers: readonly User[] | undefined;
 }
 
@@ -99,7 +108,9 @@ export type Entry = { readonly account: string; readonly user: string | undefine
 /** The name that the callout service gives its users. */
 export const GUEST = 'guest';
 
+/** Returns the listener whose block says how clients of the door log in. */
 export function listenerOf(door: Door): Listener | undefined {
+  if (door === 'mqttOverWebSocket') return 'mqtt';
   return door === 'console' ? undefined : door === 'leafOverWebSocket' ? 'websocket' : door;
 }
 
