@@ -28,7 +28,7 @@ RUN ln -s /app/bin/millrace /usr/local/bin/millrace \
 USER 1000:1000
 VOLUME /data
 ENV MILLRACE_STORE_DIR=/data
-EXPOSE 4222 6222 8222
+EXPOSE 4222 6222 8222 1883
 HEALTHCHECK --interval=30s --timeout=10s --start-period=10m CMD ["millrace", "--health"]
 ENTRYPOINT ["/app/image/entrypoint"]
 CMD ["-js", "-m", "8222"]

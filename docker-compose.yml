@@ -30,21 +30,21 @@ services:
     <<: *node
     build: { context: ., args: [MILLRACE_COMMIT] }
     environment: { <<: *system-user, SERVER_NAME: n1 }
-    ports: ['127.0.0.1:4222:4222', '127.0.0.1:8222:8222']
+    ports: ['127.0.0.1:4222:4222', '127.0.0.1:8222:8222', '127.0.0.1:1883:1883']
     volumes: ['n1:/data', './deploy/compose:/etc/millrace:ro']
   n2:
     <<: *node
     pull_policy: never
     depends_on: [n1]
     environment: { <<: *system-user, SERVER_NAME: n2 }
-    ports: ['127.0.0.1:4223:4222', '127.0.0.1:8223:8222']
+    ports: ['127.0.0.1:4223:4222', '127.0.0.1:8223:8222', '127.0.0.1:1884:1883']
     volumes: ['n2:/data', './deploy/compose:/etc/millrace:ro']
   n3:
     <<: *node
     pull_policy: never
     depends_on: [n1]
     environment: { <<: *system-user, SERVER_NAME: n3 }
-    ports: ['127.0.0.1:4224:4222', '127.0.0.1:8224:8222']
+    ports: ['127.0.0.1:4224:4222', '127.0.0.1:8224:8222', '127.0.0.1:1885:1883']
     volumes: ['n3:/data', './deploy/compose:/etc/millrace:ro']
 
   prometheus:

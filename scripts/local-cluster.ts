@@ -12,13 +12,15 @@ const POLL_MS = 250;
 const STOP_TIMEOUT_MS = 15_000;
 
 export const MILLRACE = join(import.meta.dirname, '..', 'bin', 'millrace');
-/** Users and console of `npm start`. */
-export const LOCAL_CONFIG = join(import.meta.dirname, 'local-cluster.conf');
+/** Users, console and MQTT of `npm start`. */
+export const LOCAL_CONFIG = join(import.meta.dirname, 'local-cluster-mqtt.conf');
 
 export interface NodePorts {
   readonly client: number;
   readonly monitoring: number;
   readonly cluster: number;
+  /** For the configuration file, as `$MQTT_PORT`. */
+  readonly mqtt?: number;
 }
 
 export interface LocalClusterOptions {
@@ -65,7 +67,8 @@ export class LocalNode {
       ...['--cluster_name', CLUSTER_NAME, '--cluster', `nats://${HOST}:${this.ports.cluster}`, '--routes', routes],
     ];
     this.#endExpected = false;
-    const child = spawn(program, flags, { stdio: ['ignore', 'ignore', 'pipe'] });
+    const env = { ...process.env, MQTT_PORT: String(this.ports.mqtt ?? 0) };
+    const child = spawn(program, flags, { env, stdio: ['ignore', 'ignore', 'pipe'] });
     this.#process = child;
     createInterface({ input: child.stderr }).on('line', (line) => {
       onLogLine(this.name, line);

@@ -3,7 +3,8 @@
  * the next run. local-cluster.conf has their users.
  *
  * `npm start -- --port 5222` uses ports 5222 to 5224 for clients. The ports for monitoring are 4000 above them, those
- * of the cluster 2000, unless `--monitoring-port` and `--cluster-port` are given. `--data` sets another directory.
+ * of the cluster 2000, unless `--monitoring-port` and `--cluster-port` are given. Those for MQTT move along from 1883,
+ * unless `--mqtt-port` is given. `--data` sets another directory.
  */
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -16,6 +17,8 @@ import { refuseUnsupportedSystem } from './supported-system.ts';
 const NODES = 3;
 /** Default port of clients. */
 const DEFAULT_PORT = 4222;
+const DEFAULT_MQTT_PORT = 1883;
+const FIRST_UNPRIVILEGED_PORT = 1024;
 const READY_TIMEOUT_MS = 180_000;
 
 refuseUnsupportedSystem();
@@ -25,6 +28,7 @@ const { values } = parseArgs({
     port: { type: 'string', default: String(DEFAULT_PORT) },
     'monitoring-port': { type: 'string' },
     'cluster-port': { type: 'string' },
+    'mqtt-port': { type: 'string' },
     data: { type: 'string', default: join(import.meta.dirname, '..', 'data') },
   },
 });
@@ -32,19 +36,30 @@ const first = {
   client: Number(values.port),
   monitoring: Number(values['monitoring-port'] ?? Number(values.port) + 4000),
   cluster: Number(values['cluster-port'] ?? Number(values.port) + 2000),
+  ...(values['mqtt-port'] !== undefined && { mqtt: Number(values['mqtt-port']) }),
 };
 if (Object.values(first).some((port) => !Number.isInteger(port) || port < 1 || port + NODES > 65_536)) {
   console.error('Invalid port: give a number from 1 to 65533.');
   process.exit(1);
 }
 
+/** Returns undefined if the ports can't be had: another broker on this machine must not prevent the start. */
+async function defaultMqttPort(): Promise<number | undefined> {
+  const port = DEFAULT_MQTT_PORT + first.client - DEFAULT_PORT;
+  const all = Array.from({ length: NODES }, (_, index) => port + index);
+  const overlaps = Object.values(first).some((other) => Math.abs(other - port) < NODES);
+  return port >= FIRST_UNPRIVILEGED_PORT && !overlaps && (await takenPorts(all)).length === 0 ? port : undefined;
+}
+
+const mqttPort = first.mqtt ?? (await defaultMqttPort());
 const ports: NodePorts[] = Array.from({ length: NODES }, (_, index) => ({
   client: first.client + index,
   monitoring: first.monitoring + index,
   cluster: first.cluster + index,
+  ...(mqttPort !== undefined && { mqtt: mqttPort + index }),
 }));
 
-const taken = await takenPorts(ports.flatMap(({ client, monitoring, cluster }) => [client, monitoring, cluster]));
+const taken = await takenPorts(ports.flatMap((each) => Object.values(each) as number[]));
 if (taken.length > 0) {
   console.error(`Can't start: port ${taken.join(', ')} is in use. Is another server running?`);
   console.error('To use others: npm start -- --port 5222');
@@ -88,6 +103,7 @@ if (await cluster.waitUntilHealthy(READY_TIMEOUT_MS)) {
   console.log(`
 Three nodes are ready. Any NATS client works with them, without credentials:
   servers     ${servers.join(', ')}
+  MQTT        ${mqttPort === undefined ? 'off, because its ports are not free; --mqtt-port sets others' : ports.map(({ mqtt = 0 }) => `mqtt://127.0.0.1:${mqtt}`).join(', ')}
   console     ${cluster.nodes[0]!.monitoringUrl}/console (to read messages and make changes, log in as app / secret)
   monitoring  ${cluster.nodes.map((node) => node.monitoringUrl).join(', ')}
   metrics     ${cluster.nodes[0]!.monitoringUrl}/metrics

@@ -98,6 +98,14 @@ config:
     merge: {}
     patch: []
 
+  mqtt:
+    enabled: false
+    port: 1883
+    tls:
+      { enabled: false, secretName: '', dir: /etc/nats-certs/mqtt, cert: tls.crt, key: tls.key, merge: {}, patch: [] }
+    merge: {}
+    patch: []
+
   monitor:
     enabled: true
     port: 8222
@@ -112,7 +120,6 @@ config:
 
   # Not to be had: refused when they are switched on.
   gateway: { enabled: false }
-  mqtt: { enabled: false }
   profiling: { enabled: false }
 
   serverNamePrefix: ''
@@ -136,7 +143,7 @@ certManager:
 
 container:
   image: { repository: millrace, tag: '', pullPolicy: '', registry: '' } # tag: the chart's appVersion
-  ports: { nats: {}, cluster: {}, monitor: {}, websocket: {}, leafnodes: {} }
+  ports: { nats: {}, cluster: {}, monitor: {}, websocket: {}, leafnodes: {}, mqtt: {} }
   env: {} # NAME: text, or NAME: { valueFrom: … }
   # The heap is given half of the memory limit.
   resources:
@@ -165,6 +172,7 @@ service:
       nats: { enabled: true },
       websocket: { enabled: true },
       leafnodes: { enabled: true },
+      mqtt: { enabled: true },
       cluster: { enabled: false },
       monitor: { enabled: false },
     }

@@ -17,6 +17,7 @@ spec:
   - ports:
     - port: nats
     - port: websocket
+    - port: mqtt
   - from:
     - podSelector:
         matchLabels:
@@ -119,6 +120,15 @@ data:
       "lame_duck_duration": "30s",
       "lame_duck_grace_period": "10s",
       "max_payload": 2MB,
+      "mqtt": {
+        "ack_wait": "1m",
+        "port": 1883,
+        "tls": {
+          "ca_file": "/etc/nats-ca-cert/ca.crt",
+          "cert_file": "/etc/nats-certs/mqtt/tls.crt",
+          "key_file": "/etc/nats-certs/mqtt/tls.key"
+        }
+      },
       "pid_file": "/var/run/nats/nats.pid",
       "port": 4222,
       "server_name": $SERVER_NAME,
@@ -188,6 +198,9 @@ spec:
   - name: websocket
     port: 8080
     targetPort: websocket
+  - name: mqtt
+    port: 1883
+    targetPort: mqtt
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/component: nats
@@ -215,6 +228,9 @@ spec:
   - name: websocket
     port: 8080
     targetPort: websocket
+  - name: mqtt
+    port: 1883
+    targetPort: mqtt
   selector:
     app.kubernetes.io/component: nats
     app.kubernetes.io/instance: millrace
@@ -323,7 +339,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: b09e3383a95d3a4f21c55360146432ab926487390253c7017bd78f26eedae37d
+        checksum/config: bc145eeae354dc35d7c929cf65e1920c49b4558df10d9dc807a1e6b938c515e6
         prometheus.io/port: "8222"
       labels:
         app.kubernetes.io/component: nats
@@ -381,6 +397,8 @@ spec:
           name: monitor
         - containerPort: 8080
           name: websocket
+        - containerPort: 1883
+          name: mqtt
         readinessProbe:
           failureThreshold: 3
           httpGet:
@@ -415,6 +433,8 @@ spec:
           name: pid
         - mountPath: /etc/nats-certs/nats
           name: nats-tls
+        - mountPath: /etc/nats-certs/mqtt
+          name: mqtt-tls
         - mountPath: /etc/nats-ca-cert
           name: tls-ca
         - mountPath: /tmp
@@ -428,6 +448,7 @@ spec:
         - /var/run/nats/nats.pid
         - /etc/nats-config
         - /etc/nats-certs/nats
+        - /etc/nats-certs/mqtt
         - /etc/nats-ca-cert
         image: registry.example.org/millrace:1.2.3
         name: reloader
@@ -450,6 +471,8 @@ spec:
           name: pid
         - mountPath: /etc/nats-certs/nats
           name: nats-tls
+        - mountPath: /etc/nats-certs/mqtt
+          name: mqtt-tls
         - mountPath: /etc/nats-ca-cert
           name: tls-ca
       enableServiceLinks: false
@@ -494,6 +517,9 @@ spec:
           sizeLimit: 100Mi
         name: tmp
       - name: nats-tls
+        secret:
+          secretName: nats-tls
+      - name: mqtt-tls
         secret:
           secretName: nats-tls
       - configMap:

@@ -14,6 +14,7 @@ config:
   websocket:
     enabled: true
     ingress: { enabled: true, hosts: [ws.example.org], className: nginx }
+  mqtt: { enabled: true, tls: { enabled: true, secretName: nats-tls }, merge: { ack_wait: 1m } }
   merge:
     max_payload: << 2MB >>
     00$include: users.conf

@@ -60,7 +60,7 @@ max_memory_store: << {{ .memoryStore.maxSize }} >>
 {{- end }}
 {{- end }}
 
-{{/* websocket and leafnodes: root, of. */}}
+{{/* websocket, leafnodes and mqtt: root, of. */}}
 {{- define "millrace.listener" -}}
 port: {{ .of.port }}
 {{- if .of.tls.enabled }}
@@ -89,7 +89,7 @@ jetstream: {{- include "millrace.changed" (dict "text" (include "millrace.jetstr
 {{- if $config.cluster.enabled }}
 cluster: {{- include "millrace.changed" (dict "text" (include "millrace.cluster" .) "with" $config.cluster) | nindent 2 }}
 {{- end }}
-{{- range $name := list "websocket" "leafnodes" }}
+{{- range $name := list "websocket" "leafnodes" "mqtt" }}
 {{- $of := get $config $name }}
 {{- if $of.enabled }}
 {{ $name }}: {{- include "millrace.changed" (dict "text" (include "millrace.listener" (dict "root" $ "of" $of "name" $name)) "with" $of) | nindent 2 }}

@@ -3,7 +3,7 @@
 {{/* Secrets with certificates, and where they are mounted, as JSON: { "mounts": [{ name, secret, dir }] }. */}}
 {{- define "millrace.certificates" -}}
 {{- $mounts := list }}
-{{- range $name := list "nats" "cluster" "websocket" "leafnodes" }}
+{{- range $name := list "nats" "cluster" "websocket" "leafnodes" "mqtt" }}
 {{- $of := get $.Values.config $name }}
 {{- $isOn := or (has $name (list "nats")) $of.enabled }}
 {{- if and $isOn (include "millrace.usesTls" (dict "root" $ "of" $of "name" $name)) }}
@@ -84,7 +84,7 @@ env:
   {{- end }}
   {{- include "millrace.env" .Values.container.env | nindent 2 }}
 ports:
-  {{- range $name := list "nats" "cluster" "monitor" "websocket" "leafnodes" }}
+  {{- range $name := list "nats" "cluster" "monitor" "websocket" "leafnodes" "mqtt" }}
   {{- $of := get $config $name }}
   {{- if or (eq $name "nats") $of.enabled }}
   - {{ toYaml (merge (dict "name" $name "containerPort" $of.port) (get $.Values.container.ports $name)) | nindent 4 | trim }}

@@ -25,7 +25,7 @@ spec:
   ingress:
     - ports:
         - port: nats
-        {{- range $name := list "websocket" "leafnodes" }}
+        {{- range $name := list "websocket" "leafnodes" "mqtt" }}
         {{- if (get $config $name).enabled }}
         - port: {{ $name }}
         {{- end }}

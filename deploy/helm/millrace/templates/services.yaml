@@ -7,7 +7,7 @@ spec:
   selector:
     {{- include "millrace.selectorLabels" . | nindent 4 }}
   ports:
-    {{- range $name := list "nats" "websocket" "leafnodes" "cluster" "monitor" }}
+    {{- range $name := list "nats" "websocket" "leafnodes" "mqtt" "cluster" "monitor" }}
     {{- $port := get $.Values.service.ports $name }}
     {{- $of := get $.Values.config $name }}
     {{- if and $port.enabled (or (eq $name "nats") $of.enabled) }}
@@ -28,7 +28,7 @@ spec:
   selector:
     {{- include "millrace.selectorLabels" . | nindent 4 }}
   ports:
-    {{- range $name := list "nats" "cluster" "monitor" "websocket" "leafnodes" }}
+    {{- range $name := list "nats" "cluster" "monitor" "websocket" "leafnodes" "mqtt" }}
     {{- $of := get $.Values.config $name }}
     {{- if or (eq $name "nats") $of.enabled }}
     - { name: {{ $name }}, port: {{ $of.port }}, targetPort: {{ $name }} }
