@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { connectAsync } from 'mqtt';
 import { AckPolicy, connect, DiscardPolicy, type ConnectionOptions, type NatsConnection, type NatsError } from 'nats';
 import { spaceMarks } from '../../src/storage/disk-space.ts';
 import { PATIENT, REPEATED } from '../harness/patience.ts';
@@ -203,6 +204,39 @@ test('alerts of a cluster: damage, servers that are gone, and leaders', async ()
     await mustFire(prometheus, 'MillraceUnhealthy');
   } finally {
     await connection.close();
+    await servers.stop('SIGKILL');
+  }
+});
+
+test('alerts of the MQTT broker: a full queue, and an account that can store no sessions', async () => {
+  const config = `accounts {
+    HOME { jetstream: enabled, users: [ { user: home, password: secret } ] }
+    BARE { users: [ { user: bare, password: secret } ] }
+  }`;
+  const servers = await startServers({ nodes: 1, config, mqtt: 'max_queued_messages: 2' });
+  const join = (username: string, clientId: string) =>
+    connectAsync({
+      host: '127.0.0.1',
+      port: servers.first.mqttPort,
+      username,
+      password: 'secret',
+      clientId,
+      clean: false,
+      reconnectPeriod: 0,
+    });
+  try {
+    const prometheus = new ScrapedServers(servers.nodes);
+    const lamp = await join('home', 'lamp');
+    await lamp.subscribeAsync('lamp', { qos: 1 });
+    await lamp.endAsync();
+    await mustBeQuiet(prometheus, ['MillraceMqttMessagesDropped', 'MillraceMqttUnavailable']);
+    const wall = await join('home', 'wall');
+    for (let i = 0; i < 5; i++) await wall.publishAsync('lamp', 'toggle', { qos: 1 });
+    await join('home', 'lamp');
+    await mustFire(prometheus, 'MillraceMqttMessagesDropped');
+    await assert.rejects(join('bare', 'lamp'));
+    await mustFire(prometheus, 'MillraceMqttUnavailable');
+  } finally {
     await servers.stop('SIGKILL');
   }
 });

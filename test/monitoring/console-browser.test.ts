@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
+import { connectAsync } from 'mqtt';
 import { AckPolicy, connect, nanos, type NatsConnection } from 'nats';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { launchBrowser, needsChromium } from '../harness/browser.ts';
@@ -37,7 +38,7 @@ after(async () => {
 
 /** Runs `body` with a new page. The tests share the server and the browser, which are slow to start. */
 async function withPage(body: (stage: Stage) => Promise<void>): Promise<void> {
-  servers ??= await startServers({ nodes: 1, config: CONFIG });
+  servers ??= await startServers({ nodes: 1, config: CONFIG, mqtt: '' });
   client ??= await connect({ servers: servers.urls, user: 'ops', pass: 'secret', name: HOSTILE });
   browser ??= await launchBrowser();
   const page = await browser.newPage();
@@ -329,4 +330,25 @@ test(
       await page.goBack();
       await endJobAndQueue(page, received);
     }),
+);
+
+test('a user finds an absent MQTT session, sees what waits for it, and removes it', { skip: needsChromium }, () =>
+  withPage(async ({ page, address }) => {
+    const login = { host: '127.0.0.1', port: servers!.first.mqttPort, username: 'ops', password: 'secret' };
+    const lamp = await connectAsync({ ...login, clientId: HOSTILE, clean: false });
+    await lamp.subscribeAsync('lamp/set', { qos: 1 });
+    await lamp.endAsync();
+    const wall = await connectAsync(login);
+    await wall.publishAsync('lamp/set', 'on', { qos: 1 });
+    await wall.endAsync();
+    await page.goto(`${address}#/mqtt`);
+    await logIn(page, 'ops');
+    await follow(page, HOSTILE);
+    await shows(page, 'Queued', '1');
+    await page.getByRole('row', { name: 'lamp/set 1' }).waitFor();
+    await button(page, 'Remove …').click();
+    await answer(page, 'Remove');
+    await follow(page, 'MQTT sessions');
+    await page.getByText('None found').waitFor();
+  }),
 );
