@@ -296,7 +296,7 @@ export class Server {
       configLoadedUs: () => wallUsAt(runtime, state.configLoadedMs),
       port: (listener) => this.#listeners.port(listener),
       leafNodes: () => this.#leafNodes,
-      mqtt: () => undefined,
+      mqtt: () => this.#mqtt?.broker,
       routeWatch: () => this.#routeWatch,
       unpinnedLogins: () => this.#logins.doors.unpinnedLogins,
       listening: () => state.listening,
