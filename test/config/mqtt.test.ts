@@ -40,7 +40,8 @@ test('wrong values and logins in the mqtt block are refused with their place', (
   for (const [text, expected] of Object.entries(cases)) assert.match(problemsOf(text).join('\n'), expected);
 });
 
-test('consumer_replicas is ignored with a warning', () => {
+test('the options for the storage of consumers are ignored with a warning', () => {
+  assert.match(load('mqtt { port: 1, consumer_memory_storage: true }').advice.join(), /has no effect/);
   assert.match(load('mqtt { port: 1, consumer_replicas: 3 }').warnings.join(), /consumer_replicas is ignored/);
 });
 

@@ -49,7 +49,6 @@ export const MQTT = {
   }),
   /** For streams that the broker creates. Undefined: three in a cluster, and one otherwise. */
   streamReplicas: optional('stream_replicas', integer({ min: -1, max: MAX_REPLICAS }), { settle: ifPositive }),
-  consumerMemoryStorage: option('consumer_memory_storage', flag, false),
   /** Undefined: never. */
   consumerInactiveThresholdMs: optional('consumer_inactive_threshold consumer_auto_cleanup', age, {
     settle: ifPositive,
@@ -87,6 +86,14 @@ export const mqtt = section<MqttDraft>([
   ...rowsOf(MQTT),
   ...ownLoginRows,
   ['listen', listen],
+  [
+    'consumer_memory_storage',
+    (_draft, reading) => {
+      const { name, position, problems } = reading;
+      if (flag(reading) === true)
+        problems.advise(position, `${name} has no effect: sessions are stored like their streams`);
+    },
+  ],
   [
     'consumer_replicas',
     (_draft, { name, position, problems }) => {

@@ -34,7 +34,10 @@ function shorten(text: string): string {
 }
 
 function lastMessage({ state }: StreamInfo): string {
-  return state.last_seq === 0 ? 'never' : `${formatAge(Date.now() - Date.parse(state.last_ts))} ago`;
+  if (state.last_seq === 0) return 'never';
+  // A stream that was imported or restored without messages has the zero time.
+  const lastMs = Date.parse(state.last_ts);
+  return lastMs > 0 ? `${formatAge(Date.now() - lastMs)} ago` : 'unknown';
 }
 
 export const LS = command({
