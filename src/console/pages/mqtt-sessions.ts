@@ -15,7 +15,7 @@ import {
   type Page,
   type ShownFact,
 } from '../parts/elements.ts';
-import { exact, time } from '../parts/format.ts';
+import { countOf, exact, time } from '../parts/format.ts';
 import { LoginGate } from '../parts/login-gate.ts';
 import { askAndAct, CHANGED, loginAccount, may, request, view } from '../parts/server.ts';
 import { Table } from '../parts/table.ts';
@@ -106,7 +106,7 @@ export function mqttSessionPage(name: Readonly<Record<'account' | 'client', stri
     content.hidden = session === undefined;
     if (session === undefined) return;
     update(facts, ...factItems(factsOf(session)));
-    table.show(session.filters, session.filters.length === 0 ? 'No subscriptions' : '');
+    table.show(session.filters, countOf(session.filters.length, 'filter'));
   };
   show(undefined);
   return {
