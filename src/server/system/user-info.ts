@@ -21,7 +21,9 @@ export class UserInfo implements ServiceHandler {
   }
 
   handle({ buffer, replyStart, replyEnd }: Publication, publisher: Publisher): boolean {
-    const identity = this.#frontEnd.connection(publisher.connectionId)?.identity;
+    const client = this.#frontEnd.connection(publisher.connectionId);
+    // Where no login is configured, a client may not have sent CONNECT.
+    const identity = client && (client.identity ?? this.#frontEnd.authenticator.anonymous);
     if (identity === undefined) return false;
     if (replyEnd === replyStart) return true;
     const { user, account, permissions, signed, expiry } = identity;
