@@ -280,7 +280,7 @@ tests:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
               summary: 'n1 drops the oldest messages of MQTT sessions whose queues are full'
-              runbook_url: docs/mqtt.md#operating
+              runbook_url: docs/operations.md#mqtt-clients-are-refused-or-lose-messages
   - name: MillraceMqttUnavailable
     interval: 1m
     input_series:
@@ -294,7 +294,7 @@ tests:
           - exp_labels: { severity: critical, instance: n1, reason: unavailable }
             exp_annotations:
               summary: 'n1 refuses MQTT clients, because it cannot store their sessions'
-              runbook_url: docs/mqtt.md#operating
+              runbook_url: docs/operations.md#mqtt-clients-are-refused-or-lose-messages
   - name: MillraceDiskDamaged
     interval: 1m
     input_series:

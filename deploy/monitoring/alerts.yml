@@ -167,7 +167,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} drops the oldest messages of MQTT sessions whose queues are full'
-          runbook_url: docs/mqtt.md#operating
+          runbook_url: docs/operations.md#mqtt-clients-are-refused-or-lose-messages
 
       - alert: MillraceMqttUnavailable
         expr: rate(millrace_mqtt_refused_connects_total{reason="unavailable"}[2m]) > 0
@@ -175,7 +175,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} refuses MQTT clients, because it cannot store their sessions'
-          runbook_url: docs/mqtt.md#operating
+          runbook_url: docs/operations.md#mqtt-clients-are-refused-or-lose-messages
 
       - alert: MillraceDiskDamaged
         expr: increase(millrace_storage_repaired_records_total[1h]) > 0

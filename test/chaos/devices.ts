@@ -2,7 +2,6 @@
  * Owns the MQTT devices of a chaos run, built on MQTT.js: a publisher and a subscriber for each node, with persistent
  * sessions. A device that loses its node resumes its session at the next one.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { connect, type MqttClient } from 'mqtt';
 import type { ServerProcess } from '../harness/server-process.ts';
 import { waitFor, within } from '../harness/wait-for.ts';
@@ -25,7 +24,7 @@ export class Devices {
   readonly #versions: readonly MqttVersion[];
   readonly #history = new DeviceHistory();
   readonly #clients: MqttClient[] = [];
-  #isRunning = true;
+  readonly #timers: NodeJS.Timeout[] = [];
   #open = 0;
 
   /** The devices use `versions` in turn. */
@@ -36,12 +35,12 @@ export class Devices {
 
   async start(): Promise<void> {
     for (const at of this.#nodes.keys()) await within('an MQTT subscription', this.#subscribe(at), SETUP_MS);
-    for (const at of this.#nodes.keys()) void this.#keepPublishing(at);
+    for (const at of this.#nodes.keys()) this.#keepPublishing(at);
   }
 
   /** Stops publishing, and waits for the last acknowledgements and deliveries. */
   async finish(): Promise<DeviceFigures & { readonly unanswered: number }> {
-    this.#isRunning = false;
+    for (const timer of this.#timers) clearInterval(timer);
     const isComplete = (): boolean => this.#open === 0 && this.#history.figures().lost === 0;
     // The figures tell what is still missing then.
     await waitFor('the last MQTT messages', isComplete, CATCH_UP_MS).catch(() => undefined);
@@ -49,7 +48,7 @@ export class Devices {
   }
 
   close(): void {
-    this.#isRunning = false;
+    for (const timer of this.#timers) clearInterval(timer);
     for (const client of this.#clients) client.end(true);
   }
 
@@ -84,11 +83,12 @@ export class Devices {
     await waitFor('a SUBACK', () => client.subscribeAsync('readings/#', { qos: 2 }), SETUP_MS);
   }
 
-  async #keepPublishing(node: number): Promise<void> {
+  #keepPublishing(node: number): void {
     const client = this.#connect(`publisher-${node}`, node);
     let open = 0;
-    for (let number = 0; this.#isRunning; await delay(TICK_MS)) {
-      if (open >= MAX_OPEN || !client.connected) continue;
+    let number = 0;
+    const publish = (): void => {
+      if (open >= MAX_OPEN || !client.connected) return;
       number++;
       for (const qos of [1, 2] as const) {
         const reading = { topic: `readings/${node}/qos${qos}`, number };
@@ -100,6 +100,7 @@ export class Devices {
           if (!(error instanceof Error)) this.#history.acknowledged(reading);
         });
       }
-    }
+    };
+    this.#timers.push(setInterval(publish, TICK_MS));
   }
 }

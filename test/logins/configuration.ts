@@ -26,8 +26,9 @@ export function configurationOf(
     tls('client'),
     `websocket {\nlisten: "127.0.0.1:${ports.websocket}"\nhandshake_timeout: "30s"\n${tls('websocket')}`,
     `${ownLogin(websocket)}\n}`,
-    `mqtt {\nlisten: "127.0.0.1:${ports.mqtt}"\n${tls('mqtt')}\n${ownLogin(mqtt)}\n}`,
-    hasOperator ? '' : `jetstream { store_dir: "${storeDir}" }`,
+    `mqtt {\nlisten: "127.0.0.1:${ports.mqtt}"\n${tls('mqtt')}\n${ownLogin(mqtt)}`,
+    // The operator's accounts have no JetStream. After a device's login, the broker must not wait for one behind a link.
+    hasOperator ? 'js_api_timeout: "10ms"\n}' : `}\njetstream { store_dir: "${storeDir}" }`,
     `leafnodes {\nlisten: "127.0.0.1:${ports.leaf}"\ncompression: off\n${tls('leaf')}`,
     `authorization { ${timeout}${leafUsers === undefined ? '' : `, users: [${leafUsers.map(ofLeaf).join(', ')}]`} }\n}`,
     noAuthUser === undefined ? '' : `no_auth_user: "${keyring.written(noAuthUser)}"`,
