@@ -54,12 +54,15 @@ class Bench {
   pendingBytes = 0;
   /** Messages that were handled here, sent to another node (with their kind of traffic), or refused. */
   readonly seen: string[] = [];
+  /** The headers of the last status that a client was sent. */
+  lastStatus = '';
   readonly #gateway: ConsumerGateway;
   readonly #listeners = new Map<TrafficKind, (from: NodeId, frame: Buffer) => void>();
   readonly #leaderListeners: ((group: GroupId, leader: NodeId | undefined) => void)[] = [];
   #linkBroke: (node: NodeId) => void = () => undefined;
 
-  constructor() {
+  /** `isCatalogueLost`: the node knows no stream, and does not learn of any. */
+  constructor({ isCatalogueLost = false } = {}) {
     const consumers = {
       pull: (_name: string, { body }: { readonly body: Buffer }) => this.seen.push(`pull ${body.toString()}`) > 0,
       withdrawPulls: (_name: string, reply: string) => this.seen.push(`withdraw ${reply}`),
@@ -68,13 +71,13 @@ class Bench {
     };
     const cluster = {
       node: SELF,
-      catalogue: { stream: () => ({ group: GROUP }) },
+      catalogue: { stream: () => (isCatalogueLost ? undefined : { group: GROUP }) },
       leaderOf: () => this.leader,
       termOf: () => this.term,
       pendingTraffic: () => this.pendingBytes,
       isResponsive: (node: NodeId) => !this.down.has(node),
       onStall: () => undefined,
-      catalogueIsCurrent: () => Promise.resolve(),
+      catalogueIsCurrent: () => (isCatalogueLost ? new Promise(() => undefined) : Promise.resolve()),
       onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
       send: (to: NodeId, kind: TrafficKind) => this.seen.push(`to ${to} as ${kind}`) > 0,
       onTraffic: (kind: TrafficKind, listener: (from: NodeId, frame: Buffer) => void) =>
@@ -96,8 +99,10 @@ class Bench {
       localConsumers: () => ({ ...consumers, serving: this.serving }),
       router: {
         noResponders: (_publisher: Publisher, _subject: string, reply: string) => this.seen.push(`refused ${reply}`),
-        publish: (_account: string, { subject, headers }: { readonly subject: string; readonly headers: Buffer }) =>
-          this.seen.push(`${subject} hears ${headers.toString('latin1', 9, 12)}`),
+        publish: (_account: string, { subject, headers }: { readonly subject: string; readonly headers: Buffer }) => {
+          this.lastStatus = headers.toString('latin1');
+          this.seen.push(`${subject} hears ${headers.toString('latin1', 9, 12)}`);
+        },
         flushSoon: () => undefined,
       },
     };
@@ -170,6 +175,17 @@ test('a forwarded message is handled on this node or not at all', async () => {
   assert.deepEqual(bench.seen.slice(1), ['pull second']);
 });
 
+for (const isCatalogueLost of [false, true]) {
+  const awaited = isCatalogueLost ? 'the catalogue' : 'a leader';
+  test(`a pull request that waits for ${awaited} in vain is told what was left, so that its client pulls again`, () => {
+    const bench = new Bench({ isCatalogueLost });
+    bench.publish(NEXT, 'in', '{"batch":100,"max_bytes":512}');
+    bench.runtime.advance(LONG_MS);
+    assert.deepEqual(bench.seen, ['in hears 503']);
+    assert.match(bench.lastStatus, /Nats-Pending-Messages: 100\r\nNats-Pending-Bytes: 512\r\n/);
+  });
+}
+
 test('a relayed ack goes on to the leader of a later term, and to no other', async () => {
   const bench = new Bench();
   bench.leader = OTHER;
@@ -216,7 +232,7 @@ test('messages are refused if they wait longer than an election takes; answers t
   assert.equal(bench.publish('$JS.ACK.S.C.1.1.1.0.0'), true);
   assert.equal(bench.publish('$JS.FC.S.C.abcd', 'flow'), true);
   bench.runtime.advance(LONG_MS);
-  assert.deepEqual(bench.seen, ['refused in']);
+  assert.deepEqual(bench.seen, ['in hears 503']);
 });
 
 test('the waiting messages are limited, and further ones are refused', () => {

@@ -11,7 +11,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../../cluster/index.ts';
-import { ackKind, LEADERSHIP_CHANGE, type ConsumerSet } from '../../../consumer/index.ts';
+import { ackKind, LEADERSHIP_CHANGE, parsePullRequest, type ConsumerSet } from '../../../consumer/index.ts';
 import { META_GROUP, type GroupId } from '../../../raft/index.ts';
 import { noRespondersStatus } from '../../../protocol/index.ts';
 import type { Flushable, TurnEnd } from '../../router/index.ts';
@@ -26,6 +26,7 @@ import {
   type MessageNote,
 } from './consumer-frames.ts';
 import { LocalConsumers } from './local-consumers.ts';
+import { noLeaderStatus } from './no-leader-status.ts';
 import { PullCarrier, type SendResult } from './pull-carrier.ts';
 import { SentFrames } from './sent-frames.ts';
 import { WaitingMessage, type MessageOutcomes } from './waiting-message.ts';
@@ -87,8 +88,10 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
         if (!this.#isLeftToSender(message) && !this.#handleHere(message)) this.#refuse(message);
       },
       forward: (leader, message) => this.#forwardWaiting(leader, message),
-      refuse: (message) => {
-        if (!this.#isLeftToSender(message)) this.#refuse(message);
+      refuse: (message, deadlineMs) => {
+        if (this.#isLeftToSender(message)) return;
+        const hasWaited = deadlineMs <= options.runtime.monotonicMs();
+        if (!hasWaited || !this.#endPull(message)) this.#refuse(message);
       },
       lose: (message) => {
         this.#askAgain(message);
@@ -338,6 +341,20 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     if (isWaiting || this.#takerOf(group) !== this.#cluster.node) this.#wait(group, address, message);
     else if (this.#isLeftToSender(message)) return;
     else if (!this.#local.handle(group, address, parts, message.note)) this.#refuse(message);
+  }
+
+  /** Ends a pull request that has waited in vain, so that its client sends another. False for any other message. */
+  #endPull({ account, parts }: ConsumerMessage): boolean {
+    const { buffer, subjectStart, subjectEnd, replyStart, replyEnd } = parts;
+    if (replyEnd === replyStart || this.#addresses.read(parts, account)?.kind !== 'next') return false;
+    const body = parsePullRequest(buffer.subarray(parts.payloadStart, parts.payloadEnd));
+    if ('problem' in body) return false;
+    const subject = buffer.toString('latin1', subjectStart, subjectEnd);
+    const inbox = buffer.toString('latin1', replyStart, replyEnd);
+    const headers = noLeaderStatus(subject, { messages: body.batch, bytes: body.maxBytes });
+    this.#router.publish(account, { subject: inbox, headers, payload: NO_PAYLOAD });
+    this.#router.flushSoon();
+    return true;
   }
 
   /** Tells the publisher that no node handles the message, or that none did in time. */

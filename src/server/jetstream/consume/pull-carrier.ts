@@ -8,7 +8,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { ECHO_SERVICE, type ClusterNode } from '../../../cluster/index.ts';
-import { parsePullRequest, requestTimeout, type Unfilled } from '../../../consumer/index.ts';
+import { parsePullRequest, requestTimeout } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import { NO_BYTES } from '../../../protocol/index.ts';
 import type { Router } from '../../router/types.ts';
@@ -16,6 +16,7 @@ import type { Lane, LeaderRoute } from '../leader-route.ts';
 import type { ConsumerAddress } from './consumer-address.ts';
 import type { ConsumerMessage, ForwardedParts } from './consumer-frames.ts';
 import { OpenPull, type InboxPulls } from './inbox-pulls.ts';
+import { noLeaderStatus } from './no-leader-status.ts';
 import { OpenPulls } from './open-pulls.ts';
 import { UnsentPulls, type UnsentOutcomes } from './unsent-pulls.ts';
 
@@ -164,9 +165,8 @@ export class PullCarrier {
     refuse: (pulls, deadlineMs) => {
       const hasWaited = deadlineMs <= this.#options.runtime.monotonicMs();
       pulls.isMoving = false;
-      // With the counts, a client pulls again at once. It would do so without end if the request had not waited.
       for (const pull of this.#open.end(pulls, ({ isSent }) => !isSent)) {
-        this.#answer(pulls, noResponders(pulls, hasWaited ? pull : undefined));
+        this.#answer(pulls, noLeaderStatus(pulls.address.subject, hasWaited ? pull : undefined));
       }
     },
   };
@@ -181,7 +181,7 @@ export class PullCarrier {
       if (result === 'overloaded') return false;
       if (result !== 'missing') continue;
       this.#open.end(pulls, (each) => each === pull);
-      this.#answer(pulls, noResponders(pulls, undefined));
+      this.#answer(pulls, noLeaderStatus(pulls.address.subject, undefined));
     }
     return true;
   }
@@ -246,9 +246,4 @@ export class PullCarrier {
     }
     runtime.after(SWEEP_MS, this.#sweep);
   };
-}
-
-function noResponders({ address }: InboxPulls, unfilled: Unfilled | undefined): Buffer {
-  const counts = unfilled && `Nats-Pending-Messages: ${unfilled.messages}\r\nNats-Pending-Bytes: ${unfilled.bytes}\r\n`;
-  return Buffer.from(`NATS/1.0 503\r\nNats-Subject: ${address.subject}\r\n${counts ?? ''}\r\n`, 'latin1');
 }

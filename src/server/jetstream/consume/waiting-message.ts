@@ -12,8 +12,8 @@ export interface MessageOutcomes {
   handle(message: ConsumerMessage): void;
   /** Returns false if the link to the node is overloaded. */
   forward(leader: NodeId, message: ConsumerMessage): boolean;
-  /** No leader accepted the message in time. */
-  refuse(message: ConsumerMessage): void;
+  /** No leader accepted the message in time. `deadlineMs`: until when it was allowed to wait. */
+  refuse(message: ConsumerMessage, deadlineMs: number): void;
   /** The message may have been handled, and must not be sent again. */
   lose(message: ConsumerMessage): void;
 }
@@ -45,7 +45,7 @@ export class WaitingMessage extends LeaderTask {
   }
 
   refuse(): void {
-    this.#outcomes.refuse(this.#message);
+    this.#outcomes.refuse(this.#message, this.deadlineMs);
   }
 
   lose(): void {
