@@ -897,11 +897,6 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'Each node opens its own links to every other, so each must prove itself to all.',
   },
   {
-    topic: 'Accounts and logins',
-    what: 'The clients of an account that a reload takes out of `resolver_preload` get `Account Authentication Expired`.',
-    why: 'So do those of a deleted account. After a reload the reference server sends `Authorization Violation`.',
-  },
-  {
     topic: 'Monitoring and traces',
     what: '`$SYS.REQ.SERVER.PING.IDZ` follows the filters in its request.',
     why: 'All other requests to `PING` do. The reference server ignores them here.',

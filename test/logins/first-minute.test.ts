@@ -10,11 +10,13 @@ import { DEFAULT_OPTIONS } from '../../src/protocol/index.ts';
 import { readAccount } from '../../src/server/claims/index.ts';
 import { credentialsFor } from '../../src/server/leafnode/credentials.ts';
 import { type CalloutService, Doors } from '../../src/server/login/index.ts';
+import { reviewConnectedUsers } from '../../src/server/operator/connected-users.ts';
 import { load } from '../config/fixture.ts';
 import { createTestUser, TestOperator } from '../harness/operator.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { withServers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
+import { startServer, TestClient } from '../protocol/harness.ts';
 import { ManualRuntime } from '../protocol/manual-runtime.ts';
 import { Keyring } from './keyring.ts';
 
@@ -96,6 +98,23 @@ test("a callout's user without a name of its own keeps its login name, unless th
     ['joe', 10, undefined],
     ['[REDACTED]', 10, undefined],
   ]);
+});
+
+test('users of an account that has left the configuration are told that they are not authorized', async (t) => {
+  const keyring = new Keyring();
+  t.after(() => {
+    keyring.authority.remove();
+  });
+  const { options } = load(`operator: ${keyring.operatorJwt()}, resolver: MEMORY`);
+  const read = readAccount(keyring.accountJwt('APP'), options.security.operator!.trustedKeys);
+  assert.ok(read.ok);
+  const accounts = { current: () => read.account, lookup: () => Promise.resolve(read.account) };
+  const doors = new Doors(options, { runtime: new ManualRuntime(), logger: silentLogger, accounts });
+  const server = startServer({ authenticator: doors.door('client') });
+  const jwt = keyring.userJwt({ key: 'key1', account: 'APP', isBearer: true, flaw: undefined });
+  const client = await TestClient.connected(server, `CONNECT ${JSON.stringify({ jwt })}\r\n`);
+  reviewConnectedUsers(server.frontEnd, doors, read.account.key, undefined);
+  await client.expect("-ERR 'Authorization Violation'");
 });
 
 test("a callout service is told the JWT that counts: a device's password, or else the sentinel's", (t) => {

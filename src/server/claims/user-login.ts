@@ -37,7 +37,7 @@ export interface AdmissionRules {
   readonly endsAt?: number;
 }
 
-export type RefusalCause = 'revoked' | 'userExpired' | 'accountExpired' | 'bearer' | 'terms';
+export type RefusalCause = 'revoked' | 'userExpired' | 'accountExpired' | 'notConfigured' | 'bearer' | 'terms';
 
 /** `why` is for the log. */
 export type Admission =

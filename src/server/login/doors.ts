@@ -87,7 +87,11 @@ export class Doors {
     const past = this.#signedLogins.get(identity);
     const { rules } = this.#door('client');
     if (past === undefined || rules.operator === undefined) return undefined;
-    if (account === undefined) return { kind: 'refused', cause: 'accountExpired', why: 'the account was deleted' };
+    if (account === undefined) {
+      // Only a reload removes an account from a resolver in memory.
+      const cause = rules.operator.resolver.kind === 'memory' ? 'notConfigured' : 'accountExpired';
+      return { kind: 'refused', cause, why: 'the account was deleted' };
+    }
     const nowMs = this.#parts.runtime.wallUs() / 1000;
     const admission = admitUnderOperator({ ...rules, operator: rules.operator }, past.login, account, nowMs);
     if (admission.kind === 'refused') return admission;

@@ -9,6 +9,7 @@ const DISCONNECTIONS: Readonly<Record<RefusalCause, readonly [reason: CloseReaso
   revoked: ['Credentials Revoked', ERR.userRevoked],
   userExpired: ['Authentication Expired', ERR.userExpired],
   accountExpired: ['Authentication Expired', ERR.accountExpired],
+  notConfigured: ['Authentication Failure', ERR.authorization],
   bearer: ['Authentication Failure', ERR.authorization],
   terms: ['Credentials Revoked', undefined],
 };
