@@ -147,20 +147,21 @@ const content = [
 const OUTDATED = new Backup();
 const SHORT_LIVED = { subjects: ['ARC.>'], max_age: 500e6 };
 
+export const HIDES_EXPIRED = scenario(
+  'a restored stream never shows the messages that expired in its backup',
+  ['ARC'],
+  [
+    stream('ARC', SHORT_LIVED),
+    messages(['ARC.a', '1']),
+    backsUp('ARC', OUTDATED),
+    becomes('ARC', { messages: 0 }),
+    deletes('ARC'),
+    restores('ARC', SHORT_LIVED, OUTDATED, {}),
+    answers('STREAM.INFO.ARC', '', { state: { messages: 0, last_seq: 1 } }),
+  ],
+);
+
 const requests: readonly Scenario[] = [
-  scenario(
-    'a restored stream never shows the messages that expired in its backup',
-    ['ARC'],
-    [
-      stream('ARC', SHORT_LIVED),
-      messages(['ARC.a', '1']),
-      backsUp('ARC', OUTDATED),
-      becomes('ARC', { messages: 0 }),
-      deletes('ARC'),
-      restores('ARC', SHORT_LIVED, OUTDATED, {}),
-      answers('STREAM.INFO.ARC', '', { state: { messages: 0, last_seq: 1 } }),
-    ],
-  ),
   scenario(
     'a chunk without a reply subject ends its restore',
     ['ARC'],

@@ -2,6 +2,7 @@
  * Owns where this server is meant to differ from the reference server, and why. A scenario named here is not expected of
  * the reference server; the others are for readers who compare the two. docs/compatibility.md is made from this list.
  */
+import { HIDES_EXPIRED } from './archive-scenarios.ts';
 import { comesTo, Ear, EXPLICIT, pullsInto, takesFrom } from './consumer-steps.ts';
 import { SEES_EARLIER_MESSAGES } from './order-scenarios.ts';
 import { REPEATED_WITH_EXPECTATIONS } from './publish-checks-scenarios.ts';
@@ -53,6 +54,12 @@ function givesOut(...payloads: readonly string[]): Step[] {
 }
 
 export const DIFFERENCES: readonly Difference[] = [
+  {
+    topic: 'Streams',
+    what: 'A restored stream never shows messages that have expired since its backup.',
+    why: 'The reference server may still count them right after the restore.',
+    scenario: HIDES_EXPIRED,
+  },
   {
     topic: 'Streams',
     what: 'While a stream is restored, its name and subjects are taken: creating or restoring it again gives 10058 or 10130.',
