@@ -43,7 +43,7 @@ function startWatched(name: string, config: string, seen: [subject: string, even
   return startLinked(name, `${ACCOUNTS}\n${config}`, undefined, watcher);
 }
 
-test('the server that accepts a link reports its beginning, and both report its end', async () => {
+test('both servers report the beginning and the end of a link', async () => {
   const atHub: [string, Event][] = [];
   const atSpoke: [string, Event][] = [];
   const hub = startWatched('hub', 'leafnodes { port: -1 }', atHub);
@@ -67,15 +67,18 @@ test('the server that accepts a link reports its beginning, and both report its 
       name_tag: 'APP',
       kind: 'Leafnode',
     });
-    assert.equal(atSpoke.length, 0);
+    assert.deepEqual(
+      atSpoke.map(([of, event]) => [of, event.client['kind']]),
+      [[subject, 'Leafnode']],
+    );
 
     for (const link of hub.leafNodes.links()) link.connection.close('Stale Connection');
-    await until('the last events', () => atHub.length === 2 && atSpoke.length === 1);
+    await until('the last events', () => atHub.length === 2 && atSpoke.length === 2);
     assert.deepEqual(
       [atHub[1]![0], atHub[1]![1].reason, atHub[1]![1].client['name']],
       ['$SYS.ACCOUNT.APP.DISCONNECT', 'Stale Connection', 'spoke'],
     );
-    const [atSpokeSubject, ended] = atSpoke[0]!;
+    const [atSpokeSubject, ended] = atSpoke[1]!;
     assert.deepEqual([atSpokeSubject, ended.reason], ['$SYS.ACCOUNT.APP.DISCONNECT', 'Client Closed']);
     assert.deepEqual([ended.client['kind'], ended.client['name']], ['Leafnode', undefined]);
   } finally {

@@ -109,9 +109,7 @@ export class SystemEvents implements ConnectionWatcher, LinkWatcher {
     this.#publishIfHeard('$SYS.ACCOUNT.CLIENT.AUTH.ERR', () => this.#event('client_disconnect', fields), account);
   }
 
-  /** As in the reference server, only the server that accepted the link reports that it is open. */
   linked(link: OpenLink): void {
-    if (link.terms.identity === undefined) return;
     const { account } = link;
     this.#publish(`$SYS.ACCOUNT.${account}.CONNECT`, 'client_connect', () => ({ client: this.#leafNode(link) }));
     this.#connectionsChanged(account);
