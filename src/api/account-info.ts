@@ -28,7 +28,12 @@ export const ACCOUNT_INFO: Endpoint = {
       ...usageJson(usage, configs, limits),
       domain: backend.domain || undefined,
       // This call itself is not counted as in flight.
-      api: { level: API_LEVEL, total: totals.total, errors: totals.errors, inflight: totals.inflight - 1 || undefined },
+      api: {
+        level: API_LEVEL,
+        total: totals.total + (usage.callsElsewhere?.total ?? 0),
+        errors: totals.errors + (usage.callsElsewhere?.errors ?? 0),
+        inflight: totals.inflight - 1 || undefined,
+      },
       tiers: limits.tiers && Object.fromEntries(tiers),
     });
   },

@@ -16,11 +16,14 @@ export function limitsFor(limits: AccountLimits, replicas: number): AccountLimit
 export function sumOfUsage(parts: Iterable<AccountUsage>): AccountUsage {
   let total = NO_USAGE;
   const tiers: Record<string, TierUsage> = {};
+  const callsElsewhere = { total: 0, errors: 0 };
   for (const part of parts) {
+    callsElsewhere.total += part.callsElsewhere?.total ?? 0;
+    callsElsewhere.errors += part.callsElsewhere?.errors ?? 0;
     total = added(total, part);
     for (const [name, usage] of Object.entries(part.tiers ?? {})) tiers[name] = added(tiers[name] ?? NO_USAGE, usage);
   }
-  return { ...total, tiers };
+  return { ...total, tiers, callsElsewhere };
 }
 
 function added(a: TierUsage, b: TierUsage): TierUsage {

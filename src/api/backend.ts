@@ -116,6 +116,8 @@ export interface ServerLimits {
 export interface AccountUsage extends TierUsage {
   /** The usage by the number of replicas, as `R1` or `R3`. Nodes of the first version don't report it. */
   readonly tiers?: Readonly<Record<string, TierUsage>>;
+  /** The API calls that the other nodes have handled. Nodes of the first version don't report them either. */
+  readonly callsElsewhere?: { readonly total: number; readonly errors: number };
 }
 
 export interface TierUsage {

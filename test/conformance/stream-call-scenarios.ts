@@ -17,6 +17,22 @@ export const STREAM_CALL_SCENARIOS: readonly Scenario[] = [
     ),
   ),
   scenario(
+    "an account's failed calls are counted, whichever node has answered them",
+    ['A', 'B', 'C'],
+    [
+      ...['A', 'B', 'C'].map((name) => singleStream(name)),
+      async (client) => {
+        const errors = async (): Promise<number> => {
+          const [info] = await client.request('$JS.API.INFO');
+          return (JSON.parse(info!.payload) as { api: { errors: number } }).api.errors;
+        };
+        const before = await errors();
+        for (const name of ['A', 'B', 'C']) await client.request(`$JS.API.CONSUMER.INFO.${name}.absent`);
+        await waitFor('three more errors', async () => (await errors()) >= before + 3);
+      },
+    ],
+  ),
+  scenario(
     'the audit advisories never contain a stored message',
     ['AUDIT'],
     [

@@ -53,6 +53,7 @@ export class RequestSide {
     };
     const backend = new NodeBackend({ ...parts, memory, seen, usage: holder.usage, balancer: holder.balancer });
     const { api } = backend;
+    holder.usage.callsHere = (account) => api.totals(account);
     const turns = new AnswerTurns(memoryBudget.shares.answers, parts.runtime);
     const remoteGets = new RemoteGets({ ...parts, turns, replicas: backend.replicas });
     this.#gateway = new ApiGateway({ ...parts, api, backend, consumers, captures, seen, remoteGets, turns });

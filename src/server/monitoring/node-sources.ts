@@ -271,12 +271,18 @@ function jetStreamFacts(parts: MonitoredParts): JetStreamFacts | undefined {
 function metaFacts(cluster: ClusterNode | undefined, options: ClusterOptions): MetaFacts {
   const status = cluster?.metaStatus();
   if (cluster === undefined || status === undefined) return metaToCome(cluster, options);
-  const others = [...status.voters, ...status.learners].filter((node) => node !== cluster.node);
+  const listed = new Set(cluster.catalogue.nodes());
+  // Removed nodes and those without JetStream follow the catalogue as learners, but are not members of the cluster.
+  const members = [...status.voters, ...status.learners].filter(
+    (node) => listed.has(node) || (status.voters.includes(node) && !cluster.catalogue.wasRemoved(node)),
+  );
+  const others = members.filter((node) => node !== cluster.node);
   return {
     clusterName: cluster.clusterName,
     leader: status.leader,
     leaderPeer: status.leader && peerId(status.leader),
-    size: status.voters.length + status.learners.length,
+    size: members.length,
+    voters: status.voters.length,
     pendingEntries: status.commitIndex - status.lastApplied,
     replicas: others.map((node) => replicaFacts(cluster, status, node)),
   };

@@ -184,6 +184,8 @@ export interface MetaFacts {
   readonly leader: string | undefined;
   readonly leaderPeer: string | undefined;
   readonly size: number;
+  /** How many of them vote. Undefined until the cluster has formed. */
+  readonly voters?: number;
   readonly pendingEntries: number;
   /** All members except this server. */
   readonly replicas: readonly ReplicaFacts[];

@@ -1,4 +1,4 @@
-/** Owns adding up an account's stored bytes and consumers over the replicas on all nodes. */
+/** Owns adding up an account's stored bytes, consumers and API calls over all nodes. */
 import type { ClusterNode } from '../../../cluster/index.ts';
 import { NO_USAGE, sumOfUsage, tierName, type AccountUsage } from '../../../api/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
@@ -10,11 +10,18 @@ const TIMEOUT_MS = 2_000;
 export class ClusterUsage {
   readonly #cluster: ClusterNode;
   readonly #streams: LocalStreams;
+  /** Returns the account's calls that this node has handled. The API sets it when it starts. */
+  callsHere: ((account: string) => AccountUsage['callsElsewhere']) | undefined;
 
   constructor(cluster: ClusterNode, streams: LocalStreams) {
     this.#cluster = cluster;
     this.#streams = streams;
-    cluster.serve(SERVICE, (_from, body) => Promise.resolve(Buffer.from(JSON.stringify(this.#here(body.toString())))));
+    cluster.serve(SERVICE, (_from, body) => {
+      const account = body.toString();
+      return Promise.resolve(
+        Buffer.from(JSON.stringify({ ...this.#here(account), callsElsewhere: this.callsHere?.(account) })),
+      );
+    });
   }
 
   async total(account: string): Promise<AccountUsage> {

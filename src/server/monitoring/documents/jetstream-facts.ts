@@ -65,7 +65,7 @@ export function metaCluster(meta: MetaFacts) {
       peer: replica.peer,
     })),
     cluster_size: meta.size,
-    quorum_needed: Math.floor(meta.size / 2) + 1,
+    quorum_needed: Math.floor((meta.voters ?? meta.size) / 2) + 1,
     pending: meta.pendingEntries,
     pending_requests: 0,
     pending_infos: 0,
