@@ -549,6 +549,31 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'Core NATS need not wait for the largest stream.',
   },
   {
+    topic: 'Accounts and logins',
+    what: "A stream that is at its own limit replaces old messages also when its account's storage is full.",
+    why: 'It needs no more room. The reference server counts the new message before it removes the old one.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'An import of a subject without wildcards is refused if its `to` has some.',
+    why: 'The reference server then delivers messages whose subject contains a wildcard.',
+  },
+  {
+    topic: 'Streams',
+    what: 'Backups that `nats-server` 2.14 or earlier has made can not be restored.',
+    why: "They are copies of that server's files. `millrace import` reads from a running server instead.",
+  },
+  {
+    topic: 'Cluster',
+    what: 'A restored consumer keeps the deliveries that waited for an ack.',
+    why: 'A cluster of reference servers goes back to the ack floor, and delivers acknowledged messages again.',
+  },
+  {
+    topic: 'Cluster',
+    what: 'SERVER.REMOVE finds a server by its name also if it has been down since the others restarted.',
+    why: 'The reference server has forgotten the name by then, and needs `peer_id`.',
+  },
+  {
     topic: 'Streams',
     what: 'Settings between 2^53 and 2^63 are rounded, and sequences from 2^53 on mean the highest one.',
     why: 'Settings are stored as floating-point numbers. The largest 64-bit values come back exactly.',

@@ -49,6 +49,11 @@ describe('removing servers', () => {
     const [leaving] = (await holders('ONE')) as [string];
     assert.match(await output(`server peer-remove ${leaving} --force`), /you can stop n\d and delete its disk/);
     assert.match(await output(`server peer-remove ${leaving} --force`), /delete its disk/, 'it can be repeated');
+    type Jsz = { readonly meta_cluster: { readonly cluster_size: number; readonly replicas: { name: string }[] } };
+    await waitFor('the removed server leaving /jsz while it still runs', async () => {
+      const { meta_cluster: meta } = await servers.nodes.find(({ name }) => name !== leaving)!.document<Jsz>('/jsz');
+      return meta.cluster_size === 3 && meta.replicas.every(({ name }) => name !== leaving);
+    });
     await stop(leaving);
     assert.match(await output('stream get ONE 20'), /text/);
     await waitFor('verify', () => output('server verify'));

@@ -8,8 +8,7 @@ import { randomToken } from '../../../base/random-token.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import type { Message } from '../../../protocol/index.ts';
-import type { Publisher, RouteHandle, Router } from '../types.ts';
-import { requestorInfo, type ServerNames } from './request-info.ts';
+import type { RouteHandle, Router } from '../types.ts';
 import { type HeaderValues, samplingHeaders } from './sampling-headers.ts';
 
 const NS_PER_MS = 1e6;
@@ -52,13 +51,13 @@ export class LatencyMeter {
     this.#options = options;
   }
 
-  /** Undefined: the request is no sample. `share`: see `requestorInfo`. */
-  begin(request: Message, client: Publisher, share: ServerNames | undefined): Measurement | undefined {
+  /** Undefined: the request is no sample. `describe` returns what the service may know about its client. */
+  begin(request: Message, describe: () => JsonObject): Measurement | undefined {
     const { runtime, terms } = this.#options;
     const isDrawn = terms.sampling !== 'headers' && runtime.random() * 100 < terms.sampling;
     const headers = isDrawn ? undefined : samplingHeaders(request);
     if (!isDrawn && headers === undefined) return undefined;
-    return new Measurement(this.#options, requestorInfo(client, share), headers);
+    return new Measurement(this.#options, describe(), headers);
   }
 }
 

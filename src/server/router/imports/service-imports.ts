@@ -21,7 +21,7 @@ import type { Publisher, Router } from '../types.ts';
 import { LatencyMeter, type LatencyTerms, type Measurement } from './latency-meter.ts';
 import { NOTE_QUEUE, NOTE_SUFFIX, readNote, RemoteResponders } from './remote-responders.ts';
 import { MEASURED_SUFFIX, type OpenReply, REPLY_PREFIX, ReplyTable, type ResponseRule } from './reply-table.ts';
-import { ImportedPublisher, responderInfo, type ServerNames, withRequestInfo } from './request-info.ts';
+import { ImportedPublisher, requestorInfo, responderInfo, type ServerNames, withRequestInfo } from './request-info.ts';
 import { type ImportedSubject, transformsOf } from './stream-imports.ts';
 
 /** Acks keep their subject, because it names a consumer of the exporting account. */
@@ -158,7 +158,8 @@ class ServiceImport implements Handler {
     const headers = withRequestInfo(given, client, shared);
     const body = Buffer.concat([headers, buffer.subarray(payloadStart, payloadEnd)]);
     request.setBody(body, 0, headers.length, body.length);
-    const measurement = trace?.only === true ? undefined : this.#meter?.begin(message, client, shared);
+    const measurement =
+      trace?.only === true ? undefined : this.#meter?.begin(message, () => requestorInfo(client, shared));
     const opened = this.#wayBack.open(request, local, measurement);
     source.origin = from.origin.hubs ? ORIGINS.request : ORIGINS.requestFromHub;
     source.trace = allowTrace ? trace : undefined;
