@@ -53,3 +53,8 @@ test('the free space of a shared folder is computed with the size of its fragmen
   const neverAsked = (): never => assert.fail('asking takes time');
   assert.equal(fragmentSize({ blocks, bavail: 1, bsize: 4096 }, neverAsked), 4096);
 });
+
+test('the largest 64-bit integer is accepted as a limit', () => {
+  const { jetStream } = load('jetstream { max_file_store: 9223372036854775807 }').options;
+  assert.equal(jetStream?.maxFileBytes, Number.MAX_SAFE_INTEGER);
+});

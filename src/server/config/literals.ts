@@ -52,8 +52,9 @@ function readInteger(word: string, match: RegExpExecArray): Literal {
   const base = binary === undefined ? 1000 : 1024;
   const exponent = letter === undefined ? 0 : SIZE_LETTERS.indexOf(letter.toLowerCase()) + 1;
   const value = Number(digits) * base ** exponent;
-  if (!Number.isSafeInteger(value)) return invalid(`integer "${word}" is out of range`);
-  return { kind: 'integer', value };
+  if (value > 2 ** 63 || value < Number.MIN_SAFE_INTEGER) return invalid(`integer "${word}" is out of range`);
+  // The largest 64-bit integer is a way to write "no limit", and the largest exact number means the same.
+  return { kind: 'integer', value: Math.min(value, Number.MAX_SAFE_INTEGER) };
 }
 
 function readDatetime(word: string): Literal {
