@@ -88,6 +88,10 @@ test('invalid leaf node options are named', () => {
   for (const [block, expected] of problems) assert.match(problemsOf(`leafnodes { ${block} }`).join('\n'), expected);
 });
 
+test('an empty domain means none', () => {
+  assert.equal(load('jetstream { domain: "" }').options.jetStream!.domain, undefined);
+});
+
 test('a default domain maps the API of an account without JetStream', () => {
   const { security } = load('default_js_domain { "$G": hd }').options;
   assert.deepEqual(security.accounts[0]!.mappings, [

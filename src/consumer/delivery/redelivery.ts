@@ -7,7 +7,10 @@ const MIN_CUT = 1024;
 export class RedeliveryQueue {
   #seqs: number[] = [];
   #head = 0;
-  readonly #queued = new Set<number>();
+  /** Number of entries that were removed from the start of `#seqs`. */
+  #cut = 0;
+  /** Each message's place among all entries so far. An earlier entry for it was cancelled, and doesn't count. */
+  readonly #queued = new Map<number, number>();
 
   /** Number of messages to redeliver, without those acked meanwhile. */
   get size(): number {
@@ -15,12 +18,12 @@ export class RedeliveryQueue {
   }
 
   [Symbol.iterator](): Iterator<number> {
-    return this.#queued.values();
+    return this.#queued.keys();
   }
 
   push(seq: number): void {
     if (this.#queued.has(seq)) return;
-    this.#queued.add(seq);
+    this.#queued.set(seq, this.#cut + this.#seqs.length);
     this.#seqs.push(seq);
   }
 
@@ -28,7 +31,7 @@ export class RedeliveryQueue {
   peek(): number | undefined {
     while (this.#head < this.#seqs.length) {
       const seq = this.#seqs[this.#head]!;
-      if (this.#queued.has(seq)) return seq;
+      if (this.#queued.get(seq) === this.#cut + this.#head) return seq;
       this.#skip();
     }
     return undefined;
@@ -56,6 +59,7 @@ export class RedeliveryQueue {
     this.#head++;
     if (this.#head < MIN_CUT || this.#head * 2 < this.#seqs.length) return;
     this.#seqs = this.#seqs.slice(this.#head);
+    this.#cut += this.#head;
     this.#head = 0;
   }
 }

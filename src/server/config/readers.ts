@@ -69,10 +69,10 @@ export function nameText(what: string): Reader<string> {
   };
 }
 
-/** The name of a JetStream domain. */
+/** The name of a JetStream domain. An empty one means none. */
 export function domain(reading: Reading): string | undefined {
   const value = text(reading);
-  if (value === undefined || /^[^.*>\s]+$/.test(value)) return value;
+  if (value === undefined || /^[^.*>\s]*$/.test(value)) return value;
   reading.problems.error(
     reading.position,
     `${reading.name}: invalid domain name "${value}", it may not hold ". * >" or blanks`,

@@ -136,7 +136,7 @@ export const JETSTREAM = {
     loggedAs: 'max_mem_store',
   }),
   maxFileBytes: optional('max_file_store max_file', anySize, STORE_LIMIT),
-  domain: optional('domain', domain, { fixedAs: 'JetStreamDomain' }),
+  domain: optional('domain', domain, { fixedAs: 'JetStreamDomain', settle: unlessEmpty }),
   /**
    * `always`: an acknowledged message is on disk. A number allows one fsync per so many milliseconds instead. The
    * default differs from the reference server, which syncs every two minutes.
