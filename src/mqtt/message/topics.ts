@@ -71,8 +71,20 @@ function levelOfToken(token: string): string {
   });
 }
 
+/** Whether the topic consists of non-empty levels of ordinary characters. */
+function isOrdinaryTopic(topic: string): boolean {
+  let isLevelEmpty = true;
+  for (let at = 0; at < topic.length; at++) {
+    const code = topic.charCodeAt(at);
+    if (code === SLASH ? isLevelEmpty : ORDINARY[code] !== 1) return false;
+    isLevelEmpty = code === SLASH;
+  }
+  return !isLevelEmpty;
+}
+
 /** Undefined: it is no valid topic name. */
 export function subjectOfTopic(topic: string): string | undefined {
+  if (isOrdinaryTopic(topic)) return topic.replaceAll('/', '.');
   if (topic === '' || topic.includes('+') || topic.includes('#')) return undefined;
   return topic.split('/').map(tokenOfLevel).join('.');
 }
