@@ -110,7 +110,7 @@ const CASES: Readonly<Record<string, Case>> = {
     publishers,
     subscribers: 1,
     inFlight: 1,
-    warmSeconds: 3,
+    warmSeconds: 5,
   }),
   reconnect: reconnectCase(false),
   'reconnect-clean': reconnectCase(true),

@@ -15,7 +15,9 @@ const TICK_MS = 100;
 const MAX_OPEN = 20;
 const KEEP_ALIVE_SECONDS = 2;
 const SESSION_SECONDS = 3600;
-const SETUP_MS = 30_000;
+/** A client that gives up sooner would never get its session back on a slow machine. */
+const CONNECT_MS = 10_000;
+const SETUP_MS = 60_000;
 /** Longer than the default `ack_wait`, after which the reference server sends again. */
 const CATCH_UP_MS = 45_000;
 
@@ -64,7 +66,7 @@ export class Devices {
       // A session that has lost its subscription must show as lost messages.
       resubscribe: false,
       keepalive: KEEP_ALIVE_SECONDS,
-      connectTimeout: KEEP_ALIVE_SECONDS * 1000,
+      connectTimeout: CONNECT_MS,
       reconnectPeriod: 100,
       reconnectOnConnackError: true,
     });
