@@ -5,7 +5,7 @@
  *     --cases A,B      one, hundred, qos1, reconnect, crowd; default: these. Also: reconnect-clean
  *     --runs 3         a broker that fails a case is not run again in it
  *     --devices 10000  a tenth of them publish in the case qos1
- *     --seconds 3      of each measured flow of messages
+ *     --seconds 2      of each measured flow of messages
  *     --limit 45       seconds for all devices to connect
  */
 import { setTimeout as delay } from 'node:timers/promises';
@@ -24,7 +24,7 @@ const { values } = parseArgs({
     cases: { type: 'string', default: 'one,hundred,qos1,reconnect,crowd' },
     runs: { type: 'string', default: '3' },
     devices: { type: 'string', default: '10000' },
-    seconds: { type: 'string', default: '3' },
+    seconds: { type: 'string', default: '2' },
     limit: { type: 'string', default: '45' },
   },
 });
@@ -76,7 +76,7 @@ function besideDevices(start: StartBroker, count: number): Promise<{ residentByt
     withDevices(ports, { count, clean: false, limitSeconds }, async () => {
       if (count > FEW_DEVICES) await delay(REST_MS);
       const residentBytes = await servers.first.residentBytes();
-      await runFlow(ports, { ...flow, seconds: 1 });
+      await runFlow(ports, { ...flow, seconds }); // Warms the broker up.
       const cpuSeconds = (): Promise<number> => sumOf(servers, (node) => node.cpuSeconds());
       const before = await cpuSeconds();
       const published = await runFlow(ports, { ...flow, seconds });
@@ -110,7 +110,7 @@ const CASES: Readonly<Record<string, Case>> = {
     publishers,
     subscribers: 1,
     inFlight: 1,
-    warmSeconds: 5,
+    warmSeconds: 4,
   }),
   reconnect: reconnectCase(false),
   'reconnect-clean': reconnectCase(true),
