@@ -26,7 +26,7 @@ interface EndpointBase {
   readonly subject: string;
   /** The answer's type, after `io.nats.jetstream.api.v1.`. */
   readonly responseType: string;
-  /** Additional members of answers with an error. */
+  /** Additional fields of answers with an error. */
   readonly failure?: object;
   /** True if a call changes nothing, so that it can be repeated. */
   readonly onlyReads?: boolean;

@@ -6,7 +6,7 @@ import type { StreamConfig } from '../../stream/index.ts';
 import type { ConsumerConfig, OtherConsumers } from '../types.ts';
 
 /**
- * Configuration as the client asked for it, in this server's units. A member that the client left out has its zero
+ * Configuration as the client asked for it, in this server's units. A field that the client left out has its zero
  * value.
  */
 export interface ConsumerConfigRequest extends Omit<ConsumerConfig, 'singleFilter'> {
