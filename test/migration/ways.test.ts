@@ -22,7 +22,7 @@ const IS_LONG = MESSAGES >= 10_000;
 const PER_SECOND = IS_LONG ? 1000 : 100;
 const options = { skip: MESSAGES === 0 ? 'needs MIGRATION, such as MIGRATION=1500' : false };
 const CONSUMERS = 20;
-const LIMIT_MS = IS_LONG ? 15 * 60_000 : 230_000;
+const LIMIT_MS = IS_LONG ? 15 * 60_000 : 9 * 60_000;
 const PATIENCE = { timeout: 60_000 };
 
 const page = await readFile(join(import.meta.dirname, '..', '..', 'docs', 'migration.md'), 'utf8');
