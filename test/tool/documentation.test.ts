@@ -35,16 +35,17 @@ after(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** The README, then the pages in the order of the manual's contents, then any others. sessions.test.ts has the tutorial. */
+/** The README, then the pages in the order of the manual's contents, then any others. */
 function pages(): readonly string[] {
   const linked = [...read('docs/README.md').matchAll(/\]\(([\w-]+\.md)\)/g)].map(([, page]) => `docs/${page!}`);
   const all = readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? `docs/${name}` : []));
-  return [...new Set(['README.md', ...linked, ...all])].filter((page) => page !== 'docs/tutorial.md');
+  return [...new Set(['README.md', ...linked, ...all])];
 }
 
-/** Client commands of each shell block, without the program's name. */
+/** Client commands of each shell block, without the program's name. Later pages use the README's session. */
 function blocksOf(page: string): readonly (readonly string[])[] {
-  const blocks = [...read(page).matchAll(/^```(?:sh|console)\n([\s\S]*?)^```/gm)];
+  const pattern = page === 'README.md' ? /^```(?:sh|console)\n([^]*?)^```/gm : /^```sh\n([^]*?)^```/gm;
+  const blocks = [...read(page).matchAll(pattern)];
   return blocks.map(([, block]) =>
     [...block!.matchAll(/^(?:\$ )?(?:bin\/)?millrace ([a-z].*)$/gm)].map(([, line]) => line!),
   );
