@@ -77,7 +77,8 @@ export function isSubjectSubset(subject: string, filter: string): boolean {
 /** A compiled filter for subjects in their stored form. Implements `SubjectFilter` of stream/. */
 export class SubjectMatcher {
   readonly subjects: readonly string[];
-  readonly #patterns: readonly Buffer[];
+  /** Byte strings. A buffer for each would cost more memory than the rest of an idle consumer's filter. */
+  readonly #patterns: readonly string[];
   /** Search tree that replaces `#patterns` if the filter has many subjects. */
   readonly #tree: SubjectTree<true> | undefined;
 
@@ -85,7 +86,7 @@ export class SubjectMatcher {
     this.subjects = subjects;
     const isLong = subjects.length > MANY_PATTERNS;
     this.#tree = isLong ? treeOf(subjects.map(byteString)) : undefined;
-    this.#patterns = isLong ? [] : subjects.map((subject) => Buffer.from(subject));
+    this.#patterns = isLong ? [] : subjects.map(byteString);
   }
 
   /** True if the literal subject in `buffer[start, end)` matches one of the patterns. */
@@ -98,12 +99,12 @@ export class SubjectMatcher {
   }
 }
 
-function matchesPattern(pattern: Buffer, buffer: Buffer, start: number, end: number): boolean {
+function matchesPattern(pattern: string, buffer: Buffer, start: number, end: number): boolean {
   let at = start;
   for (let index = 0; index < pattern.length;) {
-    const byte = pattern[index];
-    const tokenStarts = index === 0 || pattern[index - 1] === DOT;
-    const tokenEnds = index + 1 === pattern.length || pattern[index + 1] === DOT;
+    const byte = pattern.charCodeAt(index);
+    const tokenStarts = index === 0 || pattern.charCodeAt(index - 1) === DOT;
+    const tokenEnds = index + 1 === pattern.length || pattern.charCodeAt(index + 1) === DOT;
     if (tokenStarts && tokenEnds && byte === ALL) return at < end;
     if (tokenStarts && tokenEnds && byte === STAR) {
       if (at >= end || buffer[at] === DOT) return false;

@@ -4,11 +4,15 @@ import { byteString } from '../base/byte-string.ts';
 /** Subjects whose consumers are cached until a filter changes. */
 const MAX_CACHED_SUBJECTS = 4096;
 
+/** Most nodes use one of their three collections. The others are these, which are replaced instead of added to. */
+const NO_CHILDREN = new Map<string, never>();
+const NO_VALUES = new Set<never>();
+
 interface Node<T> {
   readonly number: number;
-  readonly children: Map<string, Node<T>>;
-  readonly exact: Set<T>;
-  readonly rest: Set<T>;
+  children: Map<string, Node<T>>;
+  exact: Set<T>;
+  rest: Set<T>;
 }
 
 /**
@@ -33,10 +37,13 @@ export class FilterIndex<T> {
     const open = tokens.at(-1) === '>';
     for (const token of open ? tokens.slice(0, -1) : tokens) {
       let child = node.children.get(token);
+      if (node.children === NO_CHILDREN) node.children = new Map();
       if (child === undefined) node.children.set(token, (child = this.#emptyNode()));
       node = child;
     }
-    (open ? node.rest : node.exact).add(value);
+    const kind = open ? 'rest' : 'exact';
+    if (node[kind] === NO_VALUES) node[kind] = new Set();
+    node[kind].add(value);
     this.#filters++;
     this.#forgetAnswers();
   }
@@ -100,7 +107,7 @@ export class FilterIndex<T> {
   }
 
   #emptyNode(): Node<T> {
-    return { number: this.#nodes++, children: new Map(), exact: new Set(), rest: new Set() };
+    return { number: this.#nodes++, children: NO_CHILDREN, exact: NO_VALUES, rest: NO_VALUES };
   }
 
   #collect(tokens: readonly string[]): Found<T> {

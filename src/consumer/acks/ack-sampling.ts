@@ -19,7 +19,7 @@ export class AckSampling {
   readonly #effects: ConsumerEffects;
   readonly #ledger: Ledger;
   /** Monotonic milliseconds of the last delivery, by stream sequence. */
-  readonly #deliveredMs = new Map<number, number>();
+  #deliveredMs: Map<number, number> | undefined;
 
   constructor(environment: CoreEnvironment, effects: ConsumerEffects, ledger: Ledger) {
     this.#environment = environment;
@@ -31,6 +31,7 @@ export class AckSampling {
   delivered(seq: number): void {
     if (!this.#wanted()) return;
     const { pending } = this.#ledger.state;
+    this.#deliveredMs ??= new Map();
     this.#deliveredMs.set(seq, this.#environment.runtime.monotonicMs());
     if (this.#deliveredMs.size <= 2 * pending.size + MAX_STALE_TIMES) return;
     for (const known of this.#deliveredMs.keys()) if (!pending.has(known)) this.#deliveredMs.delete(known);
@@ -43,8 +44,8 @@ export class AckSampling {
     const { seq, consumerSeq, attempts } = tokens;
     const at = state.pending.find(seq);
     if (at < 0) return;
-    const exactMs = this.#deliveredMs.get(seq);
-    this.#deliveredMs.delete(seq);
+    const exactMs = this.#deliveredMs?.get(seq);
+    this.#deliveredMs?.delete(seq);
     if (!this.#isChosen(Number.parseInt(state.config.sampleFreq, 10))) return;
     const { runtime, nowMs } = this.#environment;
     const tookMs = exactMs === undefined ? nowMs() - state.pending.deliveredMsAt(at) : runtime.monotonicMs() - exactMs;

@@ -26,8 +26,8 @@ export class AckReplyWriter {
   readonly #prefixBytes: number;
   /** Value of each number in `buffer`, and where its digits begin and end. */
   readonly #values = new Float64Array(NUMBERS);
-  readonly #starts = new Int32Array(NUMBERS);
-  readonly #ends = new Int32Array(NUMBERS);
+  readonly #starts = new Array<number>(NUMBERS).fill(0);
+  readonly #ends = new Array<number>(NUMBERS).fill(0);
 
   /** `start`: the part of the subject before the consumer's name. */
   constructor(start: string, consumer: string) {

@@ -12,16 +12,16 @@ export class WorkerAnswers {
   timedOutInBuffer = 0;
   readonly #state: ReplicatedConsumer;
   /** Workers that have let a message time out, and answered none since. */
-  readonly #silent = new Set<string>();
+  #silent: Set<string> | undefined;
   /** The latest answer of each worker that had further messages then. */
-  readonly #latest = new Map<string, { consumerSeq: number; atMs: number }>();
+  #latest: Map<string, { consumerSeq: number; atMs: number }> | undefined;
 
   constructor(state: ReplicatedConsumer) {
     this.#state = state;
   }
 
   isSilent(worker: string): boolean {
-    return this.#silent.has(worker);
+    return this.#silent?.has(worker) === true;
   }
 
   /** The worker of message `seq` has ended its attempt. Call it before that changes the state. */
@@ -29,9 +29,9 @@ export class WorkerAnswers {
     const { custody } = this.#state;
     const worker = custody?.holderOf(seq);
     if (worker === undefined) return;
-    this.#silent.delete(worker);
-    if (custody?.heldBy(worker).size === 1) this.#latest.delete(worker);
-    else trim(this.#latest.set(worker, { consumerSeq, atMs: nowMs() }));
+    this.#silent?.delete(worker);
+    if (custody?.heldBy(worker).size === 1) this.#latest?.delete(worker);
+    else trim((this.#latest ??= new Map()).set(worker, { consumerSeq, atMs: nowMs() }));
   }
 
   /** The ack wait of the pending message at position `at` has ended. Call it before that changes the state. */
@@ -39,8 +39,8 @@ export class WorkerAnswers {
     const { custody, pending } = this.#state;
     const worker = custody?.holderOf(pending.seqAt(at));
     if (worker === undefined) return;
-    trim(this.#silent.add(worker));
-    const latest = this.#latest.get(worker);
+    trim((this.#silent ??= new Set()).add(worker));
+    const latest = this.#latest?.get(worker);
     if (latest === undefined || pending.attemptsAt(at) > 1) return;
     if (latest.consumerSeq < pending.firstDeliveryAt(at) && latest.atMs > pending.deliveredMsAt(at))
       this.timedOutInBuffer++;

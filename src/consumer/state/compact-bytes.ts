@@ -7,11 +7,17 @@ import { invariant } from '../../base/errors.ts';
 
 const INITIAL_BYTES = 64;
 const MAX_VARINT_BYTES = 8;
+const NO_BYTES = Buffer.alloc(0);
 
 /** Appends values to a buffer that doubles its size when full. */
 export class ByteWriter {
-  #buffer: Buffer = Buffer.allocUnsafe(INITIAL_BYTES);
+  #buffer: Buffer;
   #length = 0;
+
+  /** `isKept`: the writer lives long, so it takes nothing from Node's pool, where 64 bytes keep 8 KiB alive. */
+  constructor({ isKept = false } = {}) {
+    this.#buffer = isKept ? NO_BYTES : Buffer.allocUnsafe(INITIAL_BYTES);
+  }
 
   get length(): number {
     return this.#length;

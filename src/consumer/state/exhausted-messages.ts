@@ -5,8 +5,12 @@
  * They stay in the order in which they were added, because replicas must release them in the same order. That order is
  * nearly ascending, and `#disorder` says how nearly, so a search for low sequences can stop early.
  */
+
+/** Most consumers never have such a message. This map is replaced instead of added to. */
+const NONE = new Map<number, number>();
+
 export class ExhaustedMessages {
-  readonly #attempts = new Map<number, number>();
+  #attempts = NONE;
   #highest = 0;
   /** No sequence is lower than an earlier one by more than this. */
   #disorder = 0;
@@ -42,6 +46,7 @@ export class ExhaustedMessages {
 
   set(seq: number, attempts: number): void {
     if (this.#attempts.size === 0) this.#highest = this.#disorder = 0;
+    if (this.#attempts === NONE) this.#attempts = new Map();
     this.#attempts.set(seq, attempts);
     this.#highest = Math.max(this.#highest, seq);
     this.#disorder = Math.max(this.#disorder, this.#highest - seq);

@@ -75,7 +75,7 @@ type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finis
 
 /** The steps of one consumer since its last progress entry. */
 export class ProgressLog {
-  readonly #writer = new ByteWriter();
+  readonly #writer = new ByteWriter({ isKept: true });
   #lastSeq = 0;
   #lastMs = 0;
   /** Kind of the range that still grows; 0 for none. */

@@ -1,4 +1,5 @@
 /** Owns an open route: a subject without wildcards in an account, and who receives messages to it. */
+import { unpooledCopy } from '../../base/bytes/byte-writing.ts';
 import type { AccountSubjects } from './account-subjects.ts';
 import { type MatchResult, takesStored } from './match/match-result.ts';
 import type { Members } from './interest.ts';
@@ -28,7 +29,7 @@ export class Route implements RouteHandle {
     this.account = source.account;
     this.subject = subject;
     this.#behind = behind;
-    this.subjectBytes = Buffer.from(subject, 'latin1');
+    this.subjectBytes = unpooledCopy(Buffer.from(subject, 'latin1'));
     this.onChange = onChange;
     this.account.routes.add(this);
   }

@@ -1,4 +1,5 @@
 /** Owns the search for the next live message that matches a filter. It uses the index only, and loads no record. */
+import { unpooledCopy } from '../../base/bytes/byte-writing.ts';
 import { hasWildcards } from '../../base/subjects.ts';
 import type { Block } from '../store/block.ts';
 import type { MessageStore } from '../store/message-store.ts';
@@ -24,7 +25,7 @@ export class MatchScan {
     this.#store = store;
     this.#matcher = filter && new SubjectIdMatcher(store.subjects, filter);
     const only = filter?.subjects.length === 1 ? filter.subjects[0] : undefined;
-    this.#literal = only === undefined || hasWildcards(only) ? undefined : Buffer.from(only);
+    this.#literal = only === undefined || hasWildcards(only) ? undefined : unpooledCopy(Buffer.from(only));
   }
 
   /** Moves `position` to the first match at or after it. `paused`: `MAX_SCAN` messages had none; call again. */

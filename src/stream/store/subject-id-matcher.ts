@@ -7,14 +7,19 @@ import type { SubjectFilter } from '../types.ts';
 
 const CACHE_BITS = 8;
 const CACHE_SIZE = 1 << CACHE_BITS;
+/** A matcher gets its cache after so many questions. Thousands of idle consumers may each have a matcher. */
+const UNCACHED_QUESTIONS = 64;
+const NO_NUMBERS = new Uint32Array(0);
+const NO_ANSWERS = new Uint8Array(0);
 
 export class SubjectIdMatcher {
   readonly #subjects: SubjectIndex;
   readonly #filter: SubjectFilter;
-  readonly #ids = new Uint32Array(CACHE_SIZE);
+  #ids = NO_NUMBERS;
   /** Birth number of the cached subject, because ids are used again for other subjects. 0: the slot is empty. */
-  readonly #generations = new Uint32Array(CACHE_SIZE);
-  readonly #answers = new Uint8Array(CACHE_SIZE);
+  #generations = NO_NUMBERS;
+  #answers = NO_ANSWERS;
+  #uncachedLeft = UNCACHED_QUESTIONS;
 
   constructor(subjects: SubjectIndex, filter: SubjectFilter) {
     this.#subjects = subjects;
@@ -23,6 +28,7 @@ export class SubjectIdMatcher {
 
   /** `id` must belong to the subject of a live message. */
   matches(id: number): boolean {
+    if (this.#uncachedLeft > 0) return this.#matchesUncached(id);
     const slot = id & (CACHE_SIZE - 1);
     const generation = this.#subjects.generationOf(id);
     if (this.#ids[slot] === id && this.#generations[slot] === generation) return this.#answers[slot] === 1;
@@ -31,5 +37,14 @@ export class SubjectIdMatcher {
     this.#generations[slot] = generation;
     this.#answers[slot] = answer ? 1 : 0;
     return answer;
+  }
+
+  #matchesUncached(id: number): boolean {
+    if (--this.#uncachedLeft === 0) {
+      this.#ids = new Uint32Array(CACHE_SIZE);
+      this.#generations = new Uint32Array(CACHE_SIZE);
+      this.#answers = new Uint8Array(CACHE_SIZE);
+    }
+    return this.#subjects.matches(id, this.#filter);
   }
 }
