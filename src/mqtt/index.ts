@@ -20,7 +20,7 @@ export {
 export { isText } from './codec/field-reader.ts';
 export { PacketReader } from './codec/packet-reader.ts';
 export * from './codec/packets.ts';
-export { encodeProperties, type Properties } from './codec/properties.ts';
+export { encodeProperties } from './codec/properties.ts';
 export { BARE_HEADERS, bareQos, decodeHeaders, encodeHeaders, type Envelope, headerLine } from './message/headers.ts';
 export { certificateOf } from './message/sparkplug.ts';
 export {
@@ -35,6 +35,7 @@ export {
 export { type Delivery, FeedPosition, parseDelivery } from './session/feed-position.ts';
 export {
   type Filter,
+  hasSameTerms,
   isStored,
   type Outgoing,
   outgoing,

@@ -98,14 +98,16 @@ scenario(
 );
 
 scenario(
-  'a backlog of large messages waits in its stream, and reaches a slow client whole and in order',
+  'a backlog of large messages waits in its stream, and reaches a slow client whole and in order, beside stuck ones with #',
   { nodes: 3, mqtt: '' },
   async (stage) => {
     const devices = await Promise.all([0, 1].map((at) => connect(stage, `slow${at}`, { at })));
     for (const device of devices) await device.subscribe({ t: 1 });
     const publisher = await connect(stage, 'publisher', { at: 2 });
+    const stuck = await Promise.all([0, 1, 2].map((at) => connect(stage, `stuck${at}`, { at })));
+    for (const each of stuck) await each.subscribe({ '#': 0 });
     const numbers = Array.from({ length: 24 }, (_, at) => at);
-    for (const { wire } of devices) wire.pause();
+    for (const { wire } of [...devices, ...stuck]) wire.pause();
     for (const number of numbers) await publisher.publish('t', Buffer.alloc(500_000, number), { qos: 1 });
     for (const device of devices) {
       device.wire.resume();
@@ -114,6 +116,7 @@ scenario(
         numbers,
       );
     }
+    for (const { wire } of stuck) wire.close();
     for (const node of stage.world.nodes)
       await stage.eventually('the memory is released', () => node.bytesInTransit().length === 0);
   },

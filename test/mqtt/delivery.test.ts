@@ -312,6 +312,14 @@ scenario("PUBACK waits for a user's stream, whose refusal is not hidden", ONE, a
     [0, 0x97],
   );
   assert.equal(await probe.publish('silent', 'a', { qos: 1 }), 0);
+  const kept = await connect(stage, 'kept', LASTING);
+  const messageId = kept.send('full', 'held', { qos: 2 });
+  await kept.next('pubrec');
+  for (const each of [kept, undefined]) {
+    const device = each ?? (await connect(stage, 'kept', LASTING));
+    device.wire.send({ cmd: 'pubrel', messageId });
+    assert.equal(await device.ended(), 0x97, 'no PUBCOMP, however often the client asks');
+  }
   old.send('full', 'd', { qos: 1 });
   assert.equal(await old.ended(), undefined, '3.1.1 closes without PUBACK');
   for (const [stream, count] of [

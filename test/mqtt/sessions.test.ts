@@ -154,6 +154,32 @@ scenario(
 );
 
 scenario(
+  'a release that a crash has cut short is finished, so a PUBREL after the duplicate window repeats nothing',
+  ONE,
+  async (stage) => {
+    await (await connect(stage, 'subscriber', KEPT)).subscribe({ t: 2 });
+    const payloads = Array.from({ length: 6 }, (_, at) => `m${at}`);
+    stage.world.nodes[0]!.volume.syncMs = 2;
+    for (const [delayMs, payload] of payloads.entries()) {
+      let device = await connect(stage, 'device', KEPT);
+      const messageId = device.send('t', payload, { qos: 2 });
+      await device.next('pubrec');
+      device.wire.send({ cmd: 'pubrel', messageId });
+      await stage.world.sleep(delayMs + 0.5);
+      await restart(stage, stage.world.nodes);
+      await stage.world.sleep(delayMs < 4 ? 130_000 : 1);
+      device = await connect(stage, 'device', KEPT);
+      device.wire.send({ cmd: 'pubrel', messageId });
+      await device.next('pubcomp');
+    }
+    assert.deepEqual(
+      await (await connect(stage, 'subscriber', KEPT)).messages(),
+      payloads.map((payload) => `t=${payload} q2`),
+    );
+  },
+);
+
+scenario(
   'a will follows a lost socket, silence, a protocol error and a takeover, and no DISCONNECT',
   ONE,
   async (stage) => {

@@ -16,6 +16,7 @@ import {
   PINGREQ,
   PUBACK,
   PUBCOMP,
+  type Properties,
   PUBLISH,
   type PublishView,
   PUBREC,
@@ -26,7 +27,7 @@ import {
   UNSUBSCRIBE,
   type Version,
 } from './packets.ts';
-import { type Properties, type PropertyPlace, readProperties } from './properties.ts';
+import { type PropertyPlace, readProperties } from './properties.ts';
 
 const CONNECT_FLAGS = { reserved: 0x01, cleanStart: 0x02, will: 0x04, willRetain: 0x20, password: 0x40, user: 0x80 };
 const SEND_RETAINED = ['always', 'ifNew', 'never'] as const;

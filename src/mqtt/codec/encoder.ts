@@ -7,6 +7,7 @@ import {
   DISCONNECT,
   isFailure,
   PINGRESP,
+  type Properties,
   PUBLISH,
   PUBREL,
   type Qos,
@@ -15,7 +16,7 @@ import {
   UNSUBACK,
   type Version,
 } from './packets.ts';
-import { encodeProperties, type Properties } from './properties.ts';
+import { encodeProperties } from './properties.ts';
 
 export const PING_RESPONSE = Buffer.of(PINGRESP << 4, 0);
 export const MAX_ACK_BYTES = 5;

@@ -1,5 +1,4 @@
 /** Owns the vocabulary of MQTT 3.1.1 and 5: packet types, reason codes, and the packets that a client sends. */
-import type { Properties } from './properties.ts';
 
 /** The protocol level of CONNECT. 4 is MQTT 3.1.1. */
 export type Version = 4 | 5;
@@ -64,6 +63,34 @@ export class PacketError extends Error {
     this.name = 'PacketError';
     this.reason = reason;
   }
+}
+
+export type UserProperty = readonly [name: string, value: string];
+
+/** The properties of version 5. properties.ts says in which packets each may be. */
+export interface Properties {
+  payloadFormat?: number | undefined;
+  messageExpiryS?: number | undefined;
+  contentType?: string | undefined;
+  responseTopic?: string | undefined;
+  correlationData?: Buffer | undefined;
+  subscriptionIds?: number[] | undefined;
+  sessionExpiryS?: number | undefined;
+  assignedClientId?: string | undefined;
+  serverKeepAliveS?: number | undefined;
+  authenticationMethod?: string | undefined;
+  authenticationData?: Buffer | undefined;
+  requestsProblems?: number | undefined;
+  willDelayS?: number | undefined;
+  requestsResponseInformation?: number | undefined;
+  serverReference?: string | undefined;
+  reasonString?: string | undefined;
+  receiveMaximum?: number | undefined;
+  topicAliasMaximum?: number | undefined;
+  topicAlias?: number | undefined;
+  maximumQos?: number | undefined;
+  user?: UserProperty[] | undefined;
+  maximumPacketBytes?: number | undefined;
 }
 
 export interface ConnectWill {

@@ -2,33 +2,7 @@
 import { writeVarint } from '../../base/bytes/byte-writing.ts';
 import { NO_BYTES } from '../../protocol/index.ts';
 import { type FieldReader, malformed, MAX_VARINT_BYTES, protocolError } from './field-reader.ts';
-
-export type UserProperty = readonly [name: string, value: string];
-
-export interface Properties {
-  payloadFormat?: number | undefined;
-  messageExpiryS?: number | undefined;
-  contentType?: string | undefined;
-  responseTopic?: string | undefined;
-  correlationData?: Buffer | undefined;
-  subscriptionIds?: number[] | undefined;
-  sessionExpiryS?: number | undefined;
-  assignedClientId?: string | undefined;
-  serverKeepAliveS?: number | undefined;
-  authenticationMethod?: string | undefined;
-  authenticationData?: Buffer | undefined;
-  requestsProblems?: number | undefined;
-  willDelayS?: number | undefined;
-  requestsResponseInformation?: number | undefined;
-  serverReference?: string | undefined;
-  reasonString?: string | undefined;
-  receiveMaximum?: number | undefined;
-  topicAliasMaximum?: number | undefined;
-  topicAlias?: number | undefined;
-  maximumQos?: number | undefined;
-  user?: UserProperty[] | undefined;
-  maximumPacketBytes?: number | undefined;
-}
+import type { Properties, UserProperty } from './packets.ts';
 
 export type PropertyPlace = 'connect' | 'will' | 'publish' | 'ack' | 'subscribe' | 'unsubscribe' | 'disconnect';
 type Form = 'flag' | 'uint16' | 'uint32' | 'text' | 'binary' | 'varints' | 'pairs';

@@ -4,8 +4,7 @@
  */
 import { HeaderCursor } from '../../base/headers/header-cursor.ts';
 import { isText } from '../codec/field-reader.ts';
-import type { Qos } from '../codec/packets.ts';
-import type { Properties } from '../codec/properties.ts';
+import type { Properties, Qos } from '../codec/packets.ts';
 import { percentEncoded, subjectOfTopic } from './topics.ts';
 
 /** What a message has beside its topic and payload. */

@@ -1,8 +1,7 @@
 /** Owns the subscriptions of a session, and what each makes of a message that it matches. */
 import { shortHash } from '../../base/short-hash.ts';
 import { subjectsCollide } from '../../base/subjects.ts';
-import type { Qos } from '../codec/packets.ts';
-import type { Properties } from '../codec/properties.ts';
+import type { Properties, Qos } from '../codec/packets.ts';
 import type { Envelope } from '../message/headers.ts';
 import { isCertificate, withDeathTime } from '../message/sparkplug.ts';
 import { isHiddenFrom, type ParsedFilter, topicOfSubject, widestSubjects } from '../message/topics.ts';
@@ -44,6 +43,10 @@ export interface Outgoing {
 /** Whether the session's own consumer carries the filter's messages of QoS 1 and 2. */
 export function isStored({ qos, group }: Filter): boolean {
   return qos > 0 && group === undefined;
+}
+
+export function hasSameTerms(a: Filter, b: Filter): boolean {
+  return (['qos', 'noLocal', 'retainAsPublished', 'subscriptionId'] as const).every((term) => a[term] === b[term]);
 }
 
 /** The filters of the session's consumer, without the stream's prefix. Empty: the session needs no consumer. */

@@ -115,7 +115,8 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
       authenticator.anonymous === undefined ? limits.authTimeoutMs : Math.max(limits.authTimeoutMs, CONNECT_MS);
     const keepAliveMs = (this.#lifecycle?.keepAliveS ?? 0) * 1000;
     this.transport.tick(nowMs);
-    if (runtime.wallUs() >= (this.identity?.expiry?.atMs ?? Infinity) * 1000) {
+    const expiry = this.identity?.expiry;
+    if (expiry !== undefined && runtime.wallUs() >= expiry.atMs * 1000) {
       this.close('Authentication Expired');
     } else if (this.#output === undefined && nowMs - this.#openedMs >= connectMs) {
       this.close('Authentication Timeout');

@@ -39,6 +39,7 @@ import type { Device } from './device.ts';
 
 /** With more than this on its kind to the client, stored messages stay in their stream. */
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
+const DOLLAR = 0x24;
 
 /** A subscription in the router, with the kind of messages that it brings. */
 class DeviceSubscription extends Subscription {
@@ -55,6 +56,32 @@ class DeviceSubscription extends Subscription {
     super(subscriber, { subject: byteString(subject), queue: queue === undefined ? undefined : byteString(queue) });
     this.kind = kind;
     this.filter = filter;
+  }
+}
+
+/**
+ * Subscribes for a filter that begins with a wildcard. In the router that also matches what consumers deliver to other
+ * sessions, and they would wait whenever this client has a backlog.
+ */
+class WideSubscriber implements Subscriber {
+  readonly echo = true;
+  readonly wantsNoResponders = false;
+  readonly pendingBytes = 0;
+  readonly connectionId: number;
+  readonly deliveries: Deliveries;
+
+  constructor(deliveries: Deliveries) {
+    this.connectionId = deliveries.connectionId;
+    this.deliveries = deliveries;
+  }
+
+  get isFallingBehind(): boolean {
+    return this.deliveries.isFallingBehind;
+  }
+
+  deliver(subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean {
+    if (message.addressBuffer[message.addressStart] === DOLLAR) return false;
+    return this.deliveries.deliver(subscription, message, publisher);
   }
 }
 
@@ -246,8 +273,9 @@ export class Deliveries implements Subscriber, OutboxEffects {
   }
 
   #subscriptionsOf(filter: Filter): DeviceSubscription[] {
+    const subscriber = /^[*>]/.test(filter.subjects[0]!) ? new WideSubscriber(this) : this;
     const live = filter.subjects.map(
-      (subject) => new DeviceSubscription(this, 'live', { subject, queue: filter.group, filter }),
+      (subject) => new DeviceSubscription(subscriber, 'live', { subject, queue: filter.group, filter }),
     );
     if (filter.group === undefined || filter.qos === 0) return live;
     const subject = this.#account.consumers.deliverSubject(shareKey(filter));
@@ -391,6 +419,12 @@ export class Deliveries implements Subscriber, OutboxEffects {
     else output.release(this.#chargedBytes - bytes);
     this.#chargedBytes = bytes;
   }
+}
+
+/** Resolves when the SUBSCRIBE that this subscriber's session is working on has ended. Undefined: there is none. */
+export function subscribingOf(subscriber: Subscriber): Promise<void> | undefined {
+  const own = subscriber instanceof WideSubscriber ? subscriber.deliveries : subscriber;
+  return own instanceof Deliveries ? own.subscribing : undefined;
 }
 
 function identityOf({ consumer, seq }: Delivery): string {

@@ -30,7 +30,7 @@ import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
 import { type Author, Receipts } from '../publish/dispatch.ts';
 import { API_CODE, asStoreError, type StoreError } from '../store/store-error.ts';
-import { Deliveries } from './deliveries.ts';
+import { subscribingOf } from './deliveries.ts';
 import type { Device } from './device.ts';
 import { MAX_TOPIC_ALIASES } from './packet-output.ts';
 
@@ -215,9 +215,7 @@ export class Intake {
     const subject = Buffer.from(subjectOfTopic(buffer.toString('utf8', topicStart, topicEnd)) ?? '');
     if (subject.length === 0) return false;
     const { plain: matches } = this.#source.account.match(subject, 0, subject.length);
-    const waits = matches.flatMap(
-      ({ subscriber }) => (subscriber instanceof Deliveries && subscriber.subscribing) || [],
-    );
+    const waits = matches.flatMap(({ subscriber }) => subscribingOf(subscriber) ?? []);
     if (waits.length === 0) return false;
     this.#device.hold();
     void Promise.all(waits).then(() => {

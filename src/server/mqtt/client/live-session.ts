@@ -9,6 +9,7 @@ import {
   encodeUnsuback,
   type Filter,
   type FilterRequest,
+  hasSameTerms,
   isFailure,
   isStored,
   type Outgoing,
@@ -107,7 +108,7 @@ export class LiveSession implements IntakeSession {
       await sessions.leaveShares(before.filter((filter) => !record.filters.includes(filter)));
     }
     const [info, retained] = await Promise.all([
-      this.#fitConsumer(),
+      needsConsumer ? consumers.confirmSession(record, this.#window) : this.#fitConsumer(),
       this.#retainedInFlight(),
       ...storedShares(record.filters).map((filter) => consumers.putShare(filter)),
     ]);
@@ -153,7 +154,7 @@ export class LiveSession implements IntakeSession {
       if (typeof filter === 'number') return filter;
       if (former === undefined && !room.take(filter))
         return this.#refuse('Subscription Limit', filter.filter, REASON.quotaExceeded);
-      byText.set(filter.filter, filter);
+      if (former === undefined || !hasSameTerms(former, filter)) byText.set(filter.filter, filter);
       const isWanted = request.sendRetained === 'always' || (request.sendRetained === 'ifNew' && former === undefined);
       if (isWanted && filter.group === undefined) wantRetained.push(filter);
       return filter.qos;
@@ -168,8 +169,11 @@ export class LiveSession implements IntakeSession {
     let lastSeq = 0;
     outbox.hold();
     try {
-      this.#useFilters(filters);
-      if (!reasons.every(isFailure)) await this.#setFilters(await this.#withStarts(filters));
+      // Many clients repeat their subscriptions with each connection, which needs no write.
+      if (filters.some((filter, at) => filter !== before[at])) {
+        this.#useFilters(filters);
+        await this.#setFilters(await this.#withStarts(filters));
+      }
       // The subscriptions are live by now, so no message falls between them and this position.
       if (wantRetained.length > 0) lastSeq = await this.#account.retained.lastSeq();
     } catch (error) {

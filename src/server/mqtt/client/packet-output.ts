@@ -24,6 +24,7 @@ import type { PacketTransport } from './packet-transport.ts';
 
 /** Most aliases in each direction. Those that the broker assigns stay with their first topic. */
 export const MAX_TOPIC_ALIASES = 64;
+const DOLLAR = 0x24;
 const PLAIN_PUBLISH = publishFirstByte(0, false, false);
 const payloads = new WordCopier();
 
@@ -70,6 +71,8 @@ export class PacketOutput {
     const payloadBytes = payloadEnd - payloadStart;
     const mostBytes = PUBLISH_FRAMING_BYTES + topicBytes + payloadBytes;
     if (this.#maxAliases > 0 || mostBytes > this.maxPacketBytes) return false;
+    // Such a message is often not sent at all, and an unused reservation would keep its chunk.
+    if (message.subjectBuffer[subjectStart] === DOLLAR) return false;
     const writer = this.#writer;
     const chunk = writer.reserve(mostBytes);
     const hasLength = this.version === 5;

@@ -36,7 +36,8 @@ export class SessionLifecycle implements SessionHolder {
   readonly #account: MqttAccount;
   readonly #device: Device;
   readonly #arrival: Arrival;
-  #closed: (() => void) | undefined;
+  #isClosed = false;
+  #endStored: ((stored: Promise<void>) => void) | undefined;
 
   /** `clientId` replaces an empty one of CONNECT. @throws {PacketError} if the will is refused */
   constructor(context: BrokerContext, account: MqttAccount, device: Device, connect: Connect, clientId: string) {
@@ -55,28 +56,33 @@ export class SessionLifecycle implements SessionHolder {
   }
 
   /** Resolves when the end of the connection is stored. `accept` sends CONNACK. */
-  async run(connect: Connect, accept: (acceptance: Acceptance) => void): Promise<void> {
-    const closed = new Promise<void>((resolve) => (this.#closed = resolve));
-    const terms = this.#terms(connect);
-    const { cleanStart } = connect;
+  run(connect: Connect, accept: (acceptance: Acceptance) => void): Promise<void> {
+    const { sessions } = this.#account;
+    const hash = shortHash(this.#arrival.clientId);
+    return sessions.hold(hash, this, REASON.takenOver, () => this.#serve(connect, accept)).catch(this.#failed);
+  }
+
+  async #serve(connect: Connect, accept: (acceptance: Acceptance) => void): Promise<void> {
+    if (this.#isClosed) return;
     const window = Math.min(connect.properties.receiveMaximum ?? Infinity, this.#context.options().maxAckPending);
-    const serve = async (): Promise<void> => {
-      if (this.#device.closed) return;
-      const { claim, isPresent } = await this.#account.sessions.open(this.#arrival, cleanStart);
-      const session = new LiveSession(this.#context, this.#account, this.#device, { claim, window });
-      this.session = session;
-      await session
-        .resume(() => {
-          this.intake = new Intake(this.#context, this.#account, this.#device, session);
-          accept({ reason: REASON.success, sessionPresent: isPresent, properties: terms });
-        })
-        .catch(this.#failed);
-      await closed;
-      await this.#storeEnd(session);
-    };
-    await this.#account.sessions
-      .hold(shortHash(this.#arrival.clientId), this, REASON.takenOver, serve)
+    const opened = await this.#account.sessions.open(this.#arrival, connect.cleanStart, this.#device);
+    if (opened === undefined) return;
+    const { claim, isPresent } = opened;
+    const session = new LiveSession(this.#context, this.#account, this.#device, { claim, window });
+    this.session = session;
+    await session
+      .resume(() => {
+        this.intake = new Intake(this.#context, this.#account, this.#device, session);
+        accept({ reason: REASON.success, sessionPresent: isPresent, properties: this.#terms(connect) });
+      })
       .catch(this.#failed);
+    return this.#afterClose();
+  }
+
+  /** Not an async function, whose frame each idle connection would keep. */
+  #afterClose(): Promise<void> {
+    if (this.#isClosed) return this.#storeEnd();
+    return new Promise((resolve) => (this.#endStored = resolve));
   }
 
   evict(code: number): void {
@@ -107,7 +113,8 @@ export class SessionLifecycle implements SessionHolder {
   closed(): void {
     this.session?.deliveries?.stop();
     this.intake?.forgetLastTopic();
-    this.#closed?.();
+    this.#isClosed = true;
+    this.#endStored?.(this.#storeEnd());
   }
 
   readonly #failed = (error: unknown): void => {
@@ -116,7 +123,8 @@ export class SessionLifecycle implements SessionHolder {
     this.#device.storeFailed(failure);
   };
 
-  async #storeEnd(session: LiveSession): Promise<void> {
+  async #storeEnd(): Promise<void> {
+    const session = this.session!;
     const { claim } = session;
     const sinceMs = wallMs(this.#context);
     await this.intake?.idle();

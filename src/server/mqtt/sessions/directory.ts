@@ -87,7 +87,9 @@ export class Directory {
     if (lastSeq < this.#readThrough) this.clear();
     if (lastSeq > this.#readThrough) await this.#readFrom(this.#readThrough + 1);
     this.#readThrough = Math.max(this.#readThrough, lastSeq);
-    if (messages === this.entries.size + this.#strays || runtime.monotonicMs() < this.#rereadAtMs) return;
+    let counted = this.#strays;
+    for (const { seq } of this.entries.values()) if (seq <= lastSeq) counted++;
+    if (counted <= messages || runtime.monotonicMs() < this.#rereadAtMs) return;
     const present = await this.#readFrom(1);
     for (const hash of this.entries.keys()) if (!present.has(hash)) this.forget(hash, lastSeq);
     this.#strays = [...present].filter((hash) => !this.entries.has(hash)).length;

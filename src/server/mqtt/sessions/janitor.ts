@@ -154,7 +154,7 @@ export class Janitor {
       if (searchesOrphans) await this.#removeOrphans(unbound);
       for (const { name } of unbound.filter((info) => info.num_pending + info.num_ack_pending > maxQueuedMessages)) {
         const info = this.#isStopped ? undefined : await consumers.info(name);
-        if (info !== undefined && info.push_bound !== true)
+        if (info?.config.deliver_subject !== undefined && info.push_bound !== true)
           await trimQueue(this.#context, { link: streams.link, consumers }, info);
       }
     } catch (error) {

@@ -10,7 +10,7 @@ import type { StreamLink } from '../store/stream-link.ts';
 
 const PREFIX = '$MQTT.node.';
 /** After this time the session is taken without its last progress, and its client may get some messages again. */
-const RELEASE_WAIT_MS = 2000;
+const RELEASE_WAIT_MS = 1000;
 
 export class Owners {
   readonly #context: BrokerContext;

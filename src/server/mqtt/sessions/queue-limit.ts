@@ -20,7 +20,7 @@ export async function trimQueue(
   const done = new Promise<void>((resolve) => (trimmed = resolve));
   const unsubscribe = context.router.subscribe(
     link.account.name,
-    config.deliver_subject!,
+    config.deliver_subject,
     ({ reply }) => {
       const delivery = parseDelivery(reply);
       // A repeated delivery doesn't tell how many messages follow it.

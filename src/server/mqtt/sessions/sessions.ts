@@ -19,7 +19,7 @@ import {
   willDueAtMs,
 } from '../../../mqtt/index.ts';
 import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
-import type { Dispatch } from '../publish/dispatch.ts';
+import type { Author, Dispatch } from '../publish/dispatch.ts';
 import type { Consumers } from '../store/consumers.ts';
 import type { HeldMessages } from '../store/held-messages.ts';
 import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
@@ -29,6 +29,8 @@ import { progressOf, removeFormerConsumers } from './reference-session.ts';
 
 const TOKEN_LENGTH = 8;
 const MAX_ATTEMPTS = 8;
+/** Among thousands of sessions that end at once, one may take this many times as long as a request may. */
+const MAX_HOLDER_WAITS = 12;
 
 export interface SessionStores extends Records {
   readonly consumers: Consumers;
@@ -85,28 +87,48 @@ export class Sessions {
   }
 
   /** Evicts the session's holder on this node with `reason`, and then runs `task` as the only one. @throws {StoreError} */
-  async hold<T>(hash: string, holder: SessionHolder, reason: number, task: () => Promise<T>): Promise<T> {
+  hold<T>(hash: string, holder: SessionHolder, reason: number, task: () => Promise<T>): Promise<T> {
     const before = this.#holdings.get(hash);
     const work = this.#afterHolder(before).then(task);
-    const holding = { holder, left: Promise.allSettled([before?.left, work]).then(() => undefined) };
-    this.#holdings.set(hash, holding);
-    void holding.left.then(() => {
-      if (this.#holdings.get(hash) === holding) this.#holdings.delete(hash);
-    });
+    this.#register(hash, holder, work, before?.left);
     before?.holder.evict?.(reason);
     return work;
+  }
+
+  /** A holder that has given up waiting doesn't end the wait of the next one. */
+  #register(
+    hash: string,
+    holder: SessionHolder,
+    work: Promise<unknown>,
+    earlierLeft: Promise<unknown> | undefined,
+  ): void {
+    const leave = async (): Promise<void> => {
+      await earlierLeft;
+      if (this.#holdings.get(hash)?.holder === holder) this.#holdings.delete(hash);
+    };
+    this.#holdings.set(hash, { holder, left: work.then(leave, leave) });
   }
 
   async #afterHolder(before: Holding | undefined): Promise<void> {
     if (before === undefined) return;
     const state = { hasLeft: false };
     const left = before.left.then(() => void (state.hasLeft = true));
-    await waitAtMost(this.#context.runtime, 2 * this.#context.options().apiTimeoutMs, left);
+    for (let waits = 0; !state.hasLeft && waits < MAX_HOLDER_WAITS; waits++) {
+      await waitAtMost(this.#context.runtime, this.#context.options().apiTimeoutMs, left);
+      if (!this.#stores.streams.link.isAnswering) break;
+    }
     if (!state.hasLeft) throw new StoreError(API_CODE.unavailable, 'the end of the last connection is not stored yet');
   }
 
-  /** Takes the session for a connection that holds it. @throws {StoreError} */
-  async open(arrival: Arrival, isCleanStart: boolean): Promise<{ claim: Claim; isPresent: boolean }> {
+  /**
+   * Takes the session for a connection that holds it. Undefined: the client has given up meanwhile. Its next attempt,
+   * perhaps on another node, then doesn't have to wait for this one. @throws {StoreError}
+   */
+  async open(
+    arrival: Arrival,
+    isCleanStart: boolean,
+    client: { readonly closed: boolean },
+  ): Promise<{ claim: Claim; isPresent: boolean } | undefined> {
     const hash = shortHash(arrival.clientId);
     await this.#stores.streams.ensure();
     for (let attempt = 1; ; attempt++) {
@@ -114,7 +136,7 @@ export class Sessions {
       const isKnown = attempt > 1 || this.#stores.directory.entries.has(hash);
       try {
         const loaded = isKnown ? await this.#loadReleased(hash, REASON.takenOver) : NO_RECORD;
-        return await this.#open(hash, loaded, arrival, isCleanStart);
+        return client.closed ? undefined : await this.#open(hash, loaded, arrival, isCleanStart);
       } catch (error) {
         if (!(error instanceof Superseded) || attempt === MAX_ATTEMPTS) throw error;
       }
@@ -153,7 +175,7 @@ export class Sessions {
       await this.leaveShares(record.filters);
       return;
     }
-    if (hasDoubts && record.heldAs !== undefined) await this.#stores.held.removePublished(record.heldAs);
+    if (hasDoubts && record.heldAs !== undefined) await this.#finishReleases(record.heldAs, record);
     record.owner = undefined;
     await claim.save();
     this.onAbsent?.(claim.hash, record);
@@ -239,6 +261,16 @@ export class Sessions {
       removeFormerConsumers(record, consumers),
     ]);
     return true;
+  }
+
+  /** The client may repeat its PUBREL later than the streams remember ids. A message that one refuses stays held. */
+  async #finishReleases(heldAs: string, author: Author): Promise<void> {
+    const { held, dispatch } = this.#stores;
+    for await (const message of held.halfReleased(heldAs)) {
+      const failure = await dispatch.publishOnce(message, author, message.messageId).catch(asStoreError);
+      if (failure === undefined) await held.remove(message);
+      else if (failure.isPassing) throw failure;
+    }
   }
 
   async #publishWill(record: SessionRecord): Promise<void> {

@@ -10,9 +10,15 @@ export const MAX_REPEAT_MS = 5000;
 const ENDLESS_ATTEMPTS = 2 ** 31 - 1;
 export const SHARE_QUEUE = 'members';
 
+interface ConsumerConfig extends Readonly<Record<string, unknown>> {
+  readonly durable_name: string;
+  readonly deliver_subject: string;
+  readonly deliver_group?: string;
+}
+
 export interface ConsumerInfo {
   readonly name: string;
-  readonly config: { readonly deliver_subject?: string; readonly deliver_group?: string };
+  readonly config: ConsumerConfig;
   readonly delivered: { readonly consumer_seq: number; readonly stream_seq: number };
   readonly ack_floor: { readonly stream_seq: number };
   readonly num_ack_pending: number;
@@ -53,8 +59,20 @@ export class Consumers {
   }
 
   /** Creates or updates the consumer of a session. `window`: most messages in flight. @throws {StoreError} */
-  putSession({ key, filters, startSeq, expiryS }: SessionRecord, window: number): Promise<ConsumerInfo> {
-    return this.#put(key, storedSubjects(filters), {
+  putSession(record: SessionRecord, window: number): Promise<ConsumerInfo> {
+    return this.#put(this.#sessionConfig(record, window));
+  }
+
+  /** Like `putSession` for a consumer that is probably in order, which then costs no write. @throws {StoreError} */
+  async confirmSession(record: SessionRecord, window: number): Promise<ConsumerInfo> {
+    const config = this.#sessionConfig(record, window);
+    const info = await this.info(config.durable_name);
+    const fits = ([name, value]: [string, unknown]): boolean => String(info?.config[name]) === String(value);
+    return info !== undefined && Object.entries(config).every(fits) ? info : this.#put(config);
+  }
+
+  #sessionConfig({ key, filters, startSeq, expiryS }: SessionRecord, window: number): ConsumerConfig {
+    return this.#config(key, storedSubjects(filters), {
       ...(startSeq === 0
         ? { deliver_policy: 'new' }
         : { deliver_policy: 'by_start_sequence', opt_start_seq: startSeq }),
@@ -68,13 +86,14 @@ export class Consumers {
 
   /** @throws {StoreError} */
   putShare(filter: Filter): Promise<ConsumerInfo> {
-    return this.#put(shareKey(filter), filter.subjects, {
+    const config = this.#config(shareKey(filter), filter.subjects, {
       deliver_policy: 'new',
       deliver_group: SHARE_QUEUE,
       ack_policy: 'explicit',
       ack_wait: MAX_REPEAT_MS * NS_PER_MS,
       max_ack_pending: this.#context.options().maxAckPending,
     });
+    return this.#put(config);
   }
 
   /** Makes the consumer deliver again all that is not acknowledged, in order. @throws {StoreError} */
@@ -105,14 +124,17 @@ export class Consumers {
     }
   }
 
-  #put(key: string, subjects: readonly string[], terms: object): Promise<ConsumerInfo> {
-    const name = this.nameOf(key);
-    const config = {
-      durable_name: name,
+  #config(key: string, subjects: readonly string[], terms: object): ConsumerConfig {
+    return {
+      durable_name: this.nameOf(key),
       deliver_subject: this.deliverSubject(key),
       filter_subjects: subjects.map((subject) => MESSAGE_PREFIX + subject),
       ...terms,
     };
-    return this.#streams.link.call(`CONSUMER.CREATE.${MESSAGES}.${name}`, { stream_name: MESSAGES, config });
+  }
+
+  #put(config: ConsumerConfig): Promise<ConsumerInfo> {
+    const request = { stream_name: MESSAGES, config };
+    return this.#streams.link.call(`CONSUMER.CREATE.${MESSAGES}.${config.durable_name}`, request);
   }
 }

@@ -3,10 +3,11 @@
  * message ever has, by which the streams recognise a release that is repeated after a failure.
  */
 import { headerValue } from '../../../base/headers/header-block.ts';
+import { isLiteralSubject } from '../../../base/subjects.ts';
 import { NO_BYTES } from '../../../protocol/index.ts';
 import { decodeHeaders, encodeHeaders, type TopicMessage } from '../../../mqtt/index.ts';
 import type { Publisher } from '../../router/types.ts';
-import { API_CODE, asStoreError, tolerating } from './store-error.ts';
+import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
 import { HELD, HELD_PREFIX, MESSAGE_PREFIX, type StreamMessage, type Streams } from './streams.ts';
 
 const SUBJECT = 'Nmqtt-Subject';
@@ -54,7 +55,8 @@ export class HeldMessages {
   /** @throws {StoreError} */
   async find(heldAs: string, packetId: number): Promise<HeldMessage | undefined> {
     const stored = await this.#streams.get(HELD, { last_by_subj: subjectOf(heldAs, packetId) });
-    return stored && heldOf(stored);
+    const held = stored && heldOf(stored);
+    return isLiteralSubject(held?.subject ?? '') ? held : undefined;
   }
 
   /** @throws {StoreError} */
@@ -69,27 +71,27 @@ export class HeldMessages {
   }
 
   /**
-   * Removes the messages whose release was cut short after they were published. Their client may return later than the
-   * stream remembers ids. A stream reports a duplicate before it checks expectations, so asking stores nothing.
-   * @throws {StoreError}
+   * Yields the messages whose release was cut short after `$MQTT_msgs` had stored them. A stream reports a duplicate
+   * before it checks expectations, so asking stores nothing. @throws {StoreError}
    */
-  async removePublished(heldAs: string): Promise<void> {
+  async *halfReleased(heldAs: string): AsyncGenerator<HeldMessage> {
     for await (const page of this.#streams.read(HELD, [subjectOf(heldAs, '*')])) {
-      await Promise.all(
-        page.map(heldOf).map(async (held) => {
-          const lines = [`${MESSAGE_ID}:${held.messageId}`, `Nats-Expected-Last-Sequence:${Number.MAX_SAFE_INTEGER}`];
-          const headers = encodeHeaders(held.envelope, 'stored', lines);
-          const asked = this.#streams.link.store({
-            subject: MESSAGE_PREFIX + held.subject,
-            headers,
-            payload: NO_BYTES,
-          });
-          const outcome = await asked.catch(asStoreError);
-          if (!(outcome instanceof Error)) await this.remove(held);
-          else if (outcome.isPassing) throw outcome;
-        }),
-      );
+      const messages = page.map(heldOf).filter(({ subject }) => isLiteralSubject(subject));
+      const answers = await Promise.all(messages.map((held) => this.#isPublished(held)));
+      yield* messages.filter((_, at) => answers[at]);
     }
+  }
+
+  async #isPublished({ subject, envelope, messageId }: HeldMessage): Promise<boolean> {
+    const lines = [`${MESSAGE_ID}:${messageId}`, `Nats-Expected-Last-Sequence:${Number.MAX_SAFE_INTEGER}`];
+    const request = {
+      subject: MESSAGE_PREFIX + subject,
+      headers: encodeHeaders(envelope, 'stored', lines),
+      payload: NO_BYTES,
+    };
+    const outcome = await this.#streams.link.store(request).catch(asStoreError);
+    if (outcome instanceof StoreError && outcome.isPassing) throw outcome;
+    return !(outcome instanceof StoreError);
   }
 }
 

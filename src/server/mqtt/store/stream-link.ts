@@ -106,6 +106,11 @@ export class StreamLink implements InPlaceReceiver, Flushable {
     this.#unsubscribe = context.router.subscribeInPlace(account, `${replyPrefix}*`, this);
   }
 
+  /** False if no request was answered within the time limit of one. */
+  get isAnswering(): boolean {
+    return this.#context.runtime.monotonicMs() - this.#lastAnswerMs < this.#context.options().apiTimeoutMs;
+  }
+
   /** Calls the API. `name` is the subject after its prefix. @throws {StoreError} */
   call<T>(name: string, body?: object): Promise<T> {
     const { runtime } = this.#context;
