@@ -80,14 +80,19 @@ async function pages({ monitorPort }: ServerProcess): Promise<string[]> {
   );
 }
 
-/** Makes a reload that is refused, because it changes `before`, and waits for the log to say so. */
-async function reloadWith(node: ServerProcess, config: string, before: string): Promise<void> {
+/** Makes a reload that changes `before`, and waits for `outcome` in the log. */
+async function reloadWith(
+  node: ServerProcess,
+  config: string,
+  before: string,
+  outcome = 'Failed to reload',
+): Promise<void> {
   assert.ok(config.includes(before));
-  const count = async (): Promise<number> => (await node.log()).split('Failed to reload').length;
+  const count = async (): Promise<number> => (await node.log()).split(outcome).length;
   const earlier = await count();
   await writeFile(node.configFile, config.replace(before, `${before}2`));
   process.kill(node.pid!, 'SIGHUP');
-  await waitFor('the refusal of the reload', async () => (await count()) > earlier);
+  await waitFor(outcome, async () => (await count()) > earlier);
 }
 
 async function runMarkedJobs(app: NatsConnection): Promise<void> {
@@ -213,7 +218,7 @@ test("the login in a resolver's URL, a token given as a flag and a misplaced see
     await writeFile(node.configFile, config);
     node.start();
     await node.ready();
-    await reloadWith(node, config, `url-${SECRET}`);
+    await reloadWith(node, config, `url-${SECRET}`, 'Reloaded server configuration');
     const seed = Buffer.from(createAccount().getSeed()).toString();
     await writeFile(
       node.configFile,
