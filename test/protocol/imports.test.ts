@@ -160,6 +160,19 @@ test('a request through an import has a temporary reply subject, to which any no
   assert.deepEqual(asker.received, [{ subject: 'inbox.1', reply: '', body: '!' }]);
 });
 
+test('a stream gets a message through an import with the headers that its publisher sent, or with none', () => {
+  const { router } = startNode(HELP);
+  const captured: string[] = [];
+  router.addCapture('A', ['help'], {
+    capture: ({ buffer, headersStart, payloadEnd }) =>
+      captured.push(buffer.toString('latin1', headersStart, payloadEnd)) > 0,
+  });
+  const own = 'NATS/1.0\r\nOwn: 1\r\n\r\n';
+  router.publish('B', { subject: 'a.help', payload: text('x') });
+  router.publish('B', { subject: 'a.help', headers: text(own), payload: text('y') });
+  assert.deepEqual(captured, ['x', `${own}y`]);
+});
+
 test('a repeated, late or unrequested answer has no receiver', () => {
   const node = startNode(HELP);
   const [asker, responder] = [new Inbox(1), new Inbox(2)];

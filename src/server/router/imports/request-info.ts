@@ -1,9 +1,10 @@
 /** Owns what a service learns about a client from another account: its publisher, and the header `Nats-Request-Info`. */
-import { withOnlyHeader, withoutHeaders } from '../../../base/headers/header-block.ts';
+import { hasHeaders, withOnlyHeader, withoutHeaders } from '../../../base/headers/header-block.ts';
 import type { HeaderCursor } from '../../../base/headers/header-cursor.ts';
 import type { JsonObject } from '../../../base/json-fields.ts';
 import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import { signedUserJson } from '../../../base/signed-user.ts';
+import { NO_BYTES } from '../../../protocol/index.ts';
 import type { Publisher } from '../types.ts';
 import type { ReplyTable } from './reply-table.ts';
 
@@ -62,9 +63,10 @@ export function withRequestInfo(headers: Buffer, publisher: Publisher, share: Se
   return withOnlyHeader(headers, REQUEST_INFO, JSON.stringify(requestorInfo(publisher, share)));
 }
 
-/** Returns the header block without any such header, or the same buffer if it contains none. */
+/** Returns the header block without any such header: the same buffer if it contains none, no bytes if nothing else. */
 export function withoutRequestInfo(headers: Buffer): Buffer {
-  return withoutHeaders(headers, isRequestInfo);
+  const rest = withoutHeaders(headers, isRequestInfo);
+  return rest === headers || hasHeaders(rest) ? rest : NO_BYTES;
 }
 
 function isRequestInfo(header: HeaderCursor): boolean {
