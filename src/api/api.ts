@@ -8,6 +8,7 @@ import {
   JETSTREAM_NOT_ENABLED_FOR_ACCOUNT,
   JETSTREAM_UNAVAILABLE,
   STREAM_NOT_FOUND,
+  STREAM_OFFLINE,
   streamFailed,
 } from '../base/api-errors.ts';
 import { MAX_TOKENS } from '../base/api-decoder.ts';
@@ -27,6 +28,7 @@ import type { ApiBackend, ApiRequest, ApiResponse } from './backend.ts';
 import { failure } from './call.ts';
 import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
 import { findEndpoint } from './routes.ts';
+import { STREAM_INFO } from './streams/stream-info.ts';
 import { assignedConfig } from './streams/stream-info-json.ts';
 
 /** Time limit for finding the leader and getting its answer. Clients wait 5 s by default. */
@@ -300,10 +302,19 @@ export class Api {
   }
 
   /** Returns the answer for a call when there is no leader, or when the node that had to handle it failed. */
-  unavailable(subject: string): ApiResponse {
-    const endpoint = findEndpoint(subject)?.endpoint;
-    if (endpoint === undefined) return NONE;
-    return endpoint.place === 'anyReplica' ? NO_RESPONDERS : envelopeOf(endpoint, failure(JETSTREAM_UNAVAILABLE));
+  unavailable({ account, subject }: Pick<ApiRequest, 'account' | 'subject'>): ApiResponse {
+    const found = findEndpoint(subject);
+    if (found === undefined) return NONE;
+    const { endpoint, args } = found;
+    if (endpoint.place === 'anyReplica') return NO_RESPONDERS;
+    const backend = this.#backend;
+    // A node without a meta leader may be the one that is cut off.
+    const members =
+      endpoint === STREAM_INFO && backend.metaLeader() !== undefined
+        ? backend.catalogue.stream(account, args[0]!)?.members
+        : undefined;
+    const isOffline = members?.every((member) => member !== backend.node && !backend.isUp(member)) === true;
+    return envelopeOf(endpoint, failure(isOffline ? STREAM_OFFLINE : JETSTREAM_UNAVAILABLE));
   }
 
   /** Returns counts of the calls handled on this node since its start, for one account or for all. */

@@ -22,8 +22,8 @@ const FOLLOW_MS = 1000;
 const MOST_MISSING = 1000;
 /** Busy streams always lack more. Their copies count as up to date if catching up takes less time than this. */
 const CATCH_UP_MS = 3000;
-/** Error code of the API while a cluster has no leader. */
-const UNAVAILABLE = 10008;
+/** Error codes of the API while a cluster has no leader, and while all servers of a stream are down. */
+const UNAVAILABLE: ReadonlySet<number | undefined> = new Set([10008, 10118]);
 
 const PARAMETERS = {
   streams: manyNames('STREAM', 'Only these streams (all of the account unless given)'),
@@ -214,7 +214,7 @@ async function follow(copies: readonly MirrorCopy[], sides: Sides, context: Cont
 /** True for failures that may end by themselves, such as a restart of the server. */
 function isPassing(error: unknown): boolean {
   const reason = error instanceof ToolError && error.cause !== undefined ? error.cause : error;
-  return apiCode(reason) === UNAVAILABLE || !(reason instanceof ToolError || reason instanceof ArchiveError);
+  return UNAVAILABLE.has(apiCode(reason)) || !(reason instanceof ToolError || reason instanceof ArchiveError);
 }
 
 async function show(rows: readonly Row[], context: Context): Promise<void> {

@@ -182,7 +182,7 @@ export class ApiGateway implements ServiceHandler {
     // A forwarded request does not wait for the leader again.
     const response =
       node && (await this.#askInTurn(node, { ...request, forwarded: true }, publisher).catch(() => undefined));
-    return response ?? this.#api.unavailable(request.subject);
+    return response ?? this.#api.unavailable(request);
   }
 
   /** Like `#ask`. A call that reads first waits until there is memory for its answer. */

@@ -13,6 +13,7 @@ export const API_CODE = {
   wrongLastSequence: 10071,
   noReplicas: 10074,
   storeFailed: 10077,
+  streamOffline: 10118,
 } as const;
 
 export class StoreError extends Error {
@@ -27,7 +28,7 @@ export class StoreError extends Error {
 
   /** False if a stream has refused, so that trying again at once is of no use. */
   get isPassing(): boolean {
-    return this.code === API_CODE.unavailable;
+    return this.code === API_CODE.unavailable || this.code === API_CODE.streamOffline;
   }
 }
 

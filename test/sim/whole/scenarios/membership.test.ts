@@ -163,3 +163,16 @@ scenario(
     await stage.healthy();
   },
 );
+
+scenario('the info of a stream whose only node is down says that it is offline', { nodes: 3 }, async (stage) => {
+  const { world } = stage;
+  await createStream(stage, 'ALONE');
+  const [holder] = await settled(stage, 'ALONE', are(1));
+  const client = stage.client('asker', { node: world.nodes.find(({ name }) => name !== holder)!, stays: true });
+  assert.ok(await streamInfo(client, 'ALONE'));
+  world.node(holder!).kill();
+  await stage.eventually('the stream is called offline', async () => {
+    const answer = await client.request('$JS.API.STREAM.INFO.ALONE', '', { timeoutMs: 6_000 });
+    return answer?.payload.includes('"err_code":10118');
+  });
+});
