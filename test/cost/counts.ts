@@ -27,7 +27,7 @@ export async function countCalls(units: number, run: () => Promise<void>): Promi
   const stops = [promiseHooks.onInit(() => counts.promises++) as () => void];
   for (const name of Object.keys(COUNTED) as (keyof typeof COUNTED)[]) {
     for (const [owner, methods] of COUNTED[name]) {
-      for (const method of methods) stops.push(watch(owner, method, () => counts[name]++));
+      for (const method of methods) stops.push(watch(owner as object, method, () => counts[name]++));
     }
   }
   try {
