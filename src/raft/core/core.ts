@@ -107,6 +107,9 @@ export class RaftCore {
       case 'electionTimeout':
         this.#electionTimeout(effects);
         return;
+      case 'joinTimeout':
+        this.#joinTimeout(input.holders, effects);
+        return;
       case 'heartbeatTimeout':
         this.#member.failureTimeoutMs = input.failureTimeoutMs ?? 0;
         this.#heartbeatTimeout(input.nodeContact, effects);
@@ -379,6 +382,12 @@ export class RaftCore {
     const { membership, node, nextTerm } = this.#member;
     if (!members(membership).includes(node)) return;
     requestVotes(this.#member, { term: nextTerm, preVote: true, transfer: undefined }, effects);
+  }
+
+  /** An idle leader that still counts this node as up to date would never send to it, so it is woken in the same way. */
+  #joinTimeout(holders: readonly NodeId[], effects: Effects): void {
+    effects.restartElectionTimer = true;
+    requestVotes(this.#member, { term: this.#member.nextTerm, preVote: true, transfer: undefined }, effects, holders);
   }
 
   #heartbeatTimeout(nodeContact: NodeContact | undefined, effects: Effects): void {

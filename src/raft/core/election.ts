@@ -39,9 +39,10 @@ export function requestVotes(
   member: MemberState,
   campaign: { readonly term: Term; readonly preVote: boolean; readonly transfer: Transfer | undefined },
   effects: Effects,
+  asked: readonly NodeId[] = members(member.membership).filter((node) => isVoter(member.membership, node)),
 ): void {
-  for (const to of members(member.membership)) {
-    if (to === member.node || !isVoter(member.membership, to)) continue;
+  for (const to of asked) {
+    if (to === member.node) continue;
     const { lastIndex, lastTerm } = member.log;
     const message: RequestVote = {
       kind: 'requestVote',

@@ -11,6 +11,8 @@ export type NodeContact = (node: NodeId) => number | undefined;
 export type RaftInput =
   /** The random delay since the last restart of the election timer has passed. */
   | { readonly kind: 'electionTimeout' }
+  /** Replaces `electionTimeout` while the log names no member. `holders`: the other nodes that may have the group. */
+  | { readonly kind: 'joinTimeout'; readonly holders: readonly NodeId[] }
   /**
    * Comes at every heartbeat interval. `nodeContact`, for a leader: when the host last received any message from a
    * voter's node, on the clock of `now`. A node whose slow disk delays its Raft answers has not failed.

@@ -104,8 +104,14 @@ export class GroupClock {
     return {
       kind: 'later',
       delayMs: Math.max(0, ticks) * (heartbeatMs / TICKS_PER_HEARTBEAT),
-      then: () => (this.#electionTick === due && group.mayVote ? this.#campaign(group) : NO_ACTIONS),
+      then: () => (this.#electionTick === due ? this.#timedOut(group) : NO_ACTIONS),
     };
+  }
+
+  #timedOut(group: GroupView): Actions {
+    const { all, relatives } = group.members;
+    if (all.length === 0) return [{ kind: 'step', input: { kind: 'joinTimeout', holders: relatives } }];
+    return group.mayVote ? this.#campaign(group) : NO_ACTIONS;
   }
 
   #campaign(group: GroupView): Actions {

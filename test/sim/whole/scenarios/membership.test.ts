@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { api, settledMembers, type StreamInfo, streamInfo } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
+import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
 import { PublishHistory } from '../workloads/publish-history.ts';
 
@@ -82,6 +83,32 @@ scenario(
     await load.stop();
     assert.equal(load.failures, 0, 'a change of members costs no failed publish');
     await load.assertAllThere();
+  },
+);
+
+scenario(
+  'a node that learns late that an idle stream left it and came back gets its replica again',
+  { nodes: 3 },
+  async (stage) => {
+    const { world, operator } = stage;
+    const [metaLeader, leader, late] = world.nodes;
+    const client = stage.client('operator', { node: leader!, stays: true });
+    const lead = (node: ServerNode): object => ({ placement: { preferred: node.name } });
+    await createStream(stage, 'IDLE', { num_replicas: 3 });
+    await settled(stage, 'IDLE', are(3));
+    await api(operator.system, 'META.LEADER.STEPDOWN', lead(metaLeader!));
+    await api(client, 'STREAM.LEADER.STEPDOWN.IDLE', lead(leader!));
+    await settled(stage, 'IDLE', ([first]) => first === leader!.name);
+    const mend = world.network.cut(metaLeader!.host, late!.host);
+    for (const num_replicas of [1, 3]) {
+      assert.ok(await api(client, 'STREAM.UPDATE.IDLE', { name: 'IDLE', num_replicas }));
+      await world.sleep(200);
+    }
+    await world.sleep(1000);
+    mend();
+    await stage.eventually('the late node deletes its replica', () => late!.logged.has('stream.left'));
+    await world.sleep(100);
+    await stage.healthy();
   },
 );
 
