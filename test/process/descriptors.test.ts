@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { connect as connectSocket, type Socket } from 'node:net';
 import { join } from 'node:path';
@@ -85,12 +86,17 @@ async function store(connection: NatsConnection): Promise<void> {
   assert.equal(state.messages, acks.length);
 }
 
-test('if more clients connect than files may be open, streams still work, and new clients are accepted when others leave', async () => {
+/** Returns a program that starts the server with a limit of MAX_OPEN_FILES. */
+function withFewFiles(): string {
   const directory = temporaryDirectory('descriptors');
   const binary = join(directory, 'millrace');
   writeFileSync(binary, `#!/bin/sh\nulimit -n ${MAX_OPEN_FILES}\nexec "${MILLRACE}" "$@"\n`);
   chmodSync(binary, 0o755);
-  const servers = await startServers({ nodes: 1, binary });
+  return binary;
+}
+
+test('if more clients connect than files may be open, streams still work, and new clients are accepted when others leave', async () => {
+  const servers = await startServers({ nodes: 1, binary: withFewFiles() });
   const server = servers.first;
   let visitors: Visitor[] = [];
   try {
@@ -112,6 +118,27 @@ test('if more clients connect than files may be open, streams still work, and ne
     assert.equal(await server.kill('SIGTERM'), 0);
   } finally {
     for (const visitor of visitors) visitor.stop();
+    await servers.stop();
+  }
+});
+
+test('silent connections make room for a client that logs in, however few files may be open', async () => {
+  const config = 'authorization { user: anna, password: a, timeout: 60 }';
+  const servers = await startServers({ nodes: 1, binary: withFewFiles(), config });
+  const server = servers.first;
+  const silent: Socket[] = [];
+  try {
+    // One after the other, so that each has been greeted before the next arrives.
+    while (silent.length < MAX_OPEN_FILES) {
+      const socket = connectSocket(server.port, '127.0.0.1').on('error', () => undefined);
+      silent.push(socket);
+      await once(socket, 'data');
+    }
+    const client = await connect({ servers: server.url, user: 'anna', pass: 'a', ...PATIENT, reconnect: false });
+    await client.close();
+    assert.match(await server.log(), /connection\.evicted listener=client/);
+  } finally {
+    for (const socket of silent) socket.destroy();
     await servers.stop();
   }
 });

@@ -22,6 +22,14 @@ const GREETED_PER_TURN = 64;
 /** `hasRoom`: false if the client must be told that there are too many connections. */
 type SocketHandler = (socket: Socket, origin: Omit<ConnectionOrigin, 'connectionId'>, hasRoom: boolean) => void;
 
+export interface ClientListenerOptions {
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  /** Returns the socket that carries the connection from now on. It is called right before `onSocket`. */
+  readonly prepare?: (accepted: Socket) => Socket;
+  readonly onSocket: SocketHandler;
+}
+
 interface WaitingSocket {
   readonly socket: Socket;
   readonly hasRoom: boolean;
@@ -31,6 +39,7 @@ export class ClientListener {
   readonly #server: Server;
   readonly #runtime: Runtime;
   readonly #logger: Logger;
+  readonly #prepare: ClientListenerOptions['prepare'];
   readonly #onSocket: SocketHandler;
   /** Accepted connections that have not been greeted yet. */
   #waiting: WaitingSocket[] = [];
@@ -38,12 +47,10 @@ export class ClientListener {
   #port = 0;
   readonly #strangers: Strangers;
 
-  constructor(
-    name: ListenerName,
-    options: { readonly runtime: Runtime; readonly logger: Logger; readonly onSocket: SocketHandler },
-  ) {
+  constructor(name: ListenerName, options: ClientListenerOptions) {
     this.#runtime = options.runtime;
     this.#logger = options.logger;
+    this.#prepare = options.prepare;
     this.#onSocket = options.onSocket;
     this.#strangers = new Strangers(name, LISTENERS[name].strangers, options);
     const guard = new DescriptorGuard(options.runtime, options.logger);
@@ -93,11 +100,16 @@ export class ClientListener {
     });
   }
 
-  #greet({ socket, hasRoom }: WaitingSocket): void {
-    const { remoteAddress, remotePort } = socket;
-    if (socket.destroyed || remoteAddress === undefined || remotePort === undefined) {
-      socket.destroy(); // The client has already disconnected, or was evicted.
+  #greet({ socket: accepted, hasRoom }: WaitingSocket): void {
+    const { remoteAddress, remotePort } = accepted;
+    if (accepted.destroyed || remoteAddress === undefined || remotePort === undefined) {
+      accepted.destroy(); // The client has already disconnected, or was evicted.
       return;
+    }
+    const socket = this.#prepare?.(accepted) ?? accepted;
+    if (socket !== accepted) {
+      this.#strangers.release(accepted);
+      this.#strangers.add(socket);
     }
     const admitted = (): void => {
       this.#strangers.release(socket);

@@ -185,10 +185,10 @@ export class FrontEnd {
     return new ClientListener('client', {
       runtime: options.runtime,
       logger: options.logger,
+      prepare: (socket) => (options.tls?.() === undefined ? this.withSharedReads(socket) : socket),
       onSocket: (socket, origin, hasRoom) => {
         const tls = options.tls?.();
-        if (!hasRoom) this.accept(socket, origin, false);
-        else if (tls === undefined) this.accept(this.withSharedReads(socket), origin, true);
+        if (!hasRoom || tls === undefined) this.accept(socket, origin, hasRoom);
         else entrance.admit(socket, origin, tls);
       },
     });

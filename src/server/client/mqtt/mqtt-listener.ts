@@ -79,9 +79,9 @@ export class MqttListener {
     return new ClientListener('mqtt', {
       runtime,
       logger,
+      prepare: (socket) => (tls === undefined ? frontEnd.withSharedReads(socket) : socket),
       onSocket: (socket, origin, hasRoom) => {
-        if (!hasRoom) accept(socket, origin, false);
-        else if (tls === undefined) accept(frontEnd.withSharedReads(socket), origin);
+        if (!hasRoom || tls === undefined) accept(socket, origin, hasRoom);
         else entrance.admit(socket, origin, { handshakes: tls, allowNonTls: serverOptions().allowNonTls });
       },
     });
