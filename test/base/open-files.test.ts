@@ -16,14 +16,14 @@ test('storage always keeps some file descriptors, and clients get at least half 
 /** A program that takes all file descriptors, frees one a little later, and meanwhile opens a file. */
 const SHORTAGE = `
   import { closeSync, openSync } from 'node:fs';
-  import { openPatiently } from '${join(import.meta.dirname, '../../src/base/platform/open-files.ts')}';
+  import { openWithRetries } from '${join(import.meta.dirname, '../../src/base/platform/open-files.ts')}';
   const taken = [];
   try {
     for (;;) taken.push(openSync('/dev/null'));
   } catch (error) {
     if (error.code !== 'EMFILE') throw error;
   }
-  const opened = openPatiently('/dev/null', 'r');
+  const opened = openWithRetries('/dev/null', 'r');
   await new Promise((resolve) => setTimeout(resolve, 100));
   closeSync(taken.pop());
   await (await opened).close();

@@ -47,7 +47,7 @@ const PLANTED_BUGS: readonly PlantedBug[] = [
   },
   {
     what: 'a repetition relies on the duplicate window alone',
-    seed: 6,
+    seed: 5,
     shows: /two dead letters/,
     port: (port) => ({ store: (batch) => port.store({ ...batch, sinceUs: NEVER_US }) }),
   },
