@@ -434,3 +434,12 @@ scenario(
     await expectNothingLeft(stage);
   },
 );
+
+scenario('a client that leaves while its session is being read does not take the session', THREE, async (stage) => {
+  const device = await connect(stage, 'device', KEPT);
+  await device.subscribe({ t: 1 });
+  knock(stage, 'device', { ...KEPT, at: 1 }).wire.close();
+  await stage.world.sleep(QUIET_MS);
+  await publish(stage, 't', ['still here']);
+  assert.deepEqual(await device.messages(), ['t=still here q1']);
+});
