@@ -37,7 +37,7 @@ export function mosquitto(binary: string): StartBroker {
       'set_tcp_nodelay true',
       'persistence true',
       `persistence_location ${directory}/`,
-      // The same window as the others have, and no dropping behind it.
+      // Mosquitto gets the window of the other brokers, and drops no message that waits.
       'max_inflight_messages 1024',
       'max_queued_messages 0',
     ];

@@ -19,7 +19,7 @@ export const CONNECTION_TYPES = {
 export type Door = keyof typeof CONNECTION_TYPES;
 export type Listener = 'client' | 'websocket' | 'leaf' | 'mqtt';
 
-/** What a listener's block sets in place of the server's. */
+/** A listener's block replaces these login settings of the server. */
 export interface OwnLogin {
   readonly noAuthUser?: string;
   readonly token?: string;

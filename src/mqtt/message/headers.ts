@@ -7,7 +7,7 @@ import { isText } from '../codec/field-reader.ts';
 import type { Properties, Qos } from '../codec/packets.ts';
 import { percentEncoded, subjectOfTopic } from './topics.ts';
 
-/** What a message has beside its topic and payload. */
+/** The attributes of a message, beside its topic and payload. */
 export interface Envelope {
   readonly qos: Qos;
   readonly retain: boolean;

@@ -16,7 +16,7 @@ export interface Machine {
   readonly peers: PeerNetwork;
   /** Undefined: clients connect over TCP. */
   readonly createClientDoor?: FrontEndOptions['createDoor'];
-  /** The same for MQTT clients. */
+  /** Undefined: MQTT clients connect over TCP. */
   readonly createMqttDoor?: ((accept: AcceptConnection<Client>) => ClientDoor) | undefined;
   readonly memory: MemoryMeter;
   readonly createIdentity: () => ServerIdentity;

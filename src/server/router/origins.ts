@@ -51,7 +51,7 @@ export const ORIGINS: Readonly<Record<OriginName, Origin>> = {
   request:           { mapped: 'request',        handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
   requestFromHub:    { mapped: 'requestFromHub', handlers: true,  importers: false, nodes: 'yes',   hubs: false, groups: 'all' },
   answer:            { mapped: 'never',          handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },
-  // What a node knows about an answer whose latency another node measures.
+  // A node describes a responder to the node that measures the latency.
   responderNote:     { mapped: 'never',          handlers: false, importers: false, nodes: 'yes',   hubs: false, groups: 'named' },
   // The MQTT broker's requests to its streams.
   broker:            { mapped: 'never',          handlers: true,  importers: false, nodes: 'yes',   hubs: true,  groups: 'all' },

@@ -59,7 +59,7 @@ function isLastTopic(buffer: Buffer, start: number): boolean {
   return true;
 }
 
-/** What the intake needs of the client's session. */
+/** The part of the client's session that the intake uses. */
 export interface IntakeSession {
   /** The session's key, if it has a subscription with No Local. */
   readonly from: string | undefined;

@@ -63,7 +63,7 @@ export class LatencyMeter {
 
 /** One request. It ends with one result at most. */
 export class Measurement {
-  /** What another node has said about the answer that follows. */
+  /** The responder's node reports this ahead of the answer. */
   remoteResponder: Responder | undefined;
   readonly #options: MeterOptions;
   readonly #requestor: JsonObject;

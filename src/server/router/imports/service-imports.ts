@@ -52,7 +52,7 @@ interface Dependencies {
 
 export class ServiceImports {
   readonly #dependencies: Dependencies;
-  /** Of the accounts that export a service whose latency is measured. */
+  /** Each account that exports a service with measured latency has an entry. */
   readonly #responders = new Map<AccountSubjects, RemoteResponders>();
 
   constructor(options: Omit<Dependencies, 'waysBack'>) {
