@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planReload } from '../../src/server/config/index.ts';
+import { planReload, withRunningPorts } from '../../src/server/config/index.ts';
 import { CLUSTER, load } from './fixture.ts';
 
 function plan(before: string, after: string) {
@@ -102,4 +102,28 @@ test('the token of WebSocket clients can change separately', () => {
     changes: [{ option: 'websocket authorization', value: undefined }],
   });
   assert.equal(plan(listener('old'), 'websocket { port: 8080, no_tls: true }').kind, 'refuse');
+});
+
+test('a port may be rewritten from -1 to the one in use and back, but not to another one', () => {
+  const listeners = [
+    'port: PORT',
+    'http_port: PORT',
+    'cluster { name: c, port: PORT }',
+    'websocket { port: PORT, no_tls: true }',
+    'server_name: s, jetstream { store_dir: /d }, mqtt { port: PORT }',
+    'leafnodes { port: PORT }',
+  ];
+  for (const text of listeners) {
+    const withPort = (port: number) => load(text.replace('PORT', String(port))).options;
+    const planned = (before: number, after: number) => {
+      const running = withPort(before);
+      return planReload(
+        running,
+        withRunningPorts(running, withPort(after), () => 5000),
+      );
+    };
+    assert.deepEqual(planned(-1, 5000), { kind: 'apply', changes: [] }, text);
+    assert.deepEqual(planned(5000, -1), { kind: 'apply', changes: [] }, text);
+    assert.equal(planned(-1, 5001).kind, 'refuse', text);
+  }
 });

@@ -12,6 +12,7 @@ import {
   planReload,
   type ServerOptions,
   type StorageBudget,
+  withRunningPorts,
 } from '../config/index.ts';
 import type { ServerLog } from '../logging/log.ts';
 import { connectionLimits } from './connection-limits.ts';
@@ -41,7 +42,7 @@ export interface ReloadedParts {
 export function reload(parts: ReloadedParts, read: () => LoadedOptions): string | undefined {
   const { logger } = parts.log;
   try {
-    const { options } = read();
+    const options = withRunningPorts(parts.state.options, read().options, (name) => parts.listeners.port(name));
     const plan = planReload(parts.state.options, options);
     if (plan.kind === 'refuse') throw new Error(plan.reason);
     apply(parts, options);

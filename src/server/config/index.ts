@@ -34,7 +34,7 @@ export type { ConsoleOptions, ClusterOptions, JetStreamOptions, LogOptions, Serv
 export { responseOptions, withResponses } from './permissions.ts';
 export { ConfigError, Problems } from './problems.ts';
 export { parseAddress, invalidRoute, parseRoute } from './readers.ts';
-export { planReload } from './reload.ts';
+export { planReload, withRunningPorts } from './reload.ts';
 export { assembleSharing } from './import-rules.ts';
 export type { ExportDraft, ImportDraft } from './sharing.ts';
 export { storageBudget, type StorageBudget } from './storage-budget.ts';

@@ -1,6 +1,7 @@
 /** Owns which options a reload may change. It applies all changes or none. */
 import { goDurationText } from '../../base/time/go-duration.ts';
 import { withoutLogins } from '../../base/withheld.ts';
+import type { ListenerName } from './listeners.ts';
 import { MQTT } from './mqtt.ts';
 import { GLOBAL_ACCOUNT, type SecurityOptions } from './options.ts';
 import { type ServerOptions, CLUSTER, JETSTREAM, LIMITS, LOG, SERVER } from './server-options.ts';
@@ -202,6 +203,33 @@ const ORDERED: readonly ReloadRule[] = [
 
 /** Rows of the tables that have no place in `ORDERED` come last. */
 const RULES = new Set([...ORDERED, ...[OF_SERVER, OF_JETSTREAM, OF_CLUSTER].flatMap((rules) => Object.values(rules))]);
+
+/**
+ * Returns `loaded` with the running value of each port that is only written differently: as -1, or as the port that -1
+ * has led to. `portInUse` returns undefined for a listener that is not open.
+ */
+export function withRunningPorts(
+  running: ServerOptions,
+  loaded: ServerOptions,
+  portInUse: (listener: ListenerName) => number | undefined,
+): ServerOptions {
+  const kept = <T extends { readonly port: number } | undefined>(name: ListenerName, before: T, after: T): T => {
+    if (before === undefined || after === undefined) return after;
+    return after.port === -1 || after.port === portInUse(name) ? { ...after, port: before.port } : after;
+  };
+  const { leafNodes } = loaded;
+  return {
+    ...kept('client', running, loaded),
+    monitoring: kept('monitoring', running.monitoring, loaded.monitoring),
+    cluster: kept('cluster', running.cluster, loaded.cluster),
+    webSocket: kept('websocket', running.webSocket, loaded.webSocket),
+    mqtt: kept('mqtt', running.mqtt, loaded.mqtt),
+    leafNodes: leafNodes && {
+      ...leafNodes,
+      listener: kept('leafnode', running.leafNodes?.listener, leafNodes.listener),
+    },
+  };
+}
 
 /** Compares the running options with those just loaded. One change that needs a restart is enough to refuse all. */
 export function planReload(running: ServerOptions, loaded: ServerOptions): ReloadPlan {
