@@ -95,6 +95,18 @@ test('reservations of all replicas count against the account', async () => {
   assert.equal(errCode(await node.call('STREAM.UPDATE.Y', { name: 'Y', max_bytes: 101 })), 10047);
 });
 
+test('a single server reports a full account before the limit for each stream, and a cluster after it', async () => {
+  const refusals = async (names: string[]): Promise<unknown[]> => {
+    const cluster = new FakeCluster(names);
+    cluster.limits = { ...UNLIMITED, maxStorageBytes: 1000, storageMaxStreamBytes: 500 };
+    const create = async (maxBytes: number): Promise<unknown> =>
+      errCode(await cluster.node('n1').call('STREAM.CREATE.X', { name: 'X', max_bytes: maxBytes }));
+    return [await create(501), await create(1001)];
+  };
+  assert.deepEqual(await refusals(['n1']), [10122, 10047]);
+  assert.deepEqual(await refusals(['n1', 'n2', 'n3']), [10122, 10122]);
+});
+
 test('the reservations of streams are limited to the space of a single server', async () => {
   const cluster = new FakeCluster(['n1']);
   const node = cluster.node('n1');

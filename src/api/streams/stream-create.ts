@@ -18,7 +18,7 @@ import type { StreamConfig } from '../../stream/index.ts';
 import { failure } from '../call.ts';
 import type { Answer, Call, Endpoint } from '../call.ts';
 import { assignedConfig } from './stream-info-json.ts';
-import { checkRoom, configLimits, needsRoom } from './stream-limits.ts';
+import { checkRoom, configLimits, firstRefusal, needsRoom } from './stream-limits.ts';
 import { answerWithInfo, checkSubjectName, readStreamRequest, creation } from './stream-request.ts';
 
 type Created = { readonly assignment: StreamAssignment; readonly isNew: boolean } | { readonly refusal: Answer };
@@ -36,7 +36,7 @@ export const STREAM_CREATE: Endpoint = {
     const limits = call.backend.accountLimits(call.account)!;
     const ownLimits = configLimits(call.backend, call.account, read.request.numReplicas);
     const normalised = normaliseStreamConfig(read.request, ownLimits, read.pedantic);
-    if (!normalised.ok) return failure(normalised.error);
+    if (!normalised.ok) return failure(firstRefusal(call.backend, call.account, read.request, normalised.error));
 
     const task = (): Promise<Created> => create(call, normalised.config);
     // The catalogue also compares names and subjects with streams that are being created at the same time, but not the

@@ -18,6 +18,9 @@ import { assignedConfig } from './stream-info-json.ts';
 /** Even under memory pressure, an update may make a configuration larger by this much. */
 const TRIFLING_GROWTH_BYTES = 16 * 1024;
 
+/** The part of a configuration that counts against an account's limits. */
+type Reservation = Pick<StreamConfig, 'name' | 'storage' | 'maxBytes' | 'numReplicas'>;
+
 /** Returns the limits for a stream with this many replicas. If the account has no tier for it, `checkRoom` refuses it. */
 export function configLimits(backend: ApiBackend, account: string, replicas: number): StreamConfigLimits {
   const limits = limitsFor(backend.accountLimits(account)!, replicas);
@@ -68,11 +71,20 @@ export function checkRoom(
   return isPlaced ? noSuitablePeers('no suitable peers for placement, insufficient storage') : insufficient(config);
 }
 
+/**
+ * Returns the error for a request to create a stream whose configuration is refused with `invalid`. As in the reference
+ * server, a standalone server first reports that the account has no room, and a cluster the configuration.
+ */
+export function firstRefusal(backend: ApiBackend, account: string, request: Reservation, invalid: ApiError): ApiError {
+  if (backend.clustered || request.numReplicas > 1) return invalid;
+  return checkAccount(backend, account, { ...request, numReplicas: 1 }, undefined) ?? invalid;
+}
+
 /** Checks the account's limits: those of the tier of `config` if it has tiers. */
 function checkAccount(
   backend: ApiBackend,
   account: string,
-  config: StreamConfig,
+  config: Reservation,
   before: StreamConfig | undefined,
 ): ApiError | undefined {
   const general = backend.accountLimits(account)!;
@@ -81,7 +93,7 @@ function checkAccount(
   const most = config.storage === 'file' ? limits.maxStorageBytes : limits.maxMemoryBytes;
   if (most < 0 && limits.maxStreams < 0) return undefined;
   const sharesLimits = (other: StreamConfig): boolean => limitsFor(general, other.numReplicas) === limits;
-  const copies = ({ numReplicas }: StreamConfig): number => (general.tiers === undefined ? numReplicas : 1);
+  const copies = ({ numReplicas }: Reservation): number => (general.tiers === undefined ? numReplicas : 1);
   const all = backend.catalogue.streams(account).map(assignedConfig);
   const others = all.filter((other) => other.name !== config.name && sharesLimits(other));
   const isCounted = before !== undefined && sharesLimits(before);
@@ -92,7 +104,7 @@ function checkAccount(
   return reserved + wanted > most ? insufficient(config) : undefined;
 }
 
-function insufficient({ storage }: StreamConfig): ApiError {
+function insufficient({ storage }: Reservation): ApiError {
   return storage === 'file' ? INSUFFICIENT_STORAGE : INSUFFICIENT_MEMORY;
 }
 
@@ -136,6 +148,6 @@ function reservedPerReplica({ storage, maxBytes }: StreamConfig, wanted: StreamC
 }
 
 /** Returns the free space that a stream needs. Without a limit it still needs some. */
-function claim({ maxBytes }: StreamConfig): number {
+function claim({ maxBytes }: Reservation): number {
   return Math.max(maxBytes, 1);
 }
