@@ -1,6 +1,6 @@
 /**
- * Tests a leaf server that logs in with credentials and has no JetStream, so that its clients use the JetStream of the
- * hub. With the reference server's executable in PEER, it is also tested on each side.
+ * Tests clients that use the JetStream on the far side of a leaf link, by `default_js_domain`, and a leaf server that
+ * logs in with credentials. With the reference server's executable in PEER, that login is also tested on each side.
  */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { createTestUser, TestOperator } from '../harness/operator.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { leafs, listeningPorts, PEER } from './linked-processes.ts';
+import { interested, leafs, listeningPorts, PEER } from './linked-processes.ts';
 
 const TIMEOUT = { timeout: 30_000 };
 const directory = temporaryDirectory('credentials');
@@ -83,6 +83,39 @@ for (const [who, hubBinary, leafBinary] of PAIRS) {
       await Promise.all([far.close(), near.close()]);
     } finally {
       await Promise.all(started.map((servers) => servers.stop('SIGKILL')));
+    }
+  });
+}
+
+for (const domain of ['shop', '']) {
+  test(`an account without JetStream uses that of a leaf server, if both servers have the domain "${domain}"`, async () => {
+    const accounts = (jetStream: string): string =>
+      `accounts { A { jetstream: ${jetStream}, users: [{ user: a, password: a }] } }`;
+    const common = { nodes: 1, jetstream: `domain: "${domain}"` };
+    const hub = await startServers({
+      ...common,
+      name: 'hub',
+      config: `${accounts('disabled')}\nleafnodes { listen: "127.0.0.1:-1" }\ndefault_js_domain { A: "${domain}" }`,
+    });
+    let leaf: Servers | undefined;
+    try {
+      const { leaf: port } = await listeningPorts(hub.first.monitorPort);
+      const remote = `url: "nats-leaf://a:a@127.0.0.1:${port}", account: A`;
+      leaf = await startServers({
+        ...common,
+        name: 'leaf',
+        config: `${accounts('enabled')}\nleafnodes { remotes: [{ ${remote} }] }\n${domain === '' ? 'default_js_domain { A: "" }' : ''}`,
+      });
+      await interested(hub, domain === '' ? '$JS.API.>' : `$JS.${domain}.API.>`);
+      const client = await connect({ servers: hub.first.url, user: 'a', pass: 'a', ...TIMEOUT });
+      try {
+        await (await jetstreamManager(client, TIMEOUT)).streams.add({ name: 'ORDERS' });
+      } finally {
+        await client.close();
+      }
+      assert.equal((await leaf.first.document('/jsz'))['streams'], 1);
+    } finally {
+      await Promise.all([hub.stop('SIGKILL'), leaf?.stop('SIGKILL')]);
     }
   });
 }

@@ -69,6 +69,7 @@ export function createJetStream(
     systemAccount: options.security.systemAccount,
     accounts,
     importsApi,
+    defaultDomains: options.defaultDomains,
     strict,
     balancesLeaders: () => parts.state.options.jetStream?.balanceLeaders ?? false,
     serverLimits: {

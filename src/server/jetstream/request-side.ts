@@ -3,6 +3,7 @@
  */
 import type { Timer } from '../../base/runtime.ts';
 import type { Api, ApiMemory } from '../../api/index.ts';
+import type { ServiceHandler } from '../router/types.ts';
 import type { SharedParts } from './service-parts.ts';
 import type { StreamHolder } from './stream-holder.ts';
 import { AnswerTurns } from './requests/answer-turns.ts';
@@ -28,8 +29,8 @@ export class RequestSide {
   readonly #consumers: ConsumerGateway;
   readonly #gateway: ApiGateway;
   readonly #served = new Set<string>();
-  /** By account: removes the account's own API, if it has one. */
-  readonly #ownApis = new Map<string, () => void>();
+  /** By filter and account: removes a service that depends on the account's settings. */
+  readonly #removers = new Map<string, () => void>();
 
   constructor(parts: SharedParts, holder: StreamHolder) {
     this.#parts = parts;
@@ -79,19 +80,28 @@ export class RequestSide {
 
   /** Subscribes to the account's acks and calls. An account that imports another one's API loses its own. */
   serve(account: string): void {
-    const { router, domain, importsApi } = this.#parts;
+    const { router, domain, importsApi, defaultDomains, accounts } = this.#parts;
     if (!this.#served.has(account)) {
       this.#served.add(account);
       router.addService(account, '$JS.ACK.>', this.#consumers);
       router.addService(account, '$JS.FC.>', this.#consumers);
-      if (domain !== '') router.addService(account, `${domainPrefix(domain)}>`, new DomainGateway(router, domain));
     }
-    const removeApi = this.#ownApis.get(account);
-    if (importsApi.has(account)) {
-      removeApi?.();
-      this.#ownApis.delete(account);
-    } else if (removeApi === undefined) {
-      this.#ownApis.set(account, router.addService(account, WHOLE_API, this.#gateway));
+    // With `default_js_domain`, the far side of a leaf link answers, even if its domain has the same name as this one.
+    const farDomain = accounts.get(account) === undefined ? defaultDomains[account] : undefined;
+    const hasOwnDomain = domain !== '' && domain !== farDomain;
+    this.#offer(account, `${domainPrefix(domain)}>`, hasOwnDomain ? new DomainGateway(router, domain) : undefined);
+    this.#offer(account, WHOLE_API, importsApi.has(account) || farDomain === '' ? undefined : this.#gateway);
+  }
+
+  /** Adds the account's service on `filter` unless it has one. Without a `handler`, removes it. */
+  #offer(account: string, filter: string, handler: ServiceHandler | undefined): void {
+    const key = `${filter} ${account}`;
+    const remove = this.#removers.get(key);
+    if (handler === undefined) {
+      remove?.();
+      this.#removers.delete(key);
+    } else if (remove === undefined) {
+      this.#removers.set(key, this.#parts.router.addService(account, filter, handler));
     }
   }
 

@@ -32,6 +32,8 @@ export interface JetStreamServiceOptions {
   readonly accounts: ReadonlyMap<string, AccountLimits | undefined>;
   /** The accounts that currently use the API of another account instead of their own. */
   readonly importsApi: ReadonlySet<string>;
+  /** `default_js_domain`: the domain for each account that has no JetStream on this server. */
+  readonly defaultDomains: Readonly<Record<string, string>>;
   /** See `ApiBackend.strict`. */
   readonly strict: boolean;
   readonly serverLimits: ServerLimits;

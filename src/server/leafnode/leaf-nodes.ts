@@ -345,11 +345,12 @@ export class LeafNodes {
     const shared = this.#account(account);
     const { domain, jetStream, linksSystem } = this.#own();
     const isSystem = account === security.systemAccount;
+    const defaultDomain = defaultDomains[account];
     const hasSameDomain = jetStream && far.jetStream && far.domain === domain;
     const isExtension = hasSameDomain && (isSystem || (remote === undefined ? far.linksSystem : linksSystem));
     const link = new OpenLink(connection, terms, {
       router: frontEnd.router,
-      shared: { isSystem, sharesApi: defaultDomains[account] === '', domain },
+      shared: { isSystem, sharesApi: defaultDomain === '', domain: defaultDomain === domain ? '' : domain },
       marksStored: isExtension,
       services: shared.services,
       loops: shared.loops,

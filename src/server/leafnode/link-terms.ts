@@ -30,7 +30,7 @@ export interface SharedAccount {
   readonly isSystem: boolean;
   /** True if neither side has a domain, so that the clients of both use the same JetStream. */
   readonly sharesApi: boolean;
-  /** This server's domain; empty for none. */
+  /** This server's domain. Empty if it has none, or if `default_js_domain` sends the account's calls for it across. */
   readonly domain: string;
 }
 
