@@ -654,6 +654,16 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'The reference server refuses all claims of the account.',
   },
   {
+    topic: 'Accounts and logins',
+    what: "JetStream limits in an account's JWT apply also if they exceed the server's. The server's own limits still hold.",
+    why: 'The reference server accepts the JWT but keeps the old limits, so the account has other limits than its claims show.',
+  },
+  {
+    topic: 'Accounts and logins',
+    what: 'A deleted account works again as soon as its JWT is pushed again.',
+    why: 'The reference server confirms the push, but refuses its users until the claims change.',
+  },
+  {
     topic: 'WebSocket',
     what: 'A compressed message may hold several operations that together exceed `max_payload`.',
     why: 'Each operation is within the limit, and a client without compression could send the same ones.',
