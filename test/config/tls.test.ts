@@ -91,7 +91,14 @@ test('handshake_first accepts the values of the reference server', { skip }, () 
   const { certFile, keyFile } = authority!.issue();
   const delay = (value: string): number | undefined =>
     read(`cert_file: "${certFile}"\nkey_file: "${keyFile}"\nhandshake_first: ${value}`).options?.handshakeFirstMs;
-  assert.deepEqual(['true', 'false', '"on"', '"auto"', '"1s"'].map(delay), [Infinity, 0, Infinity, 50, 1000]);
+  assert.deepEqual(['true', 'false', '"on"', '"auto"', '"auto_fallback"', '"1s"'].map(delay), [
+    Infinity,
+    0,
+    Infinity,
+    50,
+    50,
+    1000,
+  ]);
 });
 
 test('an invalid tls block is refused with the reason', { skip }, () => {

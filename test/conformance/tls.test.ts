@@ -7,6 +7,7 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { Authority, needsOpenssl, type CertificateFiles } from '../harness/certificates.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
+import { waitFor } from '../harness/wait-for.ts';
 import { visit, type Visit } from './tls-client.ts';
 
 interface Scenario {
@@ -355,4 +356,24 @@ describe('monitoring shows the TLS connections of clients', { skip }, () => {
     assert.deepEqual([shown['tls_required'], shown['tls_verify'], shown['tls_timeout']], [true, true, 7]);
     assert.match(String(shown['tls_cert_not_after']), /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
   });
+});
+
+test('INFO names the advertised address, and /connz lists a client whose handshake failed', { skip }, async () => {
+  const { certFile, keyFile } = authority!.issue();
+  const servers = await startServers({
+    nodes: 1,
+    config: `tls { cert_file: "${certFile}", key_file: "${keyFile}" }\nclient_advertise: "nats.example.org:4333"`,
+    ...(binary !== undefined && { binary }),
+  });
+  try {
+    const { clear } = await visit(servers.first.port, { tls: 'never' });
+    assert.match(clear, /"host":"nats\.example\.org","port":4333,/);
+    const closed = await waitFor('a closed connection', async () => {
+      const page = await servers.first.document<{ connections: { reason: string }[] }>('/connz?state=closed');
+      return page.connections[0];
+    });
+    assert.equal(closed.reason, 'TLS Handshake Failure');
+  } finally {
+    await servers.stop();
+  }
 });

@@ -143,6 +143,25 @@ test('an isolated spoke is not told about the interest of others, but can receiv
     },
   ));
 
+for (const [where, forAll, forRemote] of [
+  ['its remotes', '', 'isolate: true'],
+  ['all its links', 'isolate_leafnode_interest: true', ''],
+]) {
+  test(`a hub that dials its spokes and isolates ${where} tells none the interest of another`, () => {
+    const remotes = ['one', 'two'].map((name) => `{ url: "nats-leaf://${name}", hub: true\n${forRemote}\n}`);
+    const dialing = `leafnodes { remotes: [${remotes.join(', ')}]\n${forAll}\n}`;
+    return withServers({ one: HUB, two: HUB, hub: dialing }, async ({ hub, one, two }) => {
+      await linked(hub!, 2);
+      await (await client(two!)).roundTrip('SUB of.spoke 1\r\n');
+      await wanted(hub!, 'of.spoke');
+      await (await client(hub!)).roundTrip('SUB of.hub 1\r\n');
+      await wanted(one!, 'of.hub');
+      const subject = Buffer.from('of.spoke');
+      assert.equal(one!.frontEnd.router.account('$G').match(subject, 0, subject.length).empty, true);
+    });
+  });
+}
+
 test('a remote neither receives nor sends denied subjects or calls of the JetStream API without a domain', () =>
   withServers(
     {

@@ -362,3 +362,19 @@ test('a cache asks an account service that is connected as a client, and follows
     await others.stop();
   }
 });
+
+test('/varz counts the logins that are refused because their account is not pinned', async () => {
+  const [pinned, other] = [createAccount(), createAccount()];
+  const config = await operator.config({
+    [publicKey(pinned)]: await operator.account('PINNED', pinned),
+    [publicKey(other)]: await operator.account('OTHER', other),
+  });
+  const own = await startServers({ nodes: 1, config: `${config}\nresolver_pinned_accounts: [${publicKey(pinned)}]` });
+  try {
+    await (await login(await createTestUser(pinned), own)).close();
+    await assert.rejects(login(await createTestUser(other), own), /Authorization Violation/);
+    assert.equal((await own.first.document('/varz'))['pinned_account_fails'], 1);
+  } finally {
+    await own.stop();
+  }
+});
