@@ -19,6 +19,8 @@ export interface PeerTlsOptions {
    * these names, because its certificate may not contain the address.
    */
   readonly nodeNames?: readonly string[];
+  /** Whether a node with this trusted certificate, in DER, may be a peer. Undefined: every such node may. */
+  readonly admits?: ((certificate: Buffer) => boolean) | undefined;
   /** A handshake ends after the peer has been silent for this long. */
   readonly handshakeTimeoutMs?: number;
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import type { PeerTlsOptions } from '../../src/cluster/index.ts';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
@@ -81,3 +82,38 @@ test('the certificates of nodes can be replaced while their links stay open', { 
     for (const authority of [before, later]) authority.remove();
   }
 });
+
+test(
+  'a node whose certificate is not pinned is refused in both directions, and cut off by a reload',
+  { skip: needsOpenssl },
+  async () => {
+    const authority = new Authority();
+    try {
+      const [own, others] = [nodeTls(authority), nodeTls(authority)];
+      const pinning = (...pinned: PeerTlsOptions[]): PeerTlsOptions => ({
+        ...own,
+        admits: (der) => pinned.some(({ context }) => new X509Certificate(context.cert as string).raw.equals(der)),
+      });
+      const [n1, n2] = await Promise.all([
+        startLinks('n1', { tls: pinning(own, others) }),
+        startLinks('n2', { tls: others }),
+      ]);
+      const ups = (): number => Number(n1.links.isUp(nodeId('n2'))) + Number(n2.links.isUp(nodeId('n1')));
+      n1.links.connect(nodeId('n2'), n2.address);
+      await until('both are up', () => ups() === 2);
+      n1.links.reloadTls(pinning(others));
+      assert.deepEqual(n1.heard, ['up n2']);
+
+      n1.links.reloadTls(pinning(own));
+      await until('both are down', () => ups() === 0);
+      await assert.rejects(n1.links.greet(n2.address), /not among the pinned_certs/);
+      await assert.rejects(n2.links.greet(n1.address), /not among the pinned_certs/);
+
+      n1.links.reloadTls(pinning(own, others));
+      await until('both are up again', () => ups() === 2);
+      await Promise.all([n1.links.stop(), n2.links.stop()]);
+    } finally {
+      authority.remove();
+    }
+  },
+);

@@ -7,7 +7,7 @@ import { planReload } from '../../src/server/config/index.ts';
 import { Problems } from '../../src/server/config/problems.ts';
 import { parseConfig } from '../../src/server/config/parser.ts';
 import type { TlsOptions } from '../../src/server/config/tls-options.ts';
-import { tls } from '../../src/server/config/tls.ts';
+import { mutualTls, tls } from '../../src/server/config/tls.ts';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
 
 const skip = needsOpenssl;
@@ -15,11 +15,14 @@ const authority = skip === false ? new Authority() : undefined;
 after(() => authority?.remove());
 
 /** Reads `tls { text }`. */
-function read(text: string): { options: TlsOptions | undefined; errors: string; warnings: readonly string[] } {
+function read(
+  text: string,
+  reader = tls,
+): { options: TlsOptions | undefined; errors: string; warnings: readonly string[] } {
   const problems = new Problems();
   const root = parseConfig(`tls {\n${text}\n}`, 'f', { env: {}, readFile: () => '' }, problems);
   const { value, position } = root.entries.get('tls')!;
-  const options = tls({ name: 'tls', value, position, problems });
+  const options = reader({ name: 'tls', value, position, problems });
   let errors = '';
   try {
     problems.throwIfAny();
@@ -85,6 +88,8 @@ test('pinned certificates cause a warning if clients are not asked for certifica
   const text = `cert_file: "${certFile}"\nkey_file: "${keyFile}"\npinned_certs: ["${'ab'.repeat(32)}"]`;
   assert.match(read(text).warnings.join(), /pinned_certs without verify refuses all clients/);
   assert.deepEqual(read(`${text}\nverify: true`).warnings, []);
+  const { options, errors, warnings } = read(text, mutualTls);
+  assert.deepEqual([options?.pinnedKeys, errors, warnings], [['ab'.repeat(32)], '', []], 'nodes are always asked');
 });
 
 test('handshake_first accepts the values of the reference server', { skip }, () => {

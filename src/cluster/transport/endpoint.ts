@@ -61,8 +61,8 @@ export interface Endpoint {
   /** Stops listening, and breaks the streams that peers have opened. */
   stop(): void;
   /**
-   * Replaces the certificates for new connections. @throws the problem that OpenSSL found in the certificates; then
-   * nothing changes
+   * Replaces the certificates for new connections, and ends the streams of peers that `tls` no longer admits.
+   * @throws the problem that OpenSSL found in the certificates; then nothing changes
    */
   reloadTls(tls: PeerTlsOptions): void;
 }

@@ -24,7 +24,7 @@ import {
   type IntakeEvents,
   Refusal,
 } from './endpoint.ts';
-import { PeerCredentials } from './peer-credentials.ts';
+import { NOT_PINNED, PeerCredentials } from './peer-credentials.ts';
 import { decodeDescription, decodeHello, decodeNodes, encodeDescription, encodeHello, type Hello } from '../wire.ts';
 
 const HELLO_KEY = 'millrace-hello-bin';
@@ -59,6 +59,8 @@ const SERVER_OPTIONS: grpc.ServerOptions = {
 
 const NO_BOUNDS: StrangerBounds = { most: Infinity, shareOfFiles: 1 };
 
+const UNPINNED_STATUS = { code: grpc.status.PERMISSION_DENIED, details: NOT_PINNED };
+
 const same = (bytes: Buffer): Buffer => bytes;
 const EMPTY = Buffer.alloc(0);
 
@@ -83,6 +85,8 @@ export class GrpcEndpoint implements Endpoint {
   readonly #strangers: Strangers;
   /** Accepted connections, by the address that gRPC gives as the peer of their calls. */
   readonly #sockets = new Map<string, Socket>();
+  /** The open streams of both directions: how to end each, and its peer's certificate. */
+  readonly #certified = new Map<() => void, Buffer | undefined>();
   readonly #logger: Logger;
 
   constructor({ runtime, logger, tls, strangers = NO_BOUNDS }: LinkOptions) {
@@ -100,12 +104,15 @@ export class GrpcEndpoint implements Endpoint {
       { greet: GREET, attach: ATTACH },
       {
         greet: (call: grpc.ServerUnaryCall<Buffer, Buffer>, reply: grpc.sendUnaryData<Buffer>) => {
+          if (this.#credentials?.admits(certificateOf(call)) === false) {
+            reply(UNPINNED_STATUS);
+            return;
+          }
           const socket = this.#sockets.get(call.getPeer());
           if (answerGreet(call, reply, handler) && socket !== undefined) this.#strangers.release(socket);
         },
         attach: (call: grpc.ServerWritableStream<Buffer, Buffer>) => {
-          const socket = this.#sockets.get(call.getPeer());
-          if (acceptAttach(call, handler) && socket !== undefined) this.#strangers.release(socket);
+          this.#attached(call, handler);
         },
       },
     );
@@ -146,11 +153,14 @@ export class GrpcEndpoint implements Endpoint {
   }
 
   attach(address: string, hello: Hello, on: IntakeEvents): Intake {
-    const client = this.#client(address);
+    const client = this.#client(address, (certificate) => {
+      if (open) this.#certified.set(unpinned, certificate);
+    });
     const call = client.makeServerStreamRequest(ATTACH.path, same, same, EMPTY, helloMetadata(hello));
     let open = true;
     const close = (): void => {
       open = false;
+      this.#certified.delete(unpinned);
       call.cancel();
       client.close();
     };
@@ -158,6 +168,9 @@ export class GrpcEndpoint implements Endpoint {
       if (!open) return;
       close();
       on.ended(reason);
+    };
+    const unpinned = (): void => {
+      ended(NOT_PINNED);
     };
     call.on('metadata', (metadata) => {
       const bytes = binaryValue(metadata, WELCOME_KEY);
@@ -186,13 +199,28 @@ export class GrpcEndpoint implements Endpoint {
 
   reloadTls(tls: PeerTlsOptions): void {
     this.#credentials?.reload(tls);
+    for (const [end, certificate] of this.#certified) if (this.#credentials?.admits(certificate) === false) end();
   }
 
-  #client(address: string): grpc.Client {
+  #attached(call: grpc.ServerWritableStream<Buffer, Buffer>, handler: EndpointHandler): void {
+    const certificate = certificateOf(call);
+    if (this.#credentials?.admits(certificate) === false) {
+      call.emit('error', UNPINNED_STATUS);
+      return;
+    }
+    const socket = this.#sockets.get(call.getPeer());
+    if (!acceptAttach(call, handler) || socket === undefined) return;
+    this.#strangers.release(socket);
+    const end = (): void => void socket.destroy();
+    this.#certified.set(end, certificate);
+    socket.once('close', () => this.#certified.delete(end));
+  }
+
+  #client(address: string, presented?: (certificate: Buffer) => void): grpc.Client {
     if (this.#credentials === undefined) {
       return new grpc.Client(address, grpc.credentials.createInsecure(), CLIENT_OPTIONS);
     }
-    const { credentials, serverName } = this.#credentials.client(parseAddress(address)?.host ?? address);
+    const { credentials, serverName } = this.#credentials.client(parseAddress(address)?.host ?? address, presented);
     return new grpc.Client(address, credentials, { ...CLIENT_OPTIONS, 'grpc.ssl_target_name_override': serverName });
   }
 }
@@ -244,6 +272,11 @@ function acceptAttach(call: grpc.ServerWritableStream<Buffer, Buffer>, handler: 
     },
   });
   return true;
+}
+
+/** Returns the caller's certificate in DER, or undefined without TLS. */
+function certificateOf(call: Pick<grpc.ServerUnaryCall<Buffer, Buffer>, 'getAuthContext'>): Buffer | undefined {
+  return call.getAuthContext().sslPeerCertificate?.raw;
 }
 
 function helloMetadata(hello: Hello): grpc.Metadata {

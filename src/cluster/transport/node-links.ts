@@ -93,8 +93,8 @@ export class NodeLinks implements Links {
   }
 
   /**
-   * Replaces the certificates for new connections. @throws the problem that OpenSSL found in the certificates; then
-   * nothing changes
+   * Replaces the certificates for new connections, and ends the streams of peers that `tls` no longer admits.
+   * @throws the problem that OpenSSL found in the certificates; then nothing changes
    */
   reloadTls(tls: PeerTlsOptions): void {
     this.#endpoint.reloadTls(tls);

@@ -7,6 +7,8 @@ import type { PeerTlsOptions } from '../options.ts';
 /** Server name for a connection without a known name, because TLS allows no IP address in its place. */
 const ANY_NODE = 'node';
 
+export const NOT_PINNED = 'the certificate is not among the pinned_certs of the cluster';
+
 /** Credentials of this node for both directions. */
 export class PeerCredentials {
   readonly #server: ReloadableServerCredentials;
@@ -31,13 +33,24 @@ export class PeerCredentials {
     this.#server.reload(options);
   }
 
-  /** Credentials for calls to the node at `host`, and the server name to request. */
-  client(host: string): { readonly credentials: grpc.ChannelCredentials; readonly serverName: string } {
+  /** Whether the present options allow a peer with this trusted certificate, in DER. */
+  admits(certificate: Buffer | undefined): boolean {
+    const { admits } = this.#options;
+    return admits === undefined || (certificate !== undefined && admits(certificate));
+  }
+
+  /** Credentials for calls to the node at `host`, and the server name to request. `presented` gets its certificate. */
+  client(
+    host: string,
+    presented?: (certificate: Buffer) => void,
+  ): { readonly credentials: grpc.ChannelCredentials; readonly serverName: string } {
     const { nodeNames = [] } = this.#options;
     // Nodes often know each other by address, while certificates contain the names used in the routes.
     const names = isIP(host) === 0 ? [host] : [host, ...nodeNames];
     const credentials = grpc.credentials.createFromSecureContext(this.#context, {
       checkServerIdentity: (_asked: string, certificate: PeerCertificate) => {
+        if (!this.admits(certificate.raw)) return new Error(NOT_PINNED);
+        presented?.(certificate.raw);
         const problems = names.map((name) => nameProblem(name, certificate));
         return problems.includes(undefined) ? undefined : problems[0];
       },

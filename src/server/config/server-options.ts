@@ -26,8 +26,7 @@ import {
 import { readMap, section, set, unsupported, type Draft } from './section.ts';
 import { option, optional, type ValuesOf } from './table.ts';
 import { syslogAddress } from './syslog-address.ts';
-import type { TlsOptions } from './tls-options.ts';
-import { describeTls, tls } from './tls.ts';
+import { describeTls, mutualTls, tls } from './tls.ts';
 import { kindName } from './values.ts';
 import type { WebSocketOptions } from './websocket.ts';
 
@@ -171,7 +170,7 @@ export const BATCH_LIMITS = {
 export const CLUSTER = {
   routes: option('routes', routes, [], { reload: 'secret' }),
   /** TLS between nodes, where both sides need a certificate. Undefined: connections are not encrypted. */
-  tls: optional('tls', clusterTls, { show: describeTls }),
+  tls: optional('tls', mutualTls, { show: describeTls }),
   /** Credentials that other nodes must send. Undefined: none. */
   authorization: optional('authorization', clusterCredentials, { reload: 'secret' }),
   /** `host:port` that other servers are told instead of the listener's. */
@@ -313,15 +312,6 @@ function routePingInterval(reading: Reading): number | undefined {
   const most = goDurationText(MAX_ROUTE_PING_INTERVAL_MS);
   reading.problems.warn(reading.position, `cluster ping_interval will be ${most}, which is the most for routes`);
   return MAX_ROUTE_PING_INTERVAL_MS;
-}
-
-/** Every node is a client as well as a server, so both sides always verify certificates. */
-function clusterTls(reading: Reading): TlsOptions | undefined {
-  const options = tls(reading);
-  if (options?.pinnedKeys !== undefined) {
-    reading.problems.error(reading.position, `"${reading.name}.pinned_certs" is not supported by this version`);
-  }
-  return options && { ...options, verify: true };
 }
 
 const clusterAuthorization = section<Draft<ClusterCredentials>>([

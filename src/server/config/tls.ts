@@ -73,15 +73,20 @@ const options = section<TlsDraft>([
 ]);
 
 /** Reads a complete `tls { … }` block. */
-export const tls: Reader<TlsOptions> = ({ name, value, position, problems }) => {
+export const tls: Reader<TlsOptions> = (reading) => readTls(reading, {});
+
+/** Reads the block of the cluster. Every node is a client as well as a server, so both sides always verify. */
+export const mutualTls: Reader<TlsOptions> = (reading) => readTls(reading, { verify: true });
+
+function readTls({ name, value, position, problems }: Reading, forced: TlsDraft): TlsOptions | undefined {
   if (value.kind !== 'map') {
     problems.error(position, `${name}: expected a map, got ${kindName(value.kind)}`);
     return undefined;
   }
   const draft: TlsDraft = {};
   readSection(value, options, draft, problems, `${name}.`);
-  return assembleTls(draft, { position, problems });
-};
+  return assembleTls({ ...draft, ...forced }, { position, problems });
+}
 
 const dialingOptions = new Map([...options, ...section<TlsDraft>([['insecure', set('insecure', flag)]])]);
 

@@ -1,5 +1,5 @@
 /** Owns reading a client's certificate: names that may match users, in a form in which they can be compared. */
-import { createHash, type X509Certificate } from 'node:crypto';
+import { createHash, X509Certificate } from 'node:crypto';
 
 export interface ClientCertificate {
   /** The distinguished name, the most specific part first: `CN=joe,OU=Dev,O=Acme,C=US`. */
@@ -29,8 +29,13 @@ export function describeCertificate(certificate: X509Certificate): ClientCertifi
   };
 }
 
+/** Whether the key of `certificate`, in DER, is among `pinned_certs`. */
+export function isKeyPinned(certificate: Buffer, pinnedKeys: readonly string[]): boolean {
+  return pinnedKeys.includes(keyDigest(new X509Certificate(certificate)));
+}
+
 /** The hash used in `pinned_certs`. */
-export function keyDigest({ publicKey }: X509Certificate): string {
+function keyDigest({ publicKey }: X509Certificate): string {
   return sha256(publicKey.export({ type: 'spki', format: 'der' }));
 }
 

@@ -2,13 +2,12 @@
  * Owns performing the TLS handshakes of one listener, with limits on their duration and number. Certificates can be
  * replaced at any time; existing connections keep the old ones.
  */
-import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { TlsOptions } from '../config/index.ts';
-import { keyDigest } from './client-certificate.ts';
+import { isKeyPinned } from './client-certificate.ts';
 import { refusalAlert, trafficSecretIn } from './refusal-alert.ts';
 import { serverContextOptions } from './server-context.ts';
 
@@ -200,7 +199,7 @@ function refuse(stream: TLSSocket, handshake: Handshake): void {
 
 function isPinned(stream: TLSSocket, { pinnedKeys }: TlsOptions): boolean {
   if (pinnedKeys === undefined) return true;
-  return hasCertificate(stream) && pinnedKeys.includes(keyDigest(new X509Certificate(stream.getPeerCertificate().raw)));
+  return hasCertificate(stream) && isKeyPinned(stream.getPeerCertificate().raw, pinnedKeys);
 }
 
 /** Returns a key that identifies a connection while it is open, or undefined if it is closed. */

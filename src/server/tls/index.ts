@@ -1,5 +1,5 @@
 /** Public interface of tls/: certificates and handshakes of listeners, and what a client's certificate contains. */
-export { canonicalName, type ClientCertificate } from './client-certificate.ts';
+export { canonicalName, type ClientCertificate, isKeyPinned } from './client-certificate.ts';
 export { connectionSecurity, type ConnectionSecurity } from './connection-security.ts';
 export { dialingContextOptions } from './dialing-context.ts';
 export { TlsHandshakes } from './handshakes.ts';
