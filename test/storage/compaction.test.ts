@@ -2,12 +2,16 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { planCompaction } from '../../src/raft/group/upkeep/compaction-plan.ts';
+import type { NodeView } from '../../src/raft/group/node-view.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
+import { packOfKey } from '../../src/storage/keys.ts';
 import { findErased } from '../sim/erasure-checker.ts';
 import { GROUP, type TestNode } from './host-cluster.ts';
 import { recordsOn, StreamCluster } from './stream-cluster.ts';
 
 const PURGE_ONE_SUBJECT = { op: 'purge', filter: 's.0', seq: undefined, keep: undefined } as const;
+/** More than two steps of the survey cover. */
+const SURVEYED_ENTRIES = 2500;
 const PURGE_ALL = { op: 'purge', filter: undefined, seq: undefined, keep: undefined } as const;
 
 async function started(...options: ConstructorParameters<typeof StreamCluster>): Promise<StreamCluster> {
@@ -181,6 +185,35 @@ test('a pack that a replica has lost is found missing after a start, without a r
   cluster.crash(node);
   node.disk.damage(recordsOn(node).packs[3]!, () => undefined);
   await cluster.start(node);
+  await cluster.rest();
+  cluster.network.partition(
+    [node.id],
+    cluster.voters.filter((id) => id !== node.id),
+  );
+  await assertWhole(cluster, node);
+});
+
+test('after a start the survey of a long stream goes slowly, reaches its end, and lets new records go first', async () => {
+  const cluster = await started(3);
+  const node = await followerOf(cluster);
+  await cluster.fill(SURVEYED_ENTRIES);
+  await cluster.rest();
+  cluster.crash(node);
+  const lost = recordsOn(node).packs.at(-2)!;
+  node.disk.damage(lost, () => undefined);
+  await cluster.start(node);
+  const turns: (() => void)[] = [];
+  const { surveyTurns } = node.host as unknown as NodeView;
+  surveyTurns.add = (takeTurn) => turns.push(takeTurn);
+  await cluster.fill(300);
+  await cluster.rest();
+  assert.equal(turns.length, 1);
+  const newest = packOfKey(recordsOn(node).packs.at(-1)!)!;
+  assert.ok(newest.first > SURVEYED_ENTRIES, 'the new records are packed while the survey waits');
+  assert.ok(!recordsOn(node).packs.some((key) => key.equals(lost)), 'the survey has not reached the lost pack');
+
+  Reflect.deleteProperty(surveyTurns, 'add');
+  surveyTurns.add(turns[0]!);
   await cluster.rest();
   cluster.network.partition(
     [node.id],

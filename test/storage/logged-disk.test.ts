@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { crc32c } from '../../src/base/bytes/checksum.ts';
+import { type Runtime, SystemRuntime } from '../../src/base/runtime.ts';
 import { type DiskBatch, type GroupId, IndexRanges, type LogIndex } from '../../src/raft/index.ts';
 import { entryKey, hardStateKey, holdsRecords } from '../../src/storage/keys.ts';
 import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';
 import { waitFor, within } from '../harness/wait-for.ts';
 import { Random } from '../sim/random.ts';
+import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 import { FaultyDatabase, FaultyFiles } from './faulty-files.ts';
 
 const SEEDS = 40;
@@ -22,12 +24,13 @@ class Place {
   readonly files = new FaultyFiles();
   readonly database = new FaultyDatabase();
 
-  open(whenSpaceIsFree?: () => Promise<void>): Promise<LoggedDisk> {
+  open(whenSpaceIsFree?: () => Promise<void>, runtime: Runtime = new SystemRuntime()): Promise<LoggedDisk> {
     const database = this.database.mount();
     const files = Object.assign(this.files.mount(), whenSpaceIsFree && { whenSpaceIsFree });
     return LoggedDisk.open({
       files,
       database,
+      runtime,
       databaseMark: 77,
       mayBeLarge: holdsRecords,
       segmentBytes: SEGMENT_BYTES,
@@ -154,6 +157,34 @@ test('space comes back when what was in it is deleted, and what is left of a seg
     assert.deepEqual(await again.get(entryKey(GROUP, number as LogIndex)), large(String(number)), `${number}`);
   }
   await again.close();
+});
+
+test('segments that are a third garbage are cleaned after a replay has ended, and not during it', async () => {
+  const [place, time] = [new Place(), new VirtualTime()];
+  const disk = await place.open(undefined, new SimulatedRuntime(time, new Random(1)));
+  const keys = Array.from({ length: 150 }, (_, at) => entryKey(GROUP, (at + 1) as LogIndex));
+  const garbage = disk.batch();
+  for (const [at, each] of keys.entries()) {
+    const batch = disk.batch();
+    batch.put(each, Buffer.alloc(27_000));
+    await disk.write(batch, true);
+    if (at % 3 === 0) garbage.delete(each);
+  }
+  await disk.write(garbage, true);
+  const passSeconds = async (seconds: number, reads: readonly Buffer[]): Promise<void> => {
+    for (let left = seconds; left > 0; left--) {
+      for (const each of reads) await disk.get(each);
+      await time.run(1000);
+    }
+  };
+  const full = place.files.bytes;
+  await passSeconds(8, [...keys, ...keys, ...keys, ...keys]);
+  assert.ok(place.files.bytes >= full);
+  await waitFor('the garbage being freed', async () => {
+    await passSeconds(1, []);
+    return place.files.bytes < full;
+  });
+  await disk.close();
 });
 
 /**

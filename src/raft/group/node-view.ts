@@ -6,6 +6,7 @@ import type { PeerFlows } from './catch-up/peer-flows.ts';
 import type { CheckpointPolicy } from './checkpoints/checkpointer.ts';
 import type { HostMetrics } from '../host-metrics.ts';
 import type { CompactionSlots } from './upkeep/compaction-slots.ts';
+import type { SurveyTurns } from './upkeep/survey-turns.ts';
 import type { Timing } from '../timing.ts';
 
 export interface NodeView {
@@ -16,6 +17,7 @@ export interface NodeView {
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
   readonly compactionSlots: CompactionSlots;
+  readonly surveyTurns: SurveyTurns;
   readonly flows: PeerFlows;
   /** Number of groups open on this node. */
   readonly groupCount: number;

@@ -15,6 +15,7 @@ import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/check
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
 import { worthReleasing } from '../group/upkeep/log-budget.ts';
 import { CompactionSlots } from '../group/upkeep/compaction-slots.ts';
+import { SurveyTurns } from '../group/upkeep/survey-turns.ts';
 import { makeMembership } from '../../storage/format/index.ts';
 import { FirstElections } from './first-elections.ts';
 import { FrameIntake } from './frame-intake.ts';
@@ -96,6 +97,7 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
   readonly compactionSlots = new CompactionSlots();
+  readonly surveyTurns: SurveyTurns;
   readonly flows: PeerFlows;
   readonly #options: RaftHostOptions;
   readonly #storage: NodeStorage;
@@ -136,6 +138,7 @@ class Host implements RaftHost, GroupHost<Group> {
     this.timing = { ...DEFAULT_TIMING, ...options.timing };
     this.metrics = options.metrics ?? NO_METRICS;
     this.checkpointPolicy = { ...DEFAULT_CHECKPOINT_POLICY, ...options.checkpoints };
+    this.surveyTurns = new SurveyTurns(options.runtime);
     this.#budget = options.memoryBudget ?? new MemoryBudget();
     this.#memory = new RecordMemory({ arena: new MemoryArena(this.#budget.kept) });
     this.flows = new PeerFlows({
@@ -333,6 +336,7 @@ class Host implements RaftHost, GroupHost<Group> {
     if (!this.#stopped) await Promise.all(groups.map((group) => group.checkpoint()));
     this.#stopped = true;
     this.#timer.stop();
+    this.surveyTurns.close();
     for (const group of groups) group.close();
     this.#groups.clear();
     await this.#writer.whenWritten();
@@ -502,6 +506,7 @@ class Host implements RaftHost, GroupHost<Group> {
     if (this.#stopped) return;
     this.#stopped = true;
     this.#timer.stop();
+    this.surveyTurns.close();
     for (const group of this.#groups.values()) group.close();
     this.#options.onFatal?.(error);
   }

@@ -17,7 +17,7 @@ import { SegmentContents } from './segment-contents.ts';
 import { isSamePlace, type ReplayStart, type ValueIndex } from './value-index.ts';
 
 const REVIEW_MS = 1000;
-/** The load is what was written during this many reviews. */
+/** The load is the bytes that users of the disk wrote and read during this many reviews. */
 const LOAD_REVIEWS = 4;
 /**
  * Up to these loads a node is idle, and calm. It then tolerates `slack` segments of garbage, plus `share` of its data.
@@ -58,7 +58,7 @@ export class LogUpkeep {
   #queue: Promise<unknown> = Promise.resolve();
   #tasks = 0;
   #bytesSinceSettled = 0;
-  /** Bytes that others have written between the last reviews, newest first. */
+  /** The load between the last reviews, newest first. */
   readonly #loads = new Array<number>(LOAD_REVIEWS).fill(0);
   #timer: Timer | undefined;
   /** The erasure that has not begun yet, to which others can be added. */
@@ -78,6 +78,11 @@ export class LogUpkeep {
     this.#contents.written(batch);
     this.#bytesSinceSettled += batch.end - batch.offset;
     if (isLoad) this.#loads[0]! += batch.end - batch.offset;
+  }
+
+  /** A user of the disk has read a value from the log. Cleaning would slow a replay as much as it slows publishers. */
+  read(bytes: number): void {
+    this.#loads[0]! += bytes;
   }
 
   /** Batches were added to the index. */

@@ -176,6 +176,7 @@ export class LoggedDisk implements KeyValueDisk {
   }
 
   async #valueOf(key: Buffer, place: Place): Promise<Buffer | undefined> {
+    this.#upkeep.read(place.bytes);
     for (;;) {
       const value = await this.#log.read(place);
       if (value !== undefined) return value;

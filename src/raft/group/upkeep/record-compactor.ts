@@ -1,7 +1,8 @@
 /**
  * Owns which of a group's stored records wait to be compacted, and works through them in the background, step by step.
  * Every record is looked at when it leaves the log, and again when the state machine releases a part of it. Nothing of
- * this is stored: after a start or a received checkpoint, all records are looked at once.
+ * this is stored: after a start or a received checkpoint, all records are looked at once. This *survey* seldom finds
+ * anything, so it comes last and goes slowly.
  */
 import { yieldToEventLoop } from '../../../base/runtime.ts';
 import { IndexRanges, type KeyRange, packsRange, type Replacement } from '../../../storage/index.ts';
@@ -32,6 +33,10 @@ export class RecordCompactor {
   #later = new IndexRanges();
   /** Entries in which no garbage may stay. They come first. */
   #strict = new IndexRanges();
+  /** Entries that the survey has not reached. */
+  #unsurveyed = new IndexRanges();
+  /** False from a step of the survey that changed nothing until the group's next turn. */
+  #maySurvey = true;
   /** The entries up to this index were queued when they left the log. */
   #queuedThrough = 0;
   /** The first of the last few small records, which wait for later ones. */
@@ -56,6 +61,7 @@ export class RecordCompactor {
   startAgain(): void {
     this.#generation++;
     this.#current = new IndexRanges();
+    this.#unsurveyed = new IndexRanges();
     this.#queuedThrough = 0;
     this.#listableThrough = 0;
   }
@@ -88,8 +94,7 @@ export class RecordCompactor {
   run(): void {
     if (this.#isRunning || !this.#mayWork()) return;
     this.#collect();
-    if (this.#strict.isEmpty && this.#later.isEmpty && this.#current.isEmpty && !this.#group.storage.hasLeftovers)
-      return;
+    if (this.#nextQueue() === undefined && this.#later.isEmpty && !this.#group.storage.hasLeftovers) return;
     this.#isRunning = true;
     void this.#work().finally(() => {
       this.#isRunning = false;
@@ -99,6 +104,12 @@ export class RecordCompactor {
 
   #mayWork(): boolean {
     return !this.#hasFailed && this.#group.mayCompact;
+  }
+
+  #nextQueue(): IndexRanges | undefined {
+    if (!this.#strict.isEmpty) return this.#strict;
+    if (!this.#current.isEmpty) return this.#current;
+    return this.#maySurvey && !this.#unsurveyed.isEmpty ? this.#unsurveyed : undefined;
   }
 
   /** Like `run`, also after a read has failed. */
@@ -114,7 +125,8 @@ export class RecordCompactor {
     // Entries that are still in the log are queued when they leave it.
     this.#later.remove(truncatedThrough + 1, Infinity);
     if (truncatedThrough <= this.#queuedThrough) return;
-    this.#later.addRange(Math.min(this.#waitingFrom, this.#queuedThrough + 1), truncatedThrough);
+    const queue = this.#queuedThrough === 0 ? this.#unsurveyed : this.#later;
+    queue.addRange(Math.min(this.#waitingFrom, this.#queuedThrough + 1), truncatedThrough);
     this.#queuedThrough = truncatedThrough;
     this.#waitingFrom = Infinity;
   }
@@ -124,19 +136,20 @@ export class RecordCompactor {
     try {
       if (this.#group.storage.hasLeftovers) await this.#deleteLeftovers();
       while (this.#mayWork() && !this.#group.storage.hasLeftovers) {
-        const isStrict = !this.#strict.isEmpty;
         if (this.#current.isEmpty) {
           this.#collect();
           [this.#current, this.#later] = [this.#later, this.#current];
-          if (this.#current.isEmpty && !isStrict) return;
-          this.#listableThrough = 0;
+          if (!this.#current.isEmpty) this.#listableThrough = 0;
         }
+        const queue = this.#nextQueue();
+        if (queue === undefined) return;
+        const [isStrict, generation] = [queue === this.#strict, this.#generation];
         if (isStrict || this.#listableThrough === 0) {
-          const [{ truncatedThrough }, generation] = [this.#group, this.#generation];
+          const { truncatedThrough } = this.#group;
           await cold.listable();
           if (generation === this.#generation) this.#listableThrough = truncatedThrough;
         }
-        const pauseMs = await this.#node.compactionSlots.run(() => this.#step(isStrict ? this.#strict : this.#current));
+        const pauseMs = await this.#node.compactionSlots.run(() => this.#step(queue, generation));
         if (isStrict) this.#listableThrough = 0;
         this.#stepEnded();
         await (pauseMs > 0 ? this.#pause(pauseMs) : yieldToEventLoop(this.#node.runtime));
@@ -148,9 +161,8 @@ export class RecordCompactor {
   }
 
   /** Compacts the start of `queue`. Resolves with the time to wait before the next step. */
-  async #step(queue: IndexRanges): Promise<number> {
+  async #step(queue: IndexRanges, generation: number): Promise<number> {
     const group = this.#group;
-    const generation = this.#generation;
     while (group.checkpointer.isRootInFlight) await group.checkpointer.rootIsReadable();
     const [from, last] = queue.first ?? [];
     if (from === undefined || last === undefined || !this.#mayWork() || generation !== this.#generation) return 0;
@@ -182,6 +194,7 @@ export class RecordCompactor {
       if (generation !== this.#generation) return 0;
       next = Math.max(from, result.through) + 1;
       this.#waitingFrom = Math.min(this.#waitingFrom, result.waitingFrom ?? Infinity);
+      if (queue === this.#unsurveyed && result.removed.length === 0 && next <= last) this.#awaitSurveyTurn();
       if (result.unreadable.length === 0) return this.#mayPause(result) ? PACING.pauseMs : 0;
       if (queue === this.#strict) this.#metDamage = true;
       group.fetchRecords(result.unreadable);
@@ -190,6 +203,14 @@ export class RecordCompactor {
       this.#isInStep = false;
       queue.addRange(next, through);
     }
+  }
+
+  #awaitSurveyTurn(): void {
+    this.#maySurvey = false;
+    this.#node.surveyTurns.add(() => {
+      this.#maySurvey = true;
+      this.run();
+    });
   }
 
   #mayPause({ removed, added, through }: StepResult): boolean {
