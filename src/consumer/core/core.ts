@@ -47,7 +47,7 @@ import type {
 } from '../types.ts';
 import { adviseLost, DeadMarks, unmarkDead } from './dead-marks.ts';
 import { Dispatcher } from './dispatcher.ts';
-import { RECORD_ENDED_PULLS_MS, RECORD_MS, type ConsumerEffects } from './effects.ts';
+import { RECORD_LAZILY_MS, RECORD_MS, type ConsumerEffects } from './effects.ts';
 import { Inactivity } from './inactivity.ts';
 import { inspect } from './inspection.ts';
 import { Pause } from './pause.ts';
@@ -157,7 +157,7 @@ export class ConsumerCore {
   /** This node was elected, or the consumer is new. Pull requests that waited at the previous leader end. */
   start(): void {
     for (const inbox of this.ledger.state.waiting) this.#effects.tell(inbox, LEADERSHIP_CHANGE);
-    if (this.ledger.state.waiting.size > 0) this.#effects.record(RECORD_ENDED_PULLS_MS);
+    if (this.ledger.state.waiting.size > 0) this.#effects.record(RECORD_LAZILY_MS);
     // With order by key, no message may be in two hands within its ack wait.
     if (this.config.jobs?.order !== undefined) this.ledger.allowForUnnotedHolds();
     this.#startOrder();

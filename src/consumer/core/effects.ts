@@ -7,14 +7,11 @@ export const RECORD_MS = 4;
 /** Recording delay for many deliveries without acks, where frequent entries would slow down a replay. */
 export const RECORD_UNACKED_MS = 20;
 /**
- * Recording delay for deliveries and plain acks, which no client waits for. If they are lost, messages are redelivered.
- * From this delay on, the record goes with a heartbeat, or waits up to 50 ms longer (see progress-recorder.ts).
+ * Recording delay for deliveries, plain acks and ended pull requests, which no client waits for. If they are lost,
+ * messages are redelivered, or the next leader notifies clients that no longer wait. Such a record goes with a
+ * heartbeat, or waits up to 50 ms longer (see progress-recorder.ts).
  */
 export const RECORD_LAZILY_MS = 100;
-/**
- * Recording delay for ended pull requests. If the record is lost, the next leader notifies clients that no longer wait.
- */
-export const RECORD_ENDED_PULLS_MS = 100;
 
 /** An output of the core other than a delivery. `tell` is for an inbox without an open target. */
 export type Outgoing =

@@ -3,7 +3,7 @@
  * request gets a message and, if it wants more, moves to the end of the queue.
  */
 import { CONGESTION_CHECK_MESSAGES, congestionWeight } from '../core/congestion.ts';
-import { RECORD_ENDED_PULLS_MS, type ConsumerEffects } from '../core/effects.ts';
+import { RECORD_LAZILY_MS, type ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import type { PriorityRule, PriorityVerdict } from './priority-rule.ts';
@@ -317,7 +317,7 @@ export class PullQueue {
   }
 
   #finish(request: WaitingPull, finalStatus: Buffer | undefined): void {
-    if (this.#recorded.size > this.#requests.length) this.#effects.record(RECORD_ENDED_PULLS_MS);
+    if (this.#recorded.size > this.#requests.length) this.#effects.record(RECORD_LAZILY_MS);
     this.#rule.ended(request);
     request.ended = true;
     request.finalStatus = finalStatus;
