@@ -57,7 +57,7 @@ export type CloseReason =
   | 'Server Shutdown'
   | 'Kicked';
 
-/** Returns the headers of the answer to a request without responders. `subject` is a byte string. */
-export function noRespondersStatus(subject: string): Buffer {
-  return Buffer.from(`NATS/1.0 503\r\nNats-Subject: ${subject}\r\n\r\n`, 'latin1');
+/** The headers of the answer to a request without responders. `subject` is a byte string; `more`: header lines. */
+export function noRespondersStatus(subject: string, more = ''): Buffer {
+  return Buffer.from(`NATS/1.0 503\r\nNats-Subject: ${subject}\r\n${more}\r\n`, 'latin1');
 }

@@ -4,8 +4,9 @@
  * never come. A request that has not waited gets none, or its client would pull without end.
  */
 import type { Unfilled } from '../../../consumer/index.ts';
+import { noRespondersStatus } from '../../../protocol/index.ts';
 
 export function noLeaderStatus(subject: string, unfilled: Unfilled | undefined): Buffer {
   const counts = unfilled && `Nats-Pending-Messages: ${unfilled.messages}\r\nNats-Pending-Bytes: ${unfilled.bytes}\r\n`;
-  return Buffer.from(`NATS/1.0 503\r\nNats-Subject: ${subject}\r\n${counts ?? ''}\r\n`, 'latin1');
+  return noRespondersStatus(subject, counts);
 }
