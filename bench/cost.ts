@@ -20,6 +20,8 @@ const SIZES: Record<string, { readonly unit: string; readonly warm: number; read
 };
 /** V8 compiles and collects on the main thread, at the same points in every run. */
 const REPEATABLE = ['--predictable', '--random-seed=1', '--hash-seed=1', '--initial-old-space-size=512'];
+/** V8 still optimises rare paths long after the warming. That would be more than a third of the instructions. */
+const WITHOUT_COMPILING = ['--toggle-collect=v8::internal::Runtime_CompileOptimized*', '--collect-atstart=yes'];
 const SHOWN_SITES = 60;
 
 const { values, positionals } = parseArgs({
@@ -41,7 +43,13 @@ function commandOf(load: string, what: 'counts' | 'instructions'): string[] {
 
 function countInstructions(load: string): number {
   const file = join(directory, 'callgrind.out');
-  const options = ['--quiet', '--tool=callgrind', '--instr-atstart=no', `--callgrind-out-file=${file}`];
+  const options = [
+    '--quiet',
+    '--tool=callgrind',
+    '--instr-atstart=no',
+    ...WITHOUT_COMPILING,
+    `--callgrind-out-file=${file}`,
+  ];
   execFileSync('valgrind', [...options, process.execPath, ...commandOf(load, 'instructions')], { stdio: 'inherit' });
   return Number(/^totals: (\d+)/m.exec(readFileSync(file, 'latin1'))![1]) / SIZES[load]!.units;
 }
