@@ -5,6 +5,13 @@ export function clearArray(array: unknown[]): void {
   while (array.length > 0) array.pop();
 }
 
+/** Empties an array and returns its items. A new array in its place would grow to 17 slots with its first item. */
+export function takeAll<T>(array: T[]): T[] {
+  const items = array.slice();
+  clearArray(array);
+  return items;
+}
+
 /** Removes the first `count` items. `splice` would make an array of them, and release the memory of an emptied one. */
 export function dropFirst(array: unknown[], count: number): void {
   for (let at = count; at < array.length; at++) array[at - count] = array[at];

@@ -4,6 +4,7 @@
  */
 import type { Writable } from 'node:stream';
 import { copyBytes, WordCopier, writeDecimal } from '../base/bytes/byte-writing.ts';
+import { dropFirst } from '../base/collections.ts';
 import { CR, LF, SPACE } from './bytes.ts';
 import { type ChunkPool, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES } from './chunk-pool.ts';
 import type { Message } from './message.ts';
@@ -220,7 +221,8 @@ export class ProtocolWriter {
     while (count < this.#filled.length && (count === 0 || bytes + this.#filled[count]!.bytes <= MAX_WRITE_BYTES)) {
       bytes += this.#filled[count++]!.bytes;
     }
-    const taken = this.#filled.splice(0, count);
+    const taken = this.#filled.slice(0, count);
+    dropFirst(this.#filled, count);
     this.#gatheredBytes -= bytes;
     this.#bytesUnderWay = bytes;
     return taken;

@@ -12,12 +12,12 @@ const TABLE = Int32Array.from({ length: 256 }, (_, byte) => multiply(ONE_BYTE, b
 const FACTORS = [ONE_BYTE];
 while (FACTORS.length < 32) FACTORS.push(multiply(FACTORS.at(-1)!, FACTORS.at(-1)!));
 
-/** CRC32C of `data`. `previous`: the checksum of the bytes before it. */
-export function crc32c(data: Uint8Array, previous = 0): number {
+/** CRC32C of `data`, from `start` on. `previous`: the checksum of the bytes before that. */
+export function crc32c(data: Uint8Array, previous = 0, start = 0): number {
   const { length } = data;
-  if (length > TABLE_BYTES) return nativeCrc32c(data, previous) >>> 0;
+  if (length - start > TABLE_BYTES) return nativeCrc32c(start === 0 ? data : data.subarray(start), previous) >>> 0;
   let state = ~previous;
-  for (let at = 0; at < length; at++) state = TABLE[(state ^ data[at]!) & 0xff]! ^ (state >>> 8);
+  for (let at = start; at < length; at++) state = TABLE[(state ^ data[at]!) & 0xff]! ^ (state >>> 8);
   return ~state >>> 0;
 }
 

@@ -18,6 +18,8 @@ interface Waiter {
   readonly done: () => void;
 }
 
+const isNormal = ({ kind }: Entry): boolean => kind === 'normal';
+
 export class Applier {
   readonly #machine: StateMachine;
   readonly #digests = new DigestRing();
@@ -52,7 +54,7 @@ export class Applier {
   }
 
   applySlice(): void {
-    const normal: Entry[] = [];
+    const start = this.#head;
     let bytes = 0;
     let last = this.#lastApplied;
     while (this.#head < this.#queue.length && bytes < SLICE_BYTES) {
@@ -60,9 +62,10 @@ export class Applier {
       if (entry.index !== last + 1) throw new InvariantError(`entry ${entry.index} is to be applied after ${last}`);
       last = entry.index;
       bytes += entry.record.length;
-      if (entry.kind === 'normal') normal.push(entry);
       if (last % DIGEST_EVERY === 0) break;
     }
+    const slice = this.#queue.slice(start, this.#head);
+    const normal = slice.every(isNormal) ? slice : slice.filter(isNormal);
     if (this.#head === this.#queue.length) {
       clearArray(this.#queue);
       this.#head = 0;

@@ -1,5 +1,5 @@
 /** Owns a group's changes that wait for the next disk batch, and the actions that follow when they are durable. */
-import { clearArray } from '../../base/collections.ts';
+import { clearArray, takeAll } from '../../base/collections.ts';
 import type { Checkpointer } from './checkpoints/checkpointer.ts';
 import type { Effects } from '../core/effects.ts';
 import type { PeerMessage } from '../messages.ts';
@@ -27,7 +27,7 @@ export class GroupDisk {
   readonly #effects: Effects;
   readonly #checkpointer: Checkpointer;
   readonly #puts: BatchChange[] = [];
-  #whenDurable: (() => void)[] = [];
+  readonly #whenDurable: (() => void)[] = [];
   #writesInFlight = 0;
   /** True if the latest write has nothing but entries. */
   #wroteOnlyEntries = false;
@@ -99,13 +99,11 @@ export class GroupDisk {
       term: last?.term ?? (0 as Term),
       hardState,
       install: received,
-      send: effects.sendOncePersisted.slice(),
+      send: takeAll(effects.sendOncePersisted),
       checkpointComplete,
       syncMayLag: entriesMayLag && this.#wroteOnlyEntries,
-      whenDurable: this.#whenDurable,
+      whenDurable: takeAll(this.#whenDurable),
     };
-    this.#whenDurable = [];
-    clearArray(effects.sendOncePersisted);
     clearArray(effects.append);
     effects.hardState = undefined;
     effects.install = undefined;

@@ -62,10 +62,8 @@ export function encodeFrame(messages: readonly GroupMessage[]): Buffer {
   return frame;
 }
 
-function flags(...bits: readonly boolean[]): number {
-  let value = 0;
-  for (let bit = 0; bit < bits.length; bit++) if (bits[bit]) value |= 1 << bit;
-  return value;
+function flags(first: boolean, second = false): number {
+  return Number(first) | (Number(second) << 1);
 }
 
 function writeMessage(frame: Buffer, start: number, group: GroupId, message: PeerMessage): number {

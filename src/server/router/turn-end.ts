@@ -2,6 +2,7 @@
  * Owns running tasks at the end of a turn of the event loop. Code that collects output during a turn registers once,
  * and is flushed once.
  */
+import { takeAll } from '../../base/collections.ts';
 import type { Runtime } from '../../base/runtime.ts';
 
 export interface Flushable {
@@ -15,8 +16,8 @@ const MAX_ROUNDS = 4;
 export class TurnEnd {
   readonly #runtime: Runtime;
   /** Flushed before the others: announcements that must arrive before messages which depend on them. */
-  #first: Flushable[] = [];
-  #rest: Flushable[] = [];
+  readonly #first: Flushable[] = [];
+  readonly #rest: Flushable[] = [];
   #scheduled = false;
   readonly #run = (): void => {
     // `#scheduled` stays true meanwhile, so code that registers now is served by the next round.
@@ -60,14 +61,11 @@ export class TurnEnd {
   /** Flushes announcements early, because messages that depend on them are being sent within the turn. */
   flushFirst(): void {
     if (this.#first.length === 0) return;
-    const first = this.#first;
-    this.#first = [];
-    for (const flushable of first) flushable.flush();
+    for (const flushable of takeAll(this.#first)) flushable.flush();
   }
 
   #flushOnce(): void {
-    const rest = this.#rest;
-    this.#rest = [];
+    const rest = takeAll(this.#rest);
     this.flushFirst();
     for (const flushable of rest) flushable.flush();
   }

@@ -87,7 +87,7 @@ export function sealRecord(
   writeSafeInteger(record, header.term, AT_TERM);
   record.writeUInt32BE(record.length - RECORD_HEADER_BYTES, AT_BODY_LENGTH);
   record.writeUInt32BE(header.originalChecksum ?? 0, AT_ORIGINAL);
-  record.writeUInt32BE(crc32c(record.subarray(AT_PREVIOUS)), 0);
+  record.writeUInt32BE(crc32c(record, 0, AT_PREVIOUS), 0);
   return {
     index: header.index,
     term: header.term,
@@ -119,7 +119,7 @@ export function openRecord(
   expected: { readonly group?: GroupId; readonly index?: LogIndex } = {},
 ): Entry | RecordDefect {
   if (recordBytesAt(record, 0) !== record.length) return 'length';
-  if (crc32c(record.subarray(AT_PREVIOUS)) !== record.readUInt32BE(0)) return 'checksum';
+  if (crc32c(record, 0, AT_PREVIOUS) !== record.readUInt32BE(0)) return 'checksum';
   if (record[AT_VERSION] !== FORMAT_VERSION) return 'version';
   const kind = KINDS[record[AT_KIND]!];
   if (kind === undefined) return 'kind';

@@ -17,6 +17,8 @@
  * its first change deletes the key `ff 04 <u64 number>`. No such key exists, so versions that don't know this mark can
  * still read the log.
  */
+import { writeUint32 } from '../../base/bytes/big-endian.ts';
+import { copyBytes } from '../../base/bytes/byte-writing.ts';
 import { crc32c } from '../../base/bytes/checksum.ts';
 import { wholeChecksum } from '../format/record.ts';
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
@@ -96,43 +98,42 @@ export function encodeBatch(
   let headBytes = BATCH_HEADER_BYTES;
   for (const change of changes) headBytes += changeBytes(change);
   const head = Buffer.allocUnsafe(headBytes);
-  const buffers: Buffer[] = [head];
-  const logged: LoggedChange[] = [];
   let at = BATCH_HEADER_BYTES;
+  for (const change of changes) at = writeChange(head, at, change);
+  const buffers: Buffer[] = [head];
   let end = headBytes;
   let valuesChecksum = 0;
-  for (const change of changes) {
-    const { kind, key } = change;
-    const value = kind === 'delete' ? undefined : change.value;
-    head[at] = KIND_CODES[kind];
-    head.writeUInt16BE(key.length, at + 1);
-    head.writeUInt32BE(value?.length ?? 0, at + 3);
-    at += CHANGE_HEADER_BYTES;
-    at += key.copy(head, at);
-    if (kind === 'put') at += change.value.copy(head, at);
-    else if (kind === 'move') at = head.writeUInt32BE(change.from.offset, head.writeUInt32BE(change.from.segment, at));
-    if (change.kind === 'put' || change.kind === 'delete') {
-      logged.push(change);
-      continue;
-    }
-    buffers.push(change.value);
+  const logged = content.map((change): LoggedChange => {
+    if (change.kind === 'put' || change.kind === 'delete') return change;
+    const { key, value, formerBytes } = change;
+    const [offset, bytes] = [end, value.length];
+    buffers.push(value);
+    end += bytes;
     const isRecord = change.kind === 'bulk' && change.isRecord === true;
-    valuesChecksum = isRecord ? wholeChecksum(change.value, valuesChecksum) : crc32c(change.value, valuesChecksum);
-    const place = { key, offset: end, bytes: change.value.length };
-    if (change.kind === 'move') logged.push({ kind: 'move', ...place, from: change.from });
-    else logged.push({ kind: 'bulk', ...place, formerBytes: change.formerBytes });
-    end += change.value.length;
-  }
+    valuesChecksum = isRecord ? wholeChecksum(value, valuesChecksum) : crc32c(value, valuesChecksum);
+    if (change.kind === 'move') return { kind: 'move', key, offset, bytes, from: change.from };
+    return { kind: 'bulk', key, offset, bytes, formerBytes };
+  });
   head.writeUInt32BE(header.database, AT_DATABASE);
   writeSafeInteger(head, header.number, AT_NUMBER);
   head.writeUInt32BE(headBytes - BATCH_HEADER_BYTES, AT_CHANGES_LENGTH);
   head.writeUInt32BE(end - headBytes, AT_VALUES_LENGTH);
   head.writeUInt32BE(valuesChecksum, AT_VALUES_CHECKSUM);
-  head.writeUInt32BE(crc32c(head.subarray(AT_DATABASE)), 0);
+  head.writeUInt32BE(crc32c(head, 0, AT_DATABASE), 0);
   const bytes = paddedBytes(end);
   if (bytes > end) buffers.push(ZEROS.subarray(0, bytes - end));
-  if (isMarked) logged.shift();
   return { buffers, bytes, changes: logged, hasValues: end > headBytes };
+}
+
+/** Returns where the change ends. */
+function writeChange(head: Buffer, start: number, change: Change): number {
+  head[start] = KIND_CODES[change.kind];
+  head.writeUInt16BE(change.key.length, start + 1);
+  writeUint32(head, change.kind === 'delete' ? 0 : change.value.length, start + 3);
+  const at = copyBytes(head, start + CHANGE_HEADER_BYTES, change.key, 0, change.key.length);
+  if (change.kind === 'put') return copyBytes(head, at, change.value, 0, change.value.length);
+  if (change.kind !== 'move') return at;
+  return head.writeUInt32BE(change.from.offset, head.writeUInt32BE(change.from.segment, at));
 }
 
 function durableMark(durableNumber: number): Change {
@@ -185,7 +186,7 @@ export function readBatchHeader(source: Buffer, database: number): BatchHeader |
 
 /** Copies and decodes the changes in `head`; undefined if the checksum is wrong. */
 export function decodeChanges(head: Buffer): LoggedChange[] | undefined {
-  if (crc32c(head.subarray(AT_DATABASE)) !== head.readUInt32BE(0)) return undefined;
+  if (crc32c(head, 0, AT_DATABASE) !== head.readUInt32BE(0)) return undefined;
   const owned = Buffer.from(head);
   const changes: LoggedChange[] = [];
   let at = BATCH_HEADER_BYTES;

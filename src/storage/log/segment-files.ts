@@ -162,7 +162,8 @@ class Segment implements SegmentFile {
     // A synced write doesn't cover earlier writes without sync.
     const synced = sync && this.#writes === this.#syncedWrites ? this.#synced.pop() : undefined;
     const file = synced ?? this.#plain;
-    const bytes = buffers.reduce((sum, buffer) => sum + buffer.length, 0);
+    let bytes = 0;
+    for (const { length } of buffers) bytes += length;
     const isQuick = !sync && bytes <= QUICK_WRITE_BYTES;
     try {
       for (;;) {

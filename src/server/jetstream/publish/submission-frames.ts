@@ -74,9 +74,8 @@ export function decodeSubmission(frame: Buffer): SubmissionFrame | undefined {
 export function encodeOutcome({ group, id, outcome, appliedIndex }: OutcomeFrame): Buffer {
   const exceptions = outcome.kind === 'applied' ? outcome.exceptions : [];
   const replies = exceptions.map((exception) => Buffer.from(exception.reply ?? ''));
-  const frame = Buffer.alloc(
-    replies.reduce((sum, reply) => sum + EXCEPTION_HEADER_BYTES + reply.length, OUTCOME_BYTES),
-  );
+  const bytes = replies.reduce((sum, reply) => sum + EXCEPTION_HEADER_BYTES + reply.length, OUTCOME_BYTES);
+  const frame = Buffer.allocUnsafe(bytes).fill(0);
   const writer = new FrameWriter(frame).u32(group).u32(id).u8(KINDS.indexOf(outcome.kind)).f64(appliedIndex);
   if (outcome.kind === 'refused') writer.u8(REASONS.indexOf(outcome.reason));
   if (outcome.kind === 'applied') writer.f64(outcome.firstSeq).u32(exceptions.length);
