@@ -18,6 +18,11 @@ const BACKLOG = 4096;
  * them.
  */
 const GREETED_PER_TURN = 64;
+/**
+ * Node.js accepts one connection per turn. If each were greeted at once, its login would make that turn long, and share
+ * no write with others. So while every turn brings another one, they are gathered, for at most this time.
+ */
+const MAX_GATHER_MS = 100;
 
 /** `hasRoom`: false if the client must be told that there are too many connections. */
 type SocketHandler = (socket: Socket, origin: Omit<ConnectionOrigin, 'connectionId'>, hasRoom: boolean) => void;
@@ -44,6 +49,8 @@ export class ClientListener {
   /** Accepted connections that have not been greeted yet. */
   #waiting: WaitingSocket[] = [];
   #greeting = false;
+  #hasNewArrival = false;
+  #greetedAtMs = 0;
   #port = 0;
   readonly #strangers: Strangers;
 
@@ -64,6 +71,7 @@ export class ClientListener {
       }
       this.#strangers.add(socket);
       this.#waiting.push({ socket, hasRoom: verdict === 'welcome' });
+      this.#hasNewArrival = true;
       if (!this.#greeting) this.#greetSome();
     });
   }
@@ -91,14 +99,22 @@ export class ClientListener {
   }
 
   #greetSome(): void {
-    const sockets = this.#waiting.splice(0, GREETED_PER_TURN);
-    this.#greeting = sockets.length > 0;
-    for (const each of sockets) this.#greet(each);
-    if (!this.#greeting) return;
-    this.#runtime.defer(() => {
-      this.#greetSome();
-    });
+    this.#greeting = true;
+    this.#greetedAtMs = this.#runtime.monotonicMs();
+    for (const each of this.#waiting.splice(0, GREETED_PER_TURN)) this.#greet(each);
+    this.#runtime.defer(this.#afterTurn);
   }
+
+  readonly #afterTurn = (): void => {
+    const gathers =
+      this.#hasNewArrival &&
+      this.#waiting.length < GREETED_PER_TURN &&
+      this.#runtime.monotonicMs() - this.#greetedAtMs < MAX_GATHER_MS;
+    this.#hasNewArrival = false;
+    if (gathers) this.#runtime.defer(this.#afterTurn);
+    else if (this.#waiting.length > 0) this.#greetSome();
+    else this.#greeting = false;
+  };
 
   #greet({ socket: accepted, hasRoom }: WaitingSocket): void {
     const { remoteAddress, remotePort } = accepted;
