@@ -90,11 +90,20 @@ export interface FoundEndpoint {
   readonly args: readonly string[];
 }
 
+/** Each call is looked up about ten times, mostly in a row. */
+let last: { readonly subject: string; readonly found: FoundEndpoint | undefined } | undefined;
+
 /** Returns undefined if there is no such call. */
 export function findEndpoint(subject: string): FoundEndpoint | undefined {
+  if (last?.subject !== subject) last = { subject, found: searchEndpoint(subject) };
+  return last.found;
+}
+
+function searchEndpoint(subject: string): FoundEndpoint | undefined {
   if (!subject.startsWith(API_PREFIX)) return undefined;
   const tokens = subject.slice(API_PREFIX.length).split('.');
   for (const pattern of PATTERNS) {
+    if (pattern.tokens[0] !== tokens[0]) continue;
     const args = matchTokens(pattern.tokens, tokens);
     if (args !== undefined) return { endpoint: pattern.endpoint, args };
   }
@@ -103,7 +112,8 @@ export function findEndpoint(subject: string): FoundEndpoint | undefined {
 
 function matchTokens(pattern: readonly string[], tokens: readonly string[]): string[] | undefined {
   const args: string[] = [];
-  for (const [index, expected] of pattern.entries()) {
+  for (let index = 0; index < pattern.length; index++) {
+    const expected = pattern[index];
     const token = tokens[index];
     if (token === undefined || token === '') return undefined;
     if (expected === '>') return [...args, tokens.slice(index).join('.')];
