@@ -42,6 +42,7 @@ const MAX_UNRECORDED_BYTES = 128 * 1024;
 const CONGESTION_RETRY_MS = 5;
 /** Burst allowed by a rate limit if the stream has no `max_msg_size`. */
 const DEFAULT_BURST_BYTES = 1024 * 1024;
+const NO_REPLY = Buffer.alloc(0);
 
 /** Values that the search for a message returns instead of an attempt number. */
 const NO_MESSAGE = 0;
@@ -57,7 +58,7 @@ export interface Delivery {
   /** The message as it must be sent, if that is not as it was stored. */
   parts: MessageParts | undefined;
   /** Buffer that begins with the reply subject, of `replyBytes` bytes. */
-  readonly reply: Buffer;
+  reply: Buffer;
   replyBytes: number;
 }
 
@@ -79,7 +80,8 @@ export class Dispatcher {
   rate: DeliveryRate;
   /** Time at which a postponed delivery may be tried again. */
   retryAtMs = Infinity;
-  readonly #reply: AckReplyWriter;
+  /** Undefined until the first delivery, because thousands of consumers may be idle. */
+  #reply: AckReplyWriter | undefined;
   /** The message that is delivered again, or was deferred. */
   readonly #view = emptyStoredMessage();
   /** True if the message that the search found is in `#source`, not in `#view`. */
@@ -118,12 +120,16 @@ export class Dispatcher {
     this.#pulls = parts.pulls;
     this.#sampling = parts.sampling;
     this.#onReady = parts.onReady;
-    this.#reply = new AckReplyWriter(environment.replies.ack, parts.ledger.state.name);
-    const { buffer } = this.#reply;
-    this.delivery = { target: undefined, message: this.#view, parts: undefined, reply: buffer, replyBytes: 0 };
+    this.delivery = { target: undefined, message: this.#view, parts: undefined, reply: NO_REPLY, replyBytes: 0 };
     const idleUs = Math.max(0, environment.runtime.wallUs() - parts.ledger.state.lastDeliveryUs);
     this.rate = new DeliveryRate(environment.nowMs() - idleUs / 1000);
     this.restartPacing();
+  }
+
+  #createReply(): AckReplyWriter {
+    this.#reply = new AckReplyWriter(this.#environment.replies.ack, this.#ledger.state.name);
+    this.delivery.reply = this.#reply.buffer;
+    return this.#reply;
   }
 
   /** Wall time of the last delivery. */
@@ -303,7 +309,7 @@ export class Dispatcher {
     const wasDeferred = attempt === 1 && !isFromSource;
     const left = ahead + ledger.state.numDeferred - (wasDeferred ? 1 : 0);
     const consumerSeq = ledger.state.deliveredConsumerSeq + 1;
-    const replyBytes = this.#reply.write(attempt, seq, consumerSeq, timestampUs, left);
+    const replyBytes = (this.#reply ?? this.#createReply()).write(attempt, seq, consumerSeq, timestampUs, left);
     const bytes = replyBytes + this.#contentBytes(message);
     const { jobs } = ledger.state.config;
     if (jobs?.rate !== undefined && !this.#rateAllows(this.rate.allowedAtMs(jobs.rate))) return 'none';
@@ -421,7 +427,13 @@ export class Dispatcher {
         if (step === 'message' && (request ?? this.push) !== undefined) {
           const { attempts, consumerSeq, left } = next;
           const message = kept ?? this.#view;
-          const replyBytes = this.#reply.write(attempts, seq, consumerSeq, message.timestampUs, left);
+          const replyBytes = (this.#reply ?? this.#createReply()).write(
+            attempts,
+            seq,
+            consumerSeq,
+            message.timestampUs,
+            left,
+          );
           this.#prepare(message, request, replyBytes);
           return true;
         }

@@ -3,6 +3,8 @@ import type { AckPending } from '../acks/ack-pending.ts';
 
 /** Processed entries are removed from the list once there are this many, and they are at least half of it. */
 const MIN_CUT = 1024;
+/** Most consumers never redeliver. They share this map, which is replaced instead of added to. */
+const NOTHING_QUEUED = new Map<number, number>();
 
 export class RedeliveryQueue {
   #seqs: number[] = [];
@@ -10,7 +12,7 @@ export class RedeliveryQueue {
   /** Number of entries that were removed from the start of `#seqs`. */
   #cut = 0;
   /** Each message's place among all entries so far. An earlier entry for it was cancelled, and doesn't count. */
-  readonly #queued = new Map<number, number>();
+  #queued = NOTHING_QUEUED;
 
   /** Number of messages to redeliver, without those acked meanwhile. */
   get size(): number {
@@ -23,6 +25,7 @@ export class RedeliveryQueue {
 
   push(seq: number): void {
     if (this.#queued.has(seq)) return;
+    if (this.#queued === NOTHING_QUEUED) this.#queued = new Map();
     this.#queued.set(seq, this.#cut + this.#seqs.length);
     this.#seqs.push(seq);
   }
