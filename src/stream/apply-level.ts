@@ -5,7 +5,7 @@
  *
  * The rules of level 3 change what existing kinds of entries do. So the header of every entry says whether they apply
  * (entry-format.ts), and code that applies it asks `ReplicatedState.entryLevel`. The same goes for level 5 on
- * streams with schedules. An entry names any other rule by its kind or by a field.
+ * streams with schedules, and on MQTT's. An entry names any other rule by its kind or by a field.
  */
 import type { StreamConfig } from './types.ts';
 
@@ -54,6 +54,8 @@ export const LEVEL_OF = {
   interestKeepsSchedules: 5,
   /** A restored stream inherits a lineage (lineage.ts). */
   lineage: 5,
+  /** See `idsOutlastPauses`. */
+  idsOutlastPauses: 5,
 } as const;
 
 /** The newest level that this version knows. */
@@ -61,9 +63,18 @@ export const APPLY_LEVEL = 5;
 /** The level in the header of entries that all versions can apply. */
 export const FIRST_LEVEL = 1;
 
+/**
+ * Whether the stream's message ids stop ageing while its log stands still. The MQTT broker repeats a release of QoS 2
+ * after an outage, however long that was, and must still find its id.
+ */
+export function idsOutlastPauses({ name, mirror, restoring }: StreamConfig): boolean {
+  return name === '$MQTT_msgs' && mirror === undefined && restoring !== true;
+}
+
 /** Returns the level for the header of a stream's next entry: the lowest that has all usable rules for the stream. */
 export function headerLevel(config: StreamConfig, rulesAreKnown: (level: number) => boolean): number {
   const { interestKeepsSchedules, timePerMessage } = LEVEL_OF;
   if (config.allowMsgSchedules && rulesAreKnown(interestKeepsSchedules)) return interestKeepsSchedules;
+  if (idsOutlastPauses(config) && rulesAreKnown(LEVEL_OF.idsOutlastPauses)) return LEVEL_OF.idsOutlastPauses;
   return rulesAreKnown(timePerMessage) ? timePerMessage : FIRST_LEVEL;
 }

@@ -5,7 +5,7 @@
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { copyBytes } from '../base/bytes/byte-writing.ts';
 import type { LogIndex } from '../raft/index.ts';
-import { LEVEL_OF } from './apply-level.ts';
+import { idsOutlastPauses, LEVEL_OF } from './apply-level.ts';
 import type { Ancestor } from './lineage.ts';
 import { DedupeWindow } from './publish/dedupe-window.ts';
 import { ExpiryIndex, type AgeClock } from './expiry/expiry-index.ts';
@@ -26,6 +26,8 @@ export interface Sweep {
 
 /** The longest history of a bucket. */
 const MAX_LINKED_PER_SUBJECT = 64;
+/** Where ids outlast pauses, they age by at most this much between two entries. */
+const MAX_ID_AGEING_US = 2_000_000;
 
 export class ReplicatedState {
   readonly store: MessageStore;
@@ -103,6 +105,9 @@ export class ReplicatedState {
 
   /** Advances the log's clock to an entry's time. Returns the time that applies to the entry. */
   advanceClock(stampUs: TimestampUs): TimestampUs {
+    const pauseUs = stampUs - this.clockUs - MAX_ID_AGEING_US;
+    const isPause = pauseUs > 0 && this.entryLevel >= LEVEL_OF.idsOutlastPauses && idsOutlastPauses(this.#config);
+    if (isPause && this.dedupe.size > 0) this.dedupe.pausedUs += pauseUs;
     if (stampUs > this.clockUs) this.clockUs = stampUs;
     return this.clockUs;
   }

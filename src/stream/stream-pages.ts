@@ -36,6 +36,8 @@ interface StreamHead {
   readonly clockUs: number;
   readonly lastMsgId: string;
   readonly dedupeHead: number;
+  /** Missing if it is 0. */
+  readonly dedupePausedUs?: number;
   /** Missing in checkpoints of versions without sources. */
   readonly sources?: ReturnType<SourcePositions['entries']>;
   readonly sweep?: Sweep | undefined;
@@ -66,6 +68,7 @@ export function headOf(state: ReplicatedState): StreamHead {
     clockUs: state.clockUs,
     lastMsgId: state.lastMsgId.toString('base64', 0, state.lastMsgIdBytes),
     dedupeHead: state.dedupe.head,
+    ...(state.dedupe.pausedUs > 0 && { dedupePausedUs: state.dedupe.pausedUs }),
     sources: state.sources.entries(),
     sweep: state.sweep,
     life: state.life,
@@ -171,6 +174,7 @@ export class StreamPages {
       );
     }
     dedupe.restoreHead(head.dedupeHead);
+    dedupe.pausedUs = head.dedupePausedUs ?? 0;
     this.#state.expiries.rebuild();
     this.#adoptErasures(head.erasures);
     this.#storedRevision = head.configRevision;

@@ -100,9 +100,9 @@ export class StreamReplica {
     if (kind === undefined) {
       throw new InvariantError(`stream ${state.config.name}: entry ${entry.index} is of a kind unknown here`);
     }
+    state.entryLevel = entryLevel(body);
     const timestampUs = state.advanceClock(entryTimestamp(body));
     state.appliedIndex = entry.index;
-    state.entryLevel = entryLevel(body);
     this.#batches.watcher = isOwn && state.config.republish !== undefined ? this.#watcher : undefined;
     if (kind === ENTRY_BATCH || kind === ENTRY_ATOMIC_BATCH || kind === ENTRY_PREFIX_BATCH) {
       const exceptions: SubmissionException[] | undefined = isOwn ? [] : undefined;

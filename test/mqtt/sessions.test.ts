@@ -153,30 +153,45 @@ scenario(
   },
 );
 
+/** Crashes the node at each step of a release, and returns when a subscriber has got each message exactly once. */
+async function releaseThroughCrashes(stage: Stage, recover: () => Promise<void>): Promise<void> {
+  await (await connect(stage, 'subscriber', KEPT)).subscribe({ t: 2 });
+  const payloads = Array.from({ length: 6 }, (_, at) => `m${at}`);
+  stage.world.nodes[0]!.volume.syncMs = 2;
+  for (const [delayMs, payload] of payloads.entries()) {
+    let device = await connect(stage, 'device', KEPT);
+    const messageId = device.send('t', payload, { qos: 2 });
+    await device.next('pubrec');
+    device.wire.send({ cmd: 'pubrel', messageId });
+    await stage.world.sleep(delayMs + 0.5);
+    await (delayMs < 4 ? recover() : restart(stage, stage.world.nodes));
+    device = await connect(stage, 'device', KEPT);
+    device.wire.send({ cmd: 'pubrel', messageId });
+    await device.next('pubcomp');
+  }
+  assert.deepEqual(
+    await (await connect(stage, 'subscriber', KEPT)).messages(),
+    payloads.map((payload) => `t=${payload} q2`),
+  );
+}
+
 scenario(
   'a release that a crash has cut short is finished, so a PUBREL after the duplicate window repeats nothing',
   ONE,
-  async (stage) => {
-    await (await connect(stage, 'subscriber', KEPT)).subscribe({ t: 2 });
-    const payloads = Array.from({ length: 6 }, (_, at) => `m${at}`);
-    stage.world.nodes[0]!.volume.syncMs = 2;
-    for (const [delayMs, payload] of payloads.entries()) {
-      let device = await connect(stage, 'device', KEPT);
-      const messageId = device.send('t', payload, { qos: 2 });
-      await device.next('pubrec');
-      device.wire.send({ cmd: 'pubrel', messageId });
-      await stage.world.sleep(delayMs + 0.5);
+  (stage) =>
+    releaseThroughCrashes(stage, async () => {
       await restart(stage, stage.world.nodes);
-      await stage.world.sleep(delayMs < 4 ? 130_000 : 1);
-      device = await connect(stage, 'device', KEPT);
-      device.wire.send({ cmd: 'pubrel', messageId });
-      await device.next('pubcomp');
-    }
-    assert.deepEqual(
-      await (await connect(stage, 'subscriber', KEPT)).messages(),
-      payloads.map((payload) => `t=${payload} q2`),
-    );
-  },
+      await stage.world.sleep(130_000);
+    }),
+);
+
+scenario('a release is not repeated after an outage that lasts longer than the duplicate window', ONE, (stage) =>
+  releaseThroughCrashes(stage, async () => {
+    stage.world.nodes[0]!.kill();
+    await stage.world.sleep(130_000);
+    stage.world.nodes[0]!.start();
+    await stage.healthy();
+  }),
 );
 
 scenario(

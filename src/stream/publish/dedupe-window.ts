@@ -34,6 +34,8 @@ const COLUMNS = { words: 0, floats: 1 };
 
 export class DedupeWindow {
   readonly pages: PageTracker;
+  /** Time of the log in which ids did not age. The queue's times leave it out. Part of the checkpoint. */
+  pausedUs = 0;
   #ids = new InternedStrings(COLUMNS);
   /**
    * The queue of ids in order of time, a page of entries each. Entries are numbered by ordinals, which only grow: those in
@@ -65,7 +67,7 @@ export class DedupeWindow {
 
   /** When the message of the latest id was stored. The window must not be empty. */
   get newestUs(): number {
-    return this.#get(this.#tail - 1, TIME_US);
+    return this.#get(this.#tail - 1, TIME_US) + this.pausedUs;
   }
 
   /** Ordinal of the oldest id. Part of the checkpoint, because its pages may still contain older ids. */
@@ -79,7 +81,8 @@ export class DedupeWindow {
     const id = this.#ids.find(buffer, start, end);
     if (id < 0) return 0;
     const ordinal = this.#ids.float(id, ORDINAL);
-    return ordinal >= this.#head && this.#get(ordinal, TIME_US) > afterUs ? Math.max(0, this.#get(ordinal, SEQ)) : 0;
+    const isInWindow = ordinal >= this.#head && this.#get(ordinal, TIME_US) > afterUs - this.pausedUs;
+    return isInWindow ? Math.max(0, this.#get(ordinal, SEQ)) : 0;
   }
 
   /** Adds an id that is not in the window. `timeUs` must not decrease. */
@@ -89,12 +92,12 @@ export class DedupeWindow {
     const ordinal = this.#tail;
     if (ordinal % IDS_PER_PAGE === 0) this.pages.created(pageOf(ordinal));
     else this.pages.touch(pageOf(ordinal));
-    this.#append(this.#ids.intern(buffer, start, end), seq, timeUs);
+    this.#append(this.#ids.intern(buffer, start, end), seq, timeUs - this.pausedUs);
   }
 
   /** Forgets the ids of messages stored at or before `timeUs`. */
   expire(timeUs: number): void {
-    this.#forgetUpTo(this.#firstAbove(TIME_US, timeUs));
+    this.#forgetUpTo(this.#firstAbove(TIME_US, timeUs - this.pausedUs));
     this.#free(FREED_PER_ENTRY);
   }
 
