@@ -1,9 +1,11 @@
 /** Tests a connection's bytes and their limits: refusals, bad packets, pipelining, and clients that read slowly. */
 import assert from 'node:assert/strict';
+import { shortHash } from '../../src/base/short-hash.ts';
 import { scenario } from '../sim/whole/scenario.ts';
-import { connect, knock, login, Probe, type ProbeTerms } from './probe.ts';
+import { connect, knock, login, Probe, type ProbeTerms, QUIET_MS } from './probe.ts';
 
 const ONE = { nodes: 1, mqtt: '' };
+const SMALL = { ...ONE, settings: 'max_payload: 2048' };
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex');
 
 scenario(
@@ -14,7 +16,7 @@ scenario(
     const refusals: [ProbeTerms, number | undefined, number][] = [
       [login('stranger'), 5, 0x87],
       [{ will: { ...will, topic: 'a/#' } }, undefined, 0x90],
-      [{ will: { ...will, qos: 2 } }, undefined, 0x9b],
+      [{ will: { ...will, qos: 2 } }, 0x10, 0x9b],
     ];
     for (const [terms, old, modern] of refusals)
       assert.deepEqual(
@@ -22,6 +24,10 @@ scenario(
         [old, modern],
       );
     assert.equal(await knock(stage, 'c', { version: 5, properties: { authenticationMethod: 'SCRAM' } }).ended(), 0x8c);
+    const record = JSON.stringify({ id: 'another' });
+    await (await connect(stage, 'first')).disconnect();
+    await stage.operator.admin.request(`$MQTT.sess.${shortHash('same hash')}`, record);
+    assert.equal(await knock(stage, 'same hash').ended(), 2, 'the hash of the client id is taken');
     const raw: [what: string, bytes: string, code: number | undefined][] = [
       ['level 6', '10 0c 0004 4d515454 06 02 0000 0000', 1],
       ['MQTT 3.1', '10 0e 0006 4d5149736470 03 02 0000 0000', 1],
@@ -40,6 +46,14 @@ scenario(
     assert.deepEqual([properties!.maximumQoS, properties!.maximumPacketSize], [1, 2 ** 20]);
   },
 );
+
+scenario('a CONNECT that announces more than max_payload is refused before its body arrives', SMALL, async (stage) => {
+  const probe = new Probe(stage);
+  const startedMs = stage.world.nowMs;
+  probe.wire.write(hex('10 80 20 0004 4d515454'));
+  await probe.ended();
+  assert.ok(stage.world.nowMs - startedMs < QUIET_MS);
+});
 
 scenario('a bad packet ends the connection with its reason code, and with a line in the log', ONE, async (stage) => {
   const packets: [logged: string, bytes: string, code: number][] = [

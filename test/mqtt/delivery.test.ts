@@ -330,13 +330,14 @@ scenario("PUBACK waits for a user's stream, whose refusal is not hidden", ONE, a
 });
 
 const ACCOUNTS = `
-  FARM { jetstream: enabled, exports: [{ stream: ">" }], mappings: { "old.*": "ok.$1" }, users: [
+  FARM { jetstream: enabled, exports: [{ stream: ">" }, { service: "orders.*" }], mappings: { "old.*": "ok.$1", "orders.*": "todo.$1" }, users: [
     { user: farmer, password: secret }
     { user: limited, password: secret, permissions: {
       publish: ["ok.>"], subscribe: { allow: ["ok", "ok.>", "half.>", "ask"], deny: ["ok.secret"] }, allow_responses: true } }
   ] }
   SHOP { jetstream: enabled, users: [{ user: shop, password: secret }]
-    imports: [{ stream: { account: FARM, subject: ">" }, prefix: farm }] }
+    imports: [{ stream: { account: FARM, subject: ">" }, prefix: farm }
+      { service: { account: FARM, subject: "orders.*" }, to: "buy.*" }] }
   BARE { users: [{ user: bare, password: secret }] }`;
 
 scenario(
@@ -386,6 +387,14 @@ scenario('QoS 1 and 2 cross an import, also to an absent session', { ...ONE, acc
   shop = await connect(stage, 'same id', terms);
   assert.deepEqual(await shop.messages(), ['farm/eggs=y q1']);
   await assert.rejects(connect(stage, 'x', login('bare')), { actual: 3 }, 'an account without JetStream');
+});
+
+scenario('QoS 1 and 2 follow a service import and its mappings', { ...ONE, accounts: ACCOUNTS }, async (stage) => {
+  const farmer = await connect(stage, 'farmer', login('farmer'));
+  const shop = await connect(stage, 'shop', login('shop'));
+  await farmer.subscribe({ 'todo/+': 2 });
+  for (const qos of QOS) await shop.publish('buy/milk', 'x', { qos });
+  assert.deepEqual(await farmer.messages(), ['todo/milk=x q0', 'todo/milk=x q1', 'todo/milk=x q2']);
 });
 
 scenario(

@@ -33,6 +33,8 @@ const RETURN_CODES = new Map<number, number>([
   [REASON.quotaExceeded, 3],
   [REASON.badUserOrPassword, 4],
   [REASON.notAuthorized, 5],
+  // The standard has no such code. The reference server uses this one for a will of QoS 2.
+  [REASON.qosNotSupported, 0x10],
 ]);
 
 export interface Acceptance {

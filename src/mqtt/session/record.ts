@@ -110,14 +110,16 @@ interface RecordJson {
   readonly millrace?: OwnJson;
 }
 
-export function encodeRecord({ clientId, will, filters, ...rest }: SessionRecord): Buffer {
+export function encodeRecord(record: SessionRecord): Buffer {
+  const { clientId, will, filters } = record;
   const subs: Record<string, number> = Object.create(null) as Record<string, number>;
   for (const { subjects, group, qos } of filters) {
     if (group !== undefined) continue;
     for (const [at, subject] of subjects.entries()) subs[at === 0 ? subject : subject + PARENT_SUFFIX] = qos;
   }
-  const millrace: OwnJson = {
-    ...rest,
+  const millrace = {
+    ...record,
+    clientId: undefined,
     will: will && {
       subject: will.message.subject,
       headers: encodeHeaders(will.message.envelope, 'stored').toString(),
@@ -128,7 +130,7 @@ export function encodeRecord({ clientId, will, filters, ...rest }: SessionRecord
       return { filter, qos, noLocal, retainAsPublished, subscriptionId, afterSeq };
     }),
   };
-  const json: RecordJson = { origin: rest.server, id: clientId, clean: rest.expiryS === 0, subs, millrace };
+  const json: RecordJson = { origin: record.server, id: clientId, clean: record.expiryS === 0, subs, millrace };
   return Buffer.from(JSON.stringify(json));
 }
 
@@ -144,12 +146,14 @@ export function decodeRecord(bytes: Buffer, storedMs: number): SessionRecord | u
   }
 }
 
+const MODEL = newRecord('', '');
+
 /** Names from a record become parts of subjects, and numbers parts of packets. */
 function isSound(record: SessionRecord): boolean {
   const { key, owner = '', heldAs = '', former, filters, outbox, will } = record;
   const names: unknown[] = [key, owner, heldAs, ...former.map(({ name }) => name)];
   return (
-    hasShapeOf(newRecord('', ''), record) &&
+    hasShapeOf(MODEL, record) &&
     names.every((name) => typeof name === 'string' && !/[.*> \t\r\n\f]/.test(name)) &&
     filters.every(
       ({ qos, subscriptionId }) =>
@@ -165,13 +169,15 @@ function hasShapeOf(model: unknown, value: unknown): boolean {
   if (model === undefined) return true;
   if (Array.isArray(model)) return Array.isArray(value);
   if (typeof model !== 'object' || model === null) return typeof model === typeof value;
-  return Object.entries(model).every(([name, each]) => hasShapeOf(each, (value as Record<string, unknown>)[name]));
+  const [members, given] = [model, value] as [Record<string, unknown>, Record<string, unknown>];
+  for (const name in members) if (!hasShapeOf(members[name], given[name])) return false;
+  return true;
 }
 
-function ownRecord(clientId: string, { will, filters, ...rest }: OwnJson): SessionRecord {
-  return {
-    ...newRecord(clientId, ''),
-    ...rest,
+function ownRecord(clientId: string, json: OwnJson): SessionRecord {
+  const { will, filters } = json;
+  return Object.assign(newRecord(clientId, ''), json, {
+    clientId,
     will: will && {
       message: {
         subject: will.subject,
@@ -181,7 +187,7 @@ function ownRecord(clientId: string, { will, filters, ...rest }: OwnJson): Sessi
       delayS: will.delayS,
     },
     filters: filters.flatMap(withSubjects),
-  };
+  });
 }
 
 function referenceRecord({ id, origin, clean, subs, cons, pubrel }: RecordJson, storedMs: number): SessionRecord {
@@ -204,6 +210,9 @@ function referenceRecord({ id, origin, clean, subs, cons, pubrel }: RecordJson, 
 }
 
 function withSubjects(terms: OwnJson['filters'][number]): Filter[] {
-  const parsed = parseFilter(terms.filter);
-  return parsed === undefined ? [] : [{ ...terms, ...parsed }];
+  const { filter, qos, noLocal, retainAsPublished, subscriptionId, afterSeq } = terms;
+  const parsed = parseFilter(filter);
+  if (parsed === undefined) return [];
+  const { subjects, group } = parsed;
+  return [{ filter, subjects, group, qos, noLocal, retainAsPublished, subscriptionId, afterSeq }];
 }

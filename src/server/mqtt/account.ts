@@ -11,7 +11,7 @@ import { StreamLink } from './store/stream-link.ts';
 import { type StreamPlace, Streams } from './store/streams.ts';
 
 export interface AccountPlace extends StreamPlace {
-  /** The domain behind a leaf link that holds the streams. Undefined: this cluster does. */
+  /** The domain behind a leaf link that holds the streams; empty if it has no name. Undefined: this cluster does. */
   readonly remoteDomain: string | undefined;
   readonly isAlone: boolean;
   /** Whether the stream of sessions is known to exist. */

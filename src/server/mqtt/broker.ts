@@ -103,13 +103,15 @@ export class Broker {
   readonly #accountOf = (name: string): MqttAccount => {
     const existing = this.#accounts.get(name);
     if (existing !== undefined) return existing;
-    const { jetStream, leafNodes } = this.#parts.serverOptions();
+    const { jetStream, leafNodes, defaultDomains } = this.#parts.serverOptions();
     const ownDomain = jetStream?.domain || undefined;
-    const domain = this.#defaultDomain(name) ?? this.#context.options().jsDomain ?? ownDomain;
-    const remoteDomain = domain === ownDomain ? undefined : domain;
+    const hasOwnStreams = jetStream !== undefined && this.#known.get(name)?.options.jetStream !== undefined;
+    const farDomain = this.#defaultDomain(name) ?? (hasOwnStreams ? undefined : defaultDomains[name]);
+    const domain = farDomain ?? this.#context.options().jsDomain ?? ownDomain;
+    const remoteDomain = farDomain ?? (domain === ownDomain ? undefined : domain);
     const isInCatalogue = (stream: string, account = name): boolean => this.#hasStream(account, stream);
     const account: MqttAccount = new MqttAccount(this.#context, name, {
-      domain,
+      domain: domain || undefined,
       remoteDomain,
       isAlone: this.#parts.cluster?.clustered !== true && leafNodes === undefined,
       replicas: () => (remoteDomain === undefined ? this.#replicas() : undefined),

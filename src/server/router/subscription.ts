@@ -59,6 +59,8 @@ export interface Handler {
   readonly pendingBytes: number;
   /** Returns false if there is no responder after all. It may publish. `via`: the import that led to this handler. */
   take(message: Message, from: Sender, via: StreamImport | undefined): boolean;
+  /** For a service import: where it publishes a request to `subject`, before the mappings of that account. */
+  destinationOf?(subject: string): { readonly account: string; readonly subject: string };
 }
 
 /** Another node of this cluster: see `RoutePeer`. */

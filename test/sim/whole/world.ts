@@ -30,6 +30,8 @@ export interface WorldOptions {
   readonly mqtt?: string | undefined;
   /** Further accounts. */
   readonly accounts?: string;
+  /** Further settings at the top level. */
+  readonly settings?: string;
 }
 
 export class World {
@@ -120,7 +122,7 @@ class Overdue extends Error {}
 
 function configOf(node: { name: string; host: string; hosts: readonly string[] }, options: WorldOptions): string {
   const { name, host, hosts } = node;
-  const { jetstream = '', mqtt, accounts = '' } = options;
+  const { jetstream = '', mqtt, accounts = '', settings = '' } = options;
   const routes = hosts.map((each) => `"nats://${each}:${CLUSTER_PORT}"`).join(', ');
   const cluster = `cluster {
     name: simulated, listen: "${host}:${CLUSTER_PORT}", routes: [${routes}]
@@ -129,6 +131,7 @@ function configOf(node: { name: string; host: string; hosts: readonly string[] }
   return `
     server_name: ${name}, listen: "${host}:${CLIENT_PORT}"
     lame_duck_grace_period: 200ms, lame_duck_duration: 30s
+    ${settings}
     jetstream { store_dir: "${STORE_DIRECTORY}", max_file_store: 1GB, max_memory_store: 64MB
       ${jetstream}
     }

@@ -43,6 +43,8 @@ import { SessionLifecycle } from './session-lifecycle.ts';
 
 /** Time for CONNECT where no login is needed. */
 const CONNECT_MS = 10_000;
+/** A CONNECT of this size is read even if `max_payload` is lower. */
+const SMALL_CONNECT_BYTES = 1024;
 const LEAVE_MS = 2000;
 const KEEP_ALIVE_FACTOR = 1.5;
 const ASSIGNED_ID_LENGTH = 22;
@@ -82,6 +84,8 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     this.#context = context;
     this.#broker = broker;
     this.transport = new PacketTransport(stream, context, this, origin.security !== undefined);
+    const { reader } = this.transport;
+    reader.maxPacketBytes = Math.min(reader.maxPacketBytes, Math.max(this.maxPayload, SMALL_CONNECT_BYTES));
     this.#openedMs = context.runtime.monotonicMs();
   }
 

@@ -2,6 +2,7 @@
 import { type PacketError, REASON } from '../../../mqtt/index.ts';
 import type { CloseReason } from '../../../protocol/index.ts';
 import type { MqttCounters } from '../counters.ts';
+import { HashTaken } from '../sessions/claim.ts';
 import { API_CODE, type StoreError } from '../store/store-error.ts';
 import type { Ending } from './device.ts';
 
@@ -43,7 +44,9 @@ export function failureEnding({ reason: code, message }: PacketError): Ending {
 }
 
 /** `isAccepted`: the client has had its CONNACK. */
-export function storeEnding({ code, isPassing, message }: StoreError, isAccepted: boolean): Ending {
+export function storeEnding(error: StoreError, isAccepted: boolean): Ending {
+  const { code, isPassing, message } = error;
+  if (error instanceof HashTaken) return { code: REASON.invalidClientId, reason: 'Protocol Violation', why: message };
   const ending = { reason: 'JetStream Failure', why: `connection closed: ${message}` } as const;
   if (code === API_CODE.storeFailed) return { ...ending, code: REASON.quotaExceeded };
   if (!isAccepted) return { ...ending, code: REASON.unavailable };

@@ -132,8 +132,9 @@ export class SessionLifecycle implements SessionHolder {
     Object.assign(claim.record, { connected: false, sinceMs });
     // The will belongs to a connection that was accepted.
     if (this.intake === undefined) claim.record.will = undefined;
+    claim.hasDoubts ||= this.intake?.hasDoubts === true;
     for (;;) {
-      const failure = await this.#account.sessions.close(claim, this.intake?.hasDoubts === true).catch(asStoreError);
+      const failure = await this.#account.sessions.close(claim).catch(asStoreError);
       if (failure === undefined || failure instanceof Superseded || this.#account.link.isClosed) return;
       if (!failure.isPassing) {
         this.#context.logger.warn({ client: claim.record.clientId, reason: failure.message }, 'mqtt.sessionNotStored');

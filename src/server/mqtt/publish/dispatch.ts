@@ -2,22 +2,22 @@
  * Owns where a published message goes, whether a device, a will or a NATS client is its publisher:
  *
  *     any QoS      ─▶ the router: NATS subscribers, sessions' subscriptions of QoS 0, users' streams
- *     QoS 1 and 2  ─▶ `$MQTT_msgs`, here and in each account that imports the subject
+ *     QoS 1 and 2  ─▶ `$MQTT_msgs`, here and in each account that an import leads to
  *     retain flag  ─▶ `$MQTT_rmsgs`
  *
  * With QoS 1 and 2 it is published once all of these streams have acknowledged it, the users' own included.
  */
-import { byteString, fromByteString } from '../../../base/byte-string.ts';
 import { withHeader } from '../../../base/headers/header-block.ts';
-import { Message } from '../../../protocol/index.ts';
 import { certificateOf, encodeHeaders, type TopicMessage } from '../../../mqtt/index.ts';
 import { type MatchResult, Source, streamsIn } from '../../router/index.ts';
 import type { Publisher } from '../../router/types.ts';
 import type { BrokerContext } from '../context.ts';
+import { messageOf } from '../message-layout.ts';
 import type { RetainedMessages } from '../store/retained.ts';
 import { StoreError } from '../store/store-error.ts';
 import type { Awaiting, Stored, StreamLink } from '../store/stream-link.ts';
 import { MESSAGE_PREFIX } from '../store/streams.ts';
+import { importedCopies } from './imported-copies.ts';
 import { ResponseRoutes } from './response-routes.ts';
 
 const MESSAGE_ID = 'Nats-Msg-Id';
@@ -87,9 +87,8 @@ export class Dispatch {
 
   /** Copies what it keeps. Without `receipts`, the message must have QoS 0. */
   publish(message: TopicMessage, author: Author, receipts?: Receipts): void {
-    const isStored = message.envelope.qos > 0;
-    this.#route(message, author.publisher, isStored ? 'subscribers' : 'all');
-    if (isStored) this.#store(message, author, receipts!, undefined);
+    if (message.envelope.qos === 0) this.#route(message, author.publisher, 'all');
+    else this.#store(message, author, receipts!, { match: this.#route(message, author.publisher, 'subscribers') });
     this.#retain(message, author, receipts);
     receipts?.answered();
   }
@@ -109,7 +108,9 @@ export class Dispatch {
   async publishOnce(message: TopicMessage, author: Author, messageId: string): Promise<void> {
     const { failure, isDuplicate } = await new Promise<Receipts>((resolve) => {
       const receipts = new Receipts(resolve);
-      this.#store(message, author, receipts, messageId);
+      const subject = Buffer.from(message.subject);
+      const match = this.#parts.link.account.match(subject, 0, subject.length);
+      this.#store(message, author, receipts, { match, messageId });
       this.#retain(message, author, receipts);
       receipts.answered();
     });
@@ -117,33 +118,39 @@ export class Dispatch {
     if (failure !== undefined) throw failure;
   }
 
+  /** Returns the receivers of the message's subject. */
   #route(
     { subject, envelope, payload }: TopicMessage,
     publisher: Publisher | undefined,
     to: 'all' | 'subscribers',
-  ): void {
+  ): MatchResult {
     const { path } = this.#context.router;
     const { account } = this.#parts.link;
     const reply = this.responses.replyFor(envelope.properties);
-    const message = messageOf(subject, reply, encodeHeaders(envelope, 'live'), payload);
+    const message = messageOf({ subject, headers: encodeHeaders(envelope, 'live'), payload }, reply);
     const source = new Source('server', account, publisher);
+    const match = account.match(message.buffer, 0, message.subjectEnd);
     if (to === 'all' && reply === '') {
       path.publish(source, message);
-      return;
+      return match;
     }
-    const match = account.match(message.buffer, 0, message.subjectEnd);
     path.deliver(source.passingStreams(), match, message);
-    if (to === 'subscribers') return;
+    if (to === 'subscribers') return match;
     // A stream would send its acknowledgement to the response topic.
     message.replyEnd = message.replyStart;
     for (const stream of streamsIn(match)) stream.capture(message, publisher ?? account.ownPublisher);
+    return match;
   }
 
-  #store(message: TopicMessage, { publisher }: Author, receipts: Receipts, messageId: string | undefined): void {
+  #store(
+    message: TopicMessage,
+    { publisher }: Author,
+    receipts: Receipts,
+    { match, messageId }: { readonly match: MatchResult; readonly messageId?: string },
+  ): void {
     const { subject, envelope, payload } = message;
     const { link, linkOf } = this.#parts;
-    const bytes = Buffer.from(subject);
-    this.#toUsersStreams(link.account.match(bytes, 0, bytes.length), message, { publisher, receipts, messageId });
+    this.#toUsersStreams(match, message, { publisher, receipts, messageId });
     const headers = encodeHeaders(
       envelope,
       'stored',
@@ -151,9 +158,9 @@ export class Dispatch {
     );
     const request = { subject: MESSAGE_PREFIX + subject, headers, payload, publisher, isShared: true, isBulk: true };
     link.send(request, messageId === undefined ? receipts.expecting() : notingDuplicate(receipts.expecting()));
-    for (const [account, local] of link.account.streamImports.importsOf(byteString(subject))) {
-      const id = messageId === undefined ? undefined : [`${MESSAGE_ID}:${messageId} ${fromByteString(local)}`];
-      const copy = { subject: MESSAGE_PREFIX + fromByteString(local), headers: encodeHeaders(envelope, 'stored', id) };
+    for (const { account, subject: local } of importedCopies(this.#context, link.account, subject, match)) {
+      const id = messageId === undefined ? undefined : [`${MESSAGE_ID}:${messageId} ${local}`];
+      const copy = { subject: MESSAGE_PREFIX + local, headers: encodeHeaders(envelope, 'stored', id) };
       linkOf(account)?.send({ ...request, ...copy }, receipts.expecting());
     }
   }
@@ -171,7 +178,7 @@ export class Dispatch {
       const headers = messageId === undefined ? own : withHeader(own, `${MESSAGE_ID}:${messageId}`);
       if (to.acknowledges !== false)
         link.send({ subject, headers, payload, to, publisher, isBulk: true }, receipts.expecting());
-      else to.capture(messageOf(subject, '', headers, payload), publisher ?? link.account.ownPublisher);
+      else to.capture(messageOf({ subject, headers, payload }), publisher ?? link.account.ownPublisher);
     }
   }
 
@@ -195,16 +202,4 @@ function notingDuplicate(receipts: Receipts): Awaiting {
       receipts.answered(outcome);
     },
   };
-}
-
-function messageOf(subject: string, reply: string, headers: Buffer, payload: Buffer): Message {
-  const buffer = Buffer.allocUnsafe(Buffer.byteLength(subject + reply) + headers.length + payload.length);
-  const replyStart = buffer.write(subject);
-  const headersStart = replyStart + buffer.write(reply, replyStart);
-  const payloadStart = headersStart + headers.copy(buffer, headersStart);
-  const message = new Message();
-  message.setSubject(buffer, 0, replyStart);
-  message.setReply(buffer, replyStart, headersStart);
-  message.setBody(buffer, headersStart, payloadStart, payloadStart + payload.copy(buffer, payloadStart));
-  return message;
 }

@@ -4,6 +4,7 @@
  */
 import { decodeRecord, encodeRecord, type SessionRecord } from '../../../mqtt/index.ts';
 import { API_CODE, StoreError, tolerating } from '../store/store-error.ts';
+import type { Stored } from '../store/stream-link.ts';
 import { SESSIONS, type Streams } from '../store/streams.ts';
 import type { Directory } from './directory.ts';
 
@@ -27,6 +28,12 @@ export class Superseded extends StoreError {
   }
 }
 
+export class HashTaken extends StoreError {
+  constructor() {
+    super(0, 'the session of another client id has the same hash');
+  }
+}
+
 /** @throws {StoreError} */
 export async function loadRecord({ streams, directory }: Records, hash: string): Promise<Loaded> {
   const knownSeq = directory.entries.get(hash)?.seq ?? 0;
@@ -44,6 +51,8 @@ export class Claim {
   seq: number;
   /** True while the stored record says that the session ends with its connection, so that nobody will resume it. */
   isStoredAsEnding: boolean;
+  /** True if the release of a message of QoS 2 may have been cut short, here or on the node that had the session. */
+  hasDoubts = false;
   readonly #records: Records;
 
   /** `record.claim` must be unique. `seq`: of the record that it replaces. */
@@ -62,7 +71,8 @@ export class Claim {
     const [subject, payload] = [streams.sessionPrefix + this.hash, encodeRecord(record)];
     for (;;) {
       const headers = Buffer.from(`NATS/1.0\r\nNats-Expected-Last-Subject-Sequence:${this.seq}\r\n\r\n`);
-      const stored = await tolerating(streams.link.store({ subject, headers, payload }), API_CODE.wrongLastSequence);
+      const writing = streams.link.askInTurn<Stored>({ subject, headers, payload });
+      const stored = await tolerating(writing, API_CODE.wrongLastSequence);
       if (stored !== undefined) {
         this.seq = stored.seq;
         this.isStoredAsEnding = record.expiryS === 0;

@@ -23,7 +23,7 @@ import type { Author, Dispatch } from '../publish/dispatch.ts';
 import type { Consumers } from '../store/consumers.ts';
 import type { HeldMessages } from '../store/held-messages.ts';
 import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
-import { Claim, type Loaded, loadRecord, NO_RECORD, type Records, Superseded } from './claim.ts';
+import { Claim, HashTaken, type Loaded, loadRecord, NO_RECORD, type Records, Superseded } from './claim.ts';
 import { Owners } from './owners.ts';
 import { progressOf, removeFormerConsumers } from './reference-session.ts';
 
@@ -144,8 +144,7 @@ export class Sessions {
   }
 
   async #open(hash: string, { seq, record }: Loaded, arrival: Arrival, isCleanStart: boolean) {
-    if (record !== undefined && record.clientId !== arrival.clientId)
-      throw new StoreError(0, 'the session of another client id has the same hash');
+    if (record !== undefined && record.clientId !== arrival.clientId) throw new HashTaken();
     const claim = this.#claim(hash, seq, record ?? newRecord(arrival.clientId, ''));
     const former = claim.record;
     if (isCleanStart) former.expiryS = 0;
@@ -164,18 +163,15 @@ export class Sessions {
     return { claim, isPresent: !hasEnded };
   }
 
-  /**
-   * Does what follows the end of a connection, whose last state the record has. `hasDoubts`: the release of a message
-   * of QoS 2 may have been cut short. @throws {StoreError}
-   */
-  async close(claim: Claim, hasDoubts: boolean): Promise<void> {
+  /** Does what follows the end of a connection, whose last state the record has. @throws {StoreError} */
+  async close(claim: Claim): Promise<void> {
     const { record } = claim;
     if (await this.#doWhatIsDue(claim)) {
       await claim.remove();
       await this.leaveShares(record.filters);
       return;
     }
-    if (hasDoubts && record.heldAs !== undefined) await this.#finishReleases(record.heldAs, record);
+    if (claim.hasDoubts && record.heldAs !== undefined) await this.#finishReleases(record.heldAs, record);
     record.owner = undefined;
     await claim.save();
     this.onAbsent?.(claim.hash, record);
@@ -183,8 +179,7 @@ export class Sessions {
 
   /** Takes a held session whose owner has failed, or for which something is due, and closes it. */
   async settle(hash: string, seq: number, record: SessionRecord): Promise<void> {
-    const hasDoubts = record.owner !== undefined;
-    await this.close(this.#claim(hash, seq, record), hasDoubts);
+    await this.close(this.#claim(hash, seq, record));
   }
 
   /** Ends a session, and closes its connection on any node. False: there is none. @throws {StoreError} */
@@ -194,7 +189,7 @@ export class Sessions {
     return this.hold(hash, {}, REASON.administrativeAction, async () => {
       const existed = wasHere || (await loadRecord(this.#stores, hash)).record !== undefined;
       const { seq, record } = await this.#loadReleased(hash, REASON.administrativeAction);
-      if (record !== undefined) await this.close(this.#claim(hash, seq, { ...record, expiryS: 0 }), false);
+      if (record !== undefined) await this.close(this.#claim(hash, seq, { ...record, expiryS: 0 }));
       return existed;
     });
   }
@@ -238,7 +233,9 @@ export class Sessions {
     const { runtime, serverId, serverName } = this.#context;
     const sinceMs = record.connected ? wallMs(this.#context) : record.sinceMs;
     const own = { owner: serverId, server: serverName, claim: randomToken(runtime, TOKEN_LENGTH) };
-    return new Claim(this.#stores, hash, seq, { ...record, ...own, connected: false, sinceMs });
+    const claim = new Claim(this.#stores, hash, seq, { ...record, ...own, connected: false, sinceMs });
+    claim.hasDoubts = record.owner !== undefined;
+    return claim;
   }
 
   /** Publishes the will if it is due. Returns true if the session has ended: all but its record is then gone. */

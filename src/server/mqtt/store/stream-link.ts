@@ -2,25 +2,28 @@
  * Owns the broker's requests to JetStream in one account. They are ordinary messages with a reply subject, so the
  * streams may be on any node, or in another domain behind a leaf link. Each request gets exactly one outcome.
  */
-import { writeDecimal } from '../../../base/bytes/byte-writing.ts';
 import { randomToken } from '../../../base/random-token.ts';
 import type { Timer } from '../../../base/runtime.ts';
 import { Message, NO_BYTES } from '../../../protocol/index.ts';
 import { type AccountSubjects, type Flushable, Source, streamsIn } from '../../router/index.ts';
 import type { CaptureHandler, InPlaceReceiver, MessageInPlace, Publisher } from '../../router/types.ts';
 import type { BrokerContext } from '../context.ts';
+import { messageOf, type MessageParts } from '../message-layout.ts';
 import { API_CODE, StoreError } from './store-error.ts';
 import { Turns } from './turns.ts';
 
-/** Further calls wait here, where their time limit doesn't run. Timeouts would feed a storm of reconnects. */
-const CALLS_AT_ONCE = 256;
+/**
+ * Further calls wait here, where their time limit doesn't run. Timeouts would feed a storm of reconnects. The number
+ * falls by one for each answer that takes more than `SLOW_SHARE` of the limit, and rises by one for each other.
+ */
+const CALLS_AT_ONCE = { least: 32, most: 256 };
+const SLOW_SHARE = 0.2;
 const CHECK_MS = 250;
 const TOKEN_LENGTH = 12;
-const MAX_NUMBER_DIGITS = 16;
 const ZERO = 0x30;
+const NINE = 0x39;
 const DOT = 0x2e;
-/** Every answer with an error or a duplicate has one of these, and a plain acknowledgement neither. */
-const NOT_PLAIN = ['"error"', '"duplicate"'].map((text) => Buffer.from(text));
+const LOWER_S = 0x73;
 
 /** A plain acknowledgement of a publish, which was not read any further. */
 export const STORED = { seq: 0 } as const;
@@ -36,10 +39,7 @@ export interface Awaiting {
   answered(outcome: object | StoreError): void;
 }
 
-export interface Request {
-  readonly subject: string;
-  readonly headers: Buffer;
-  readonly payload: Buffer;
+export interface Request extends MessageParts {
   /** The one stream that gets the message. Undefined: the account's own stream for the subject, wherever it is. */
   readonly to?: CaptureHandler;
   /** True: the message is for a service, not for a stream. */
@@ -80,7 +80,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   readonly #context: BrokerContext;
   readonly #apiPrefix: string;
   readonly #isRemote: boolean;
-  readonly #replyPrefix: Buffer;
+  readonly #replyPrefix: string;
   /** The broker's traffic stays out of accounts that import this one's subjects, and is never mapped. */
   readonly #source: Source;
   readonly #pastStreams: Source;
@@ -90,17 +90,17 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   #lastNumber = 0;
   #lastAnswerMs = 0;
   #timer: Timer | undefined;
-  readonly #calls = new Turns(CALLS_AT_ONCE);
+  readonly #calls = new Turns(CALLS_AT_ONCE.least);
   readonly #unsubscribe: () => void;
 
-  /** `domain`: the JetStream domain that holds the streams. Undefined: this cluster does. */
+  /** `domain`: see `AccountPlace.remoteDomain`. */
   constructor(context: BrokerContext, account: string, domain: string | undefined) {
     const replyPrefix = `$MQTT.JSA.${randomToken(context.runtime, TOKEN_LENGTH)}.`;
     this.account = context.router.account(account);
     this.#context = context;
-    this.#apiPrefix = domain === undefined ? '$JS.API.' : `$JS.${domain}.API.`;
+    this.#apiPrefix = domain ? `$JS.${domain}.API.` : '$JS.API.';
     this.#isRemote = domain !== undefined;
-    this.#replyPrefix = Buffer.from(replyPrefix);
+    this.#replyPrefix = replyPrefix;
     this.#source = new Source('broker', this.account);
     this.#pastStreams = new Source('broker', this.account).passingStreams();
     this.#unsubscribe = context.router.subscribeInPlace(account, `${replyPrefix}*`, this);
@@ -113,13 +113,25 @@ export class StreamLink implements InPlaceReceiver, Flushable {
 
   /** Calls the API. `name` is the subject after its prefix. @throws {StoreError} */
   call<T>(name: string, body?: object): Promise<T> {
+    const payload = body === undefined ? NO_BYTES : Buffer.from(JSON.stringify(body));
+    return this.askInTurn({ subject: this.#apiPrefix + name, headers: NO_BYTES, payload, isCall: true });
+  }
+
+  /** Like `ask`, for requests that thousands of sessions may make at once. The buffers must stay valid. */
+  askInTurn<T>(request: Request): Promise<T> {
     const { runtime } = this.#context;
     const askedMs = runtime.monotonicMs();
-    const payload = body === undefined ? NO_BYTES : Buffer.from(JSON.stringify(body));
-    return this.#calls.run(() => {
-      const silentMs = runtime.monotonicMs() - Math.max(askedMs, this.#lastAnswerMs);
-      if (silentMs >= this.#context.options().apiTimeoutMs) throw noAnswer(name);
-      return this.ask<T>({ subject: this.#apiPrefix + name, headers: NO_BYTES, payload, isCall: true });
+    const calls = this.#calls;
+    return calls.run(async () => {
+      const { apiTimeoutMs } = this.#context.options();
+      const startedMs = runtime.monotonicMs();
+      if (startedMs - Math.max(askedMs, this.#lastAnswerMs) >= apiTimeoutMs) throw noAnswer(request.subject);
+      try {
+        return await this.ask<T>(request);
+      } finally {
+        const step = runtime.monotonicMs() - startedMs > apiTimeoutMs * SLOW_SHARE ? -1 : 1;
+        calls.atOnce = Math.max(CALLS_AT_ONCE.least, Math.min(CALLS_AT_ONCE.most, calls.atOnce + step));
+      }
     });
   }
 
@@ -144,7 +156,8 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   send(request: Request, awaiting: Awaiting): void {
     const { runtime, memoryBudget } = this.#context;
     const number = ++this.#lastNumber;
-    const pending = new Pending(request, this.#messageOf(request, number), awaiting, runtime.monotonicMs());
+    const message = messageOf(request, `${this.#replyPrefix}${number}`);
+    const pending = new Pending(request, message, awaiting, runtime.monotonicMs());
     memoryBudget.shares.publishes.charge(pending.message.buffer.length);
     this.#pending.set(number, pending);
     if (this.isClosed) {
@@ -152,8 +165,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
       return;
     }
     this.#timer ??= runtime.after(CHECK_MS, this.#check);
-    this.#attempt(pending);
-    if (request.isShared === true && this.#localStream(pending.message) !== undefined) {
+    if (this.#attempt(pending) && request.isShared === true) {
       const copy = new Message();
       copy.assign(pending.message);
       copy.replyEnd = copy.replyStart;
@@ -183,10 +195,8 @@ export class StreamLink implements InPlaceReceiver, Flushable {
       pending.wasTaken = false;
       return;
     }
-    const answer = buffer.subarray(payloadStart, payloadEnd);
-    const isPlain =
-      pending.request.isBulk === true && !answer.includes(NOT_PLAIN[0]!) && !answer.includes(NOT_PLAIN[1]!);
-    const outcome = isPlain ? STORED : parseAnswer(answer, pending.wasRepeated);
+    const isPlain = pending.request.isBulk === true && isPlainAck(buffer, payloadStart, payloadEnd);
+    const outcome = isPlain ? STORED : parseAnswer(buffer.subarray(payloadStart, payloadEnd), pending.wasRepeated);
     if (outcome instanceof StoreError && outcome.isPassing && pending.request.mayRepeat !== false)
       pending.wasTaken = false;
     else this.#settle(number, pending, outcome);
@@ -208,22 +218,11 @@ export class StreamLink implements InPlaceReceiver, Flushable {
     for (const [number, pending] of this.#pending) this.#settle(number, pending, noAnswer(pending.request.subject));
   }
 
-  #messageOf({ subject, headers, payload }: Request, number: number): Message {
-    const prefix = this.#replyPrefix;
-    const size = prefix.length + MAX_NUMBER_DIGITS + Buffer.byteLength(subject) + headers.length + payload.length;
-    const buffer = Buffer.allocUnsafe(size);
-    const subjectStart = writeDecimal(buffer, prefix.copy(buffer), number);
-    const headersStart = subjectStart + buffer.write(subject, subjectStart);
-    const payloadStart = headersStart + headers.copy(buffer, headersStart);
-    const message = new Message();
-    message.setReply(buffer, 0, subjectStart);
-    message.setSubject(buffer, subjectStart, headersStart);
-    message.setBody(buffer, headersStart, payloadStart, payloadStart + payload.copy(buffer, payloadStart));
-    return message;
-  }
-
-  /** Only the stream gets the reply subject. A subscriber or another server's stream could answer in its place. */
-  #attempt(pending: Pending): void {
+  /**
+   * Only the stream gets the reply subject: a subscriber or another server's stream could answer in its place. Returns
+   * false if the stream is not in this cluster, so that the message went through the router.
+   */
+  #attempt(pending: Pending): boolean {
     const { request, message } = pending;
     const isCall = request.isCall === true;
     const stream = request.to ?? (isCall ? undefined : this.#localStream(message));
@@ -231,6 +230,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
       pending.wasTaken = stream.capture(message, request.publisher ?? this.account.ownPublisher);
     else pending.wasTaken = this.#context.router.path.publish(this.#source, message);
     if (stream === undefined && !isCall && !(pending.wasTaken && this.#isRemote)) this.onUnheard?.();
+    return stream !== undefined;
   }
 
   #localStream({ buffer, subjectStart, subjectEnd }: Message): CaptureHandler | undefined {
@@ -266,6 +266,11 @@ export class StreamLink implements InPlaceReceiver, Flushable {
 
 function noAnswer(subject: string): StoreError {
   return new StoreError(API_CODE.unavailable, `no answer in time to ${subject}`);
+}
+
+/** Recognises `{"stream":…,"seq":N}`. A refusal begins with its error, and a duplicate ends with `true`. */
+function isPlainAck(buffer: Buffer, start: number, end: number): boolean {
+  return end - start > 2 && buffer[start + 2] === LOWER_S && buffer[end - 2]! >= ZERO && buffer[end - 2]! <= NINE;
 }
 
 /** A duplicate of the request's own first attempt is not reported as one. */

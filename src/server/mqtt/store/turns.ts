@@ -3,22 +3,31 @@
 /** Runs a limited number of tasks at once, in the order of their arrival. */
 export class Turns {
   readonly #waiting = new Set<() => void>();
-  #free: number;
+  #running = 0;
+  /** A change takes effect when the next task ends. */
+  atOnce: number;
 
   constructor(atOnce: number) {
-    this.#free = atOnce;
+    this.atOnce = atOnce;
   }
 
   async run<T>(task: () => Promise<T>): Promise<T> {
-    if (this.#free > 0) this.#free--;
+    if (this.#running < this.atOnce && this.#waiting.size === 0) this.#running++;
     else await new Promise<void>((resolve) => this.#waiting.add(resolve));
     try {
       return await task();
     } finally {
-      const [next] = this.#waiting;
-      if (next === undefined) this.#free++;
-      else this.#waiting.delete(next);
-      next?.();
+      this.#running--;
+      this.#startWaiting();
+    }
+  }
+
+  #startWaiting(): void {
+    for (const start of this.#waiting) {
+      if (this.#running >= this.atOnce) return;
+      this.#waiting.delete(start);
+      this.#running++;
+      start();
     }
   }
 }

@@ -173,6 +173,13 @@ class ServiceImport implements Handler {
     return taken;
   }
 
+  destinationOf(subject: string): { account: string; subject: string } {
+    const local = Buffer.from(subject);
+    const length = this.#toRemote?.apply(local, 0, local.length);
+    const remote = this.#toRemote?.output.toString('utf8', 0, length) ?? subject;
+    return { account: this.#wayBack.accounts.exporter.name, subject: remote };
+  }
+
   #sourceFor(client: Publisher): Source {
     let source = this.#sources.get(client);
     if (source === undefined) {

@@ -1,0 +1,25 @@
+/** Tests the limit on the requests that the broker has under way. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Turns } from '../../src/server/mqtt/store/turns.ts';
+
+test('tasks start in order, and their number follows a limit that changes', async () => {
+  const turns = new Turns(3);
+  const running = new Map<number, () => void>();
+  for (let task = 1; task <= 9; task++) void turns.run(() => new Promise<void>((end) => running.set(task, end)));
+  const afterEnding = async (...tasks: number[]): Promise<number[]> => {
+    for (const task of tasks) {
+      running.get(task)!();
+      running.delete(task);
+    }
+    await nextTurn();
+    return [...running.keys()];
+  };
+  assert.deepEqual(await afterEnding(2), [1, 3, 4]);
+  turns.atOnce = 1;
+  assert.deepEqual(await afterEnding(1, 3), [4]);
+  assert.deepEqual(await afterEnding(4), [5]);
+  turns.atOnce = 3;
+  assert.deepEqual(await afterEnding(5), [6, 7, 8]);
+});
