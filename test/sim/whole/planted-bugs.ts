@@ -7,6 +7,9 @@ import { LostGroups } from '../../../src/storage/lost-groups.ts';
 import { PullCarrier } from '../../../src/server/jetstream/consume/pull-carrier.ts';
 import { Lane } from '../../../src/server/jetstream/leader-route.ts';
 import { ReadConfirmations } from '../../../src/server/jetstream/requests/read-confirmations.ts';
+import { Dispatch } from '../../../src/server/mqtt/publish/dispatch.ts';
+import { Consumers } from '../../../src/server/mqtt/store/consumers.ts';
+import { HeldMessages } from '../../../src/server/mqtt/store/held-messages.ts';
 import { DedupeWindow } from '../../../src/stream/publish/dedupe-window.ts';
 import { faulty, type Faulty, withFaulty } from '../bug-search.ts';
 
@@ -17,6 +20,8 @@ export interface PlantedBug {
   readonly symptom: RegExp;
   /** A seed that is known to find it. */
   readonly seed: number;
+  /** True if only runs with MQTT devices can find it. */
+  readonly needsDevices?: boolean;
 }
 
 const append = Reflect.get(ActiveSegment.prototype, 'append');
@@ -88,6 +93,34 @@ export const PLANTED_BUGS = {
     changes: [faulty(LoggedDisk, { scrub: () => Promise.resolve() })],
     symptom: /is erased from/,
     seed: 10,
+  },
+  forgottenQueue: {
+    what: 'a resumed session starts at the newest message',
+    changes: [
+      faulty(Consumers, {
+        async confirmSession(record, window) {
+          await this.remove(this.nameOf(record.key));
+          return this.putSession(record, window);
+        },
+      }),
+    ],
+    symptom: /got message \d+ of \S+ after|messages of data/,
+    seed: 1,
+    needsDevices: true,
+  },
+  repeatedRelease: {
+    what: 'a released message of QoS 2 stays held, and is published again with the next use of its packet id',
+    changes: [
+      faulty(HeldMessages, { remove: () => Promise.resolve() }),
+      faulty(Dispatch, {
+        publishOnce(message, author) {
+          return this.published(message, author);
+        },
+      }),
+    ],
+    symptom: /got message \d+ of \S+ twice/,
+    seed: 1,
+    needsDevices: true,
   },
 } satisfies Record<string, PlantedBug>;
 

@@ -8,7 +8,7 @@
  */
 import { parseArgs } from 'node:util';
 import { PLANTED_BUGS, type PlantedBug, withBug } from './planted-bugs.ts';
-import { planOf, simulateServers } from './simulation.ts';
+import { devicesPlanOf, planOf, simulateServers } from './simulation.ts';
 import type { World } from './world.ts';
 
 const PROGRESS_SEEDS = 100;
@@ -41,7 +41,7 @@ function prepare({ history }: World): void {
 }
 
 async function runSeed(seed: number): Promise<void> {
-  const plan = { ...planOf(seed), ...(values.devices && { hasDevices: true, workloads: [] }) };
+  const plan = values.devices || bug?.needsDevices ? devicesPlanOf(seed) : planOf(seed);
   const history = await simulateServers(plan, prepare);
   for (const [what, count] of history.counts) counts.set(what, (counts.get(what) ?? 0) + count);
   for (const [what, each] of history.durations) durations.set(what, [...(durations.get(what) ?? []), ...each]);

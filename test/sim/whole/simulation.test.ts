@@ -1,9 +1,9 @@
 /** Tests whole servers under random faults, that a seed replays exactly, and that planted bugs are found. */
 import assert from 'node:assert/strict';
 import { test } from '../../harness/computing-test.ts';
-import { PLANTED_BUGS, withBug } from './planted-bugs.ts';
+import { PLANTED_BUGS, type PlantedBug, withBug } from './planted-bugs.ts';
 import { assertNoViolation } from './scenario.ts';
-import { planOf, simulateServers } from './simulation.ts';
+import { devicesPlanOf, planOf, simulateServers } from './simulation.ts';
 
 const SEEDS = [1, 2];
 /** Seeds that once revealed a defect. A change of the product changes their timing, so each defect has its own test too. */
@@ -24,11 +24,11 @@ test('a seed replays exactly: the same log, and the same bytes for each client a
   assert.equal(second.digest, first.digest);
 });
 
-for (const bug of Object.values(PLANTED_BUGS)) {
+for (const bug of Object.values<PlantedBug>(PLANTED_BUGS)) {
   test(`the simulation of whole servers finds a planted bug: ${bug.what}`, () =>
     withBug(bug, async () => {
       for (const seed of new Set([bug.seed, ...Array.from({ length: LUCKY_SEEDS }, (_, at) => at + 1)])) {
-        const { violations } = await simulateServers(planOf(seed));
+        const { violations } = await simulateServers(bug.needsDevices ? devicesPlanOf(seed) : planOf(seed));
         if (!violations.some((violation) => bug.symptom.test(violation))) continue;
         if (seed !== bug.seed) console.log(`To save time, give "seed: ${seed}" to the planted bug "${bug.what}".`);
         return;

@@ -66,6 +66,11 @@ export function planOf(seed: number): Plan {
   };
 }
 
+/** The plan of the seed, with MQTT devices in place of its other workloads. */
+export function devicesPlanOf(seed: number): Plan {
+  return { ...planOf(seed), hasDevices: true, workloads: [] };
+}
+
 /** `prepare` is called before the first event. */
 export async function simulateServers(plan: Plan, prepare?: (world: World) => void): Promise<History> {
   const world = new World({ ...plan, mqtt: plan.hasDevices ? '' : undefined });
