@@ -664,6 +664,11 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'The reference server confirms the push, but refuses its users until the claims change.',
   },
   {
+    topic: 'Configuration',
+    what: 'A leaf node uses the JetStream of a hub without naming a domain only if both set `default_js_domain` to `""` for the account.',
+    why: "With the reference server the leaf node decides alone, so a hub without a domain can't keep its streams to itself.",
+  },
+  {
     topic: 'WebSocket',
     what: 'A compressed message may hold several operations that together exceed `max_payload`.',
     why: 'Each operation is within the limit, and a client without compression could send the same ones.',
