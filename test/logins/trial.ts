@@ -25,6 +25,7 @@ import {
 
 /** So many clients stay connected during each reload. */
 const STAYING = 6;
+const ANY_PORTS = { client: -1, websocket: -1, leaf: -1, mqtt: -1, console: -1 };
 
 export interface TrialOptions {
   readonly seed: number;
@@ -85,9 +86,11 @@ export async function runTrial({
   try {
     for (let round = 0; round < configurations; round++) {
       const world = { ...site, ...randomLogins(random, site, seed) };
+      // Every other reload writes the ports as -1, which must change nothing.
+      const ports = round % 2 === 1 && reference === undefined ? ANY_PORTS : place.ports;
       await writeFile(
         server.configFile,
-        configurationOf(world, { ...place, isReference: reference !== undefined, storeDir: directory }),
+        configurationOf(world, { ...place, ports, isReference: reference !== undefined, storeDir: directory }),
       );
       if (round > 0 && reference === undefined) await reload(server, round);
       else {

@@ -145,8 +145,10 @@ export class Trial {
     };
   }
 
-  #arrived(receiver: string, { subject, payload }: Reply): void {
-    this.#outcomes.get(payload)?.deliveries.push(`${receiver} ${subject}`);
+  /** Probes have no headers. A server may add some, but never a block without any. */
+  #arrived(receiver: string, { subject, headers, payload }: Reply): void {
+    const flaw = headers.trim() === 'NATS/1.0' ? ' with an empty header block' : '';
+    this.#outcomes.get(payload)?.deliveries.push(`${receiver} ${subject}${flaw}`);
   }
 
   async #arm(probe: Probe): Promise<Armed['fire']> {
