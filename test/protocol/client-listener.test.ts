@@ -30,6 +30,7 @@ test('connections that wait together are greeted in a few turns, although each t
   const listener = new ClientListener('mqtt', {
     runtime,
     logger: silentLogger,
+    gathers: true,
     onSocket: (socket) => {
       sockets.push(socket);
       turns.push(runtime.turns);

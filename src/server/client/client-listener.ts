@@ -33,6 +33,8 @@ export interface ClientListenerOptions {
   /** Returns the socket that carries the connection from now on. It is called right before `onSocket`. */
   readonly prepare?: (accepted: Socket) => Socket;
   readonly onSocket: SocketHandler;
+  /** True if logins write to streams, so that they should start together: see `MAX_GATHER_MS`. */
+  readonly gathers?: boolean;
 }
 
 interface WaitingSocket {
@@ -48,6 +50,7 @@ export class ClientListener {
   readonly #onSocket: SocketHandler;
   /** Accepted connections that have not been greeted yet. */
   #waiting: WaitingSocket[] = [];
+  readonly #mayGather: boolean;
   #greeting = false;
   #hasNewArrival = false;
   #greetedAtMs = 0;
@@ -59,6 +62,7 @@ export class ClientListener {
     this.#logger = options.logger;
     this.#prepare = options.prepare;
     this.#onSocket = options.onSocket;
+    this.#mayGather = options.gathers === true;
     this.#strangers = new Strangers(name, LISTENERS[name].strangers, options);
     const guard = new DescriptorGuard(options.runtime, options.logger);
     this.#server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
@@ -107,6 +111,7 @@ export class ClientListener {
 
   readonly #afterTurn = (): void => {
     const gathers =
+      this.#mayGather &&
       this.#hasNewArrival &&
       this.#waiting.length < GREETED_PER_TURN &&
       this.#runtime.monotonicMs() - this.#greetedAtMs < MAX_GATHER_MS;

@@ -79,6 +79,7 @@ export class MqttListener {
     return new ClientListener('mqtt', {
       runtime,
       logger,
+      gathers: true,
       prepare: (socket) => (tls === undefined ? frontEnd.withSharedReads(socket) : socket),
       onSocket: (socket, origin, hasRoom) => {
         if (!hasRoom || tls === undefined) accept(socket, origin, hasRoom);
