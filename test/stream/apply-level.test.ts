@@ -1,4 +1,4 @@
-/** Tests the rules of apply level 3, and that a leader keeps the earlier ones while a member does not know them. */
+/** Tests the rules of apply levels 3 and later, and that a leader keeps the earlier ones while a member does not know them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
@@ -6,10 +6,12 @@ import { PlacedBatchWriter } from '../../src/stream/index.ts';
 import { plainSource } from '../harness/stream-config.ts';
 import {
   baseConfig,
+  checkpoint,
   encodeHeaders,
   FakeRuntime,
   openFixture,
   readAll,
+  sortedPages,
   START_US,
   type Fixture,
 } from './stream-fixture.ts';
@@ -100,4 +102,35 @@ test('a copied message that never expires is removed by max_age while the stream
   const fixture = await mirrorOf(['never'], 1000);
   await pass(fixture, 2000);
   assert.equal(fixture.stream.state().messages, 0);
+});
+
+/** Publishes the same id after each pause, and returns whether the stream took it for a duplicate. */
+function duplicatesAfter({ publish, runtime }: Fixture, pausesMs: readonly number[]): boolean[] {
+  return pausesMs.map((pauseMs) => {
+    runtime.advance(pauseMs);
+    return (publish('a', { 'Nats-Msg-Id': 'one' }) as { duplicate?: boolean }).duplicate === true;
+  });
+}
+
+test("the ids of MQTT's messages age only while the log moves, from level 5 on, and also after a checkpoint", async () => {
+  const HOUR_MS = 3_600_000;
+  const open = (name: string, level: number): Fixture => {
+    const knowsRules = (_: unknown, asked: number): boolean => asked <= level;
+    const config = { name, duplicateWindowMs: 5000 };
+    return openFixture(config, new FakeRuntime(), undefined, undefined, undefined, undefined, knowsRules);
+  };
+  assert.deepEqual(duplicatesAfter(open('S', 5), [0, HOUR_MS]), [false, false]);
+  assert.deepEqual(duplicatesAfter(open('$MQTT_msgs', 4), [0, HOUR_MS]), [false, false]);
+
+  const live = open('$MQTT_msgs', 5);
+  assert.deepEqual(duplicatesAfter(live, [0, HOUR_MS]), [false, true]);
+  const pages = new Map<string, Buffer>();
+  checkpoint(live.machine, pages);
+  const restored = open('$MQTT_msgs', 5);
+  for (const [index, entry] of live.group.entries) restored.group.entries.set(index, entry);
+  await restored.machine.restore({ appliedIndex: live.group.status.lastApplied, pages: sortedPages(pages) });
+  assert.deepEqual(duplicatesAfter(live, [HOUR_MS, 500, 1000]), [true, true, false]);
+  const later = [...live.group.entries].filter(([index]) => !restored.group.entries.has(index));
+  restored.group.commit(later.map(([, entry]) => entry));
+  assert.equal(restored.machine.digest(), live.machine.digest());
 });
