@@ -13,6 +13,7 @@ import { parseAckTokens, type AckTokens } from './acks/ack-subject.ts';
 import { flowControlAck } from './acks/flow-control-ack.ts';
 import { replySubjects } from './acks/reply-subjects.ts';
 import { ConsumerAdvisories } from './advisories.ts';
+import { ArrivingConsumers } from './arriving-consumers.ts';
 import { consumerReplicas } from './config/index.ts';
 import { consumerInfo } from './consumer-info.ts';
 import { ConsumerRegistry } from './consumer-registry.ts';
@@ -73,6 +74,7 @@ class StreamConsumers implements ConsumerSet {
    * subscriber.
    */
   readonly #creations = new TurnsByName();
+  readonly #arriving = new ArrivingConsumers();
   readonly #ackTokens: AckTokens = { attempts: 0, seq: 0, consumerSeq: 0, timeUs: 0 };
   /** Undefined unless this node leads the stream. */
   #term: LeaderTerm | undefined;
@@ -99,10 +101,18 @@ class StreamConsumers implements ConsumerSet {
 
   // ---- calls from the front end ---------------------------------------------------------------------------------
 
-  async create(
+  create(
     config: ConsumerConfig,
     action: ConsumerAction,
     sentTimes?: readonly string[],
+  ): Promise<ConsumerResult<ConsumerInfo>> {
+    return this.#arriving.during(config, () => this.#create(config, action, sentTimes));
+  }
+
+  async #create(
+    config: ConsumerConfig,
+    action: ConsumerAction,
+    sentTimes: readonly string[] | undefined,
   ): Promise<ConsumerResult<ConsumerInfo>> {
     const preparing = this.#host.prepareFilter(subjectFilter(config.filterSubjects));
     if (preparing !== undefined) await preparing;
@@ -226,7 +236,8 @@ class StreamConsumers implements ConsumerSet {
   }
 
   othersThan(name: string): OtherConsumers {
-    return this.#registry.othersThan(name);
+    const isNew = (other: string): boolean => other !== name && this.#registry.get(other) === undefined;
+    return this.#arriving.addTo(this.#registry.othersThan(name), this.#host.config, isNew);
   }
 
   names(): readonly string[] {

@@ -79,7 +79,8 @@ test('each tier has its own streams, reservations, rules and storage', async () 
     return (await ask(`$JS.API.CONSUMER.CREATE.THREE.${name}`, body)).error?.err_code;
   };
   assert.equal(await consumerRefusal('single', 1), undefined);
-  assert.equal(await consumerRefusal('replicated', 3), undefined);
+  const atOnce = await Promise.all(['a', 'b', 'c', 'd'].map((name) => consumerRefusal(name, 3)));
+  assert.deepEqual(atOnce.sort(), [10026, 10026, 10026, undefined]);
   assert.equal(await consumerRefusal('second', 3), 10026);
   assert.equal(await consumerRefusal('another', 1), undefined);
 
