@@ -704,6 +704,11 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'The reference server lets it choose any account.',
   },
   {
+    topic: 'Cluster',
+    what: 'A majority of nodes with empty disks forms a new cluster, even if a node with data is only switched off.',
+    why: 'A new cluster can then start while one node is missing. After losing disks, start the nodes with data first.',
+  },
+  {
     topic: 'Consumers',
     what: 'Without `default_max_consumers`, a stream may have any number of consumers.',
     why: 'The reference server allows 1000 since version 2.15.',
