@@ -3,7 +3,8 @@
  * jobs of each connection by it. Earlier versions ignore the header.
  */
 
-const BLOCK_START = 'NATS/1.0\r\nMillrace-Worker: ';
+export const WORKER_HEADER = 'Millrace-Worker';
+const BLOCK_START = `NATS/1.0\r\n${WORKER_HEADER}: `;
 const CR = 0x0d;
 const LF = 0x0a;
 

@@ -252,10 +252,10 @@ class StreamConsumers implements ConsumerSet {
     return this.#term?.serving === true;
   }
 
-  pull(name: string, request: { readonly reply: string; readonly headers: Buffer; readonly body: Buffer }): boolean {
+  pull(name: string, request: Parameters<ConsumerSet['pull']>[1]): boolean {
     const consumer = this.#term?.find(name);
     if (consumer === undefined) return false;
-    if (request.reply !== '') consumer.pull(request.reply, request.headers, request.body);
+    if (request.reply !== '') consumer.pull(request);
     return true;
   }
 

@@ -7,8 +7,19 @@ export * from './config/index.ts';
 export { createConsumers } from './consumer-set.ts';
 export { DeadLetterIntake } from './dead/dead-letter-intake.ts';
 export { RedriveIntake } from './dead/redrive-intake.ts';
-export { ackKind, termDetail } from './acks/ack-payload.ts';
+export { ackKind, nextRequest, termDetail } from './acks/ack-payload.ts';
 export { replySubjects } from './acks/reply-subjects.ts';
 export { parsePullRequest, type PullRequestBody } from './pull/pull-request.ts';
-export { LEADERSHIP_CHANGE, requestTimeout, type Unfilled } from './pull/status-messages.ts';
+export { essentialHeaders } from './pull/pull-admission.ts';
+export { OpenPull, PullCounts } from './pull/pull-counts.ts';
+export {
+  isHeartbeat,
+  isPinRefusal,
+  isServerShutdown,
+  LEADERSHIP_CHANGE,
+  requestTimeout,
+  totalUnfilled,
+  unfilledIn,
+  type Unfilled,
+} from './pull/status-messages.ts';
 export { DEAD_REASONS } from './state/dead-messages.ts';

@@ -289,6 +289,14 @@ export interface OtherConsumers {
   overlap(filters: readonly string[]): boolean;
 }
 
+export interface PullRequest {
+  readonly reply: string;
+  readonly headers: Buffer;
+  readonly body: Buffer;
+  /** True if no node carries the request over to the next leader. */
+  readonly endsWithLeader?: boolean;
+}
+
 /** All consumers of one stream on this node. Calls that change something need the stream's leader. */
 export interface ConsumerSet extends ConsumerMachine {
   /**
@@ -354,7 +362,7 @@ export interface ConsumerSet extends ConsumerMachine {
    * Handles a message to `$JS.API.CONSUMER.MSG.NEXT.<stream>.<name>`. Returns false if the consumer doesn't exist: the
    * caller answers 503.
    */
-  pull(name: string, request: { readonly reply: string; readonly headers: Buffer; readonly body: Buffer }): boolean;
+  pull(name: string, request: PullRequest): boolean;
   /**
    * Ends the consumer's pull requests with this reply subject without a status, because they are sent again.
    * `received`: the last message that has reached their client, if any.

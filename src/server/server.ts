@@ -11,6 +11,7 @@ import { Introduction } from './assembly/introduction.ts';
 import { createJetStream, type JetStreamParts, shareSubjects } from './assembly/jetstream.ts';
 import { Listeners } from './assembly/listeners.ts';
 import { createLogins, type Logins } from './assembly/logins.ts';
+import { loadLeafNodes } from './assembly/leaf-loader.ts';
 import { type Machine, systemMachine } from './assembly/machine.ts';
 import { loadMqtt } from './assembly/mqtt-loader.ts';
 import type { RunningMqtt } from './assembly/mqtt.ts';
@@ -455,7 +456,7 @@ export class Server {
     const { leafNodes: options } = this.#state.options;
     if (options === undefined || this.#wantsLeafNodes) return;
     this.#wantsLeafNodes = true;
-    const { startLeafNodes } = await import('./leafnode/index.ts');
+    const { startLeafNodes } = await loadLeafNodes();
     this.#leafNodes = await startLeafNodes({
       options,
       serverOptions: () => this.#state.options,
@@ -473,6 +474,7 @@ export class Server {
       webSocketUrls: () => this.#introduction.info('websocket').connectUrls,
       tls: this.#listeners.handshakes('leafnode'),
       watcher: this.#events,
+      ...this.#machine.leafLinks,
     });
     if (options.listener !== undefined) this.#listeners.opened('leafnode', { port: this.#leafNodes.port });
     // The server may have been reloaded or stopped in the meantime.

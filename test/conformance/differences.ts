@@ -424,7 +424,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
-    what: "Open pull requests go on at the next leader, and get neither `409 Leadership Change` nor another server's `409 Server Shutdown`.",
+    what: "Open pull requests go on at the next leader, or end with `408` and their unfilled counts. They get neither `409 Leadership Change` nor another server's `409 Server Shutdown`.",
     why: 'With their defaults, client libraries pull again only half a minute after these statuses.',
   },
   {

@@ -189,7 +189,11 @@ export class ConsumerScript implements ScriptRun {
         this.#stream.removeMessage(Number(first) as Seq);
         return;
       case 'pull':
-        core.pull(this.#target(first), first.split('.')[0]!, NOTHING, Buffer.from(JSON.stringify(pullBody(options))));
+        core.pull(
+          { target: this.#target(first), worker: first.split('.')[0]!, endsWithLeader: false },
+          NOTHING,
+          Buffer.from(JSON.stringify(pullBody(options))),
+        );
         return;
       case 'turn':
         this.#turn(core);
@@ -210,7 +214,11 @@ export class ConsumerScript implements ScriptRun {
       case 'next':
         this.#ack(core, Number(first), '+NXT');
         assert.ok(this.#effects.nextPull !== undefined);
-        core.pull(this.#target(options.get('to') ?? 'inbox'), 'inbox', NOTHING, this.#effects.nextPull);
+        core.pull(
+          { target: this.#target(options.get('to') ?? 'inbox'), worker: 'inbox', endsWithLeader: false },
+          NOTHING,
+          this.#effects.nextPull,
+        );
         this.#effects.nextPull = undefined;
         return;
       case 'record':

@@ -26,6 +26,8 @@ const NEXT = '$JS.API.CONSUMER.MSG.NEXT.S.C';
 const PUBLISHER = { account: 'A' } as Publisher;
 /** Longer than anything waits for a leader. */
 const LONG_MS = 5_000;
+/** For how long the other node has not been heard. */
+const SILENCE_MS = 500;
 
 function partsOf(subject: string, reply: string, payload: string): ForwardedParts {
   const buffer = Buffer.from(subject + reply + payload);
@@ -76,6 +78,7 @@ class Bench {
       termOf: () => this.term,
       pendingTraffic: () => this.pendingBytes,
       isResponsive: (node: NodeId) => !this.down.has(node),
+      nodes: () => [{ node: OTHER, lastContactMs: SILENCE_MS }],
       onStall: () => undefined,
       catalogueIsCurrent: () => (isCatalogueLost ? new Promise(() => undefined) : Promise.resolve()),
       onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
@@ -277,14 +280,17 @@ test('for messages sent to a leader just before its link broke, acks are repeate
   bench.publish(NEXT, 'long ago');
   await bench.turn();
   bench.runtime.advance(LONG_MS);
-  for (const inbox of ['in', 'in', 'other']) bench.publish(NEXT, inbox);
+  bench.publish(NEXT, 'recorded');
+  await bench.turn();
+  bench.runtime.advance(2 * SILENCE_MS);
+  for (const inbox of ['in', 'in', 'other']) bench.publish(NEXT, inbox, '7');
   for (const payload of ['+ACK', '-NAK', '+TERM why']) bench.publish('$JS.ACK.S.C.1.1.1.0.0', '', payload);
-  bench.publish('$JS.ACK.S.C.1.1.1.0.0', 'more', '+NXT');
   bench.publish('$JS.FC.S.C.abcd');
   await bench.turn();
   bench.seen.length = 0;
   bench.breaks(OTHER);
-  assert.deepEqual(bench.seen, ['in hears 409', 'other hears 409', 'more hears 409']);
+  assert.deepEqual(bench.seen, ['in hears 408', 'in hears 408', 'other hears 408']);
+  assert.match(bench.lastStatus, /Nats-Pending-Messages: 7\r/);
   await bench.leads(SELF);
   assert.deepEqual(bench.seen.slice(3), ['ack', 'ack']);
   bench.breaks(OTHER);

@@ -78,6 +78,7 @@ class Bench {
       send: (to: NodeId, _kind: number, frame: Buffer) => this.#noteSent(to, frame),
       request: () => new Promise<void>((resolve) => this.echoes.push(resolve)),
       onTraffic: () => undefined,
+      nodes: () => [],
       onStall: () => undefined,
       catalogueIsCurrent: () => Promise.resolve(),
       onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),

@@ -30,8 +30,8 @@ import { changesOrder, endOrder, needsOrder, startOrder } from '../order/orderin
 import { PriorityRule } from '../pull/priority-rule.ts';
 import { admitPull } from '../pull/pull-admission.ts';
 import { PullQueue } from '../pull/pull-queue.ts';
-import { LEADERSHIP_CHANGE } from '../pull/status-messages.ts';
-import { recordInboxes } from '../pull/waiting-inboxes.ts';
+import { noticeOf, recordInboxes, waitingList } from '../pull/waiting-inboxes.ts';
+import type { PullSender } from '../pull/waiting-pull.ts';
 import { WorkerLimits } from '../pull/worker-limits.ts';
 import { Ledger } from '../state/ledger.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
@@ -156,7 +156,7 @@ export class ConsumerCore {
 
   /** This node was elected, or the consumer is new. Pull requests that waited at the previous leader end. */
   start(): void {
-    for (const inbox of this.ledger.state.waiting) this.#effects.tell(inbox, LEADERSHIP_CHANGE);
+    for (const { inbox, status } of Array.from(this.ledger.state.waiting, noticeOf)) this.#effects.tell(inbox, status);
     if (this.ledger.state.waiting.size > 0) this.#effects.record(RECORD_LAZILY_MS);
     // With order by key, no message may be in two hands within its ack wait.
     if (this.config.jobs?.order !== undefined) this.ledger.allowForUnnotedHolds();
@@ -208,7 +208,7 @@ export class ConsumerCore {
 
   /** The node is about to stop. */
   serverStopping(): void {
-    if (this.config.numReplicas <= 1) this.#pulls.serverStops();
+    if (this.config.numReplicas <= 1) this.#pulls.serverStops(this.#hasFollowers());
   }
 
   close(): void {
@@ -220,8 +220,7 @@ export class ConsumerCore {
 
   // ---- clients --------------------------------------------------------------------------------------------------
 
-  /** Handles a pull request whose client receives at `target`. `worker`: see `workerOf`. */
-  pull(target: DeliveryTarget, worker: string, headers: Buffer, body: Buffer): void {
+  pull(sender: PullSender, headers: Buffer, body: Buffer): void {
     this.#used();
     const nowMs = this.#environment.nowMs();
     const pulls = this.#pulls;
@@ -241,12 +240,12 @@ export class ConsumerCore {
       },
     });
     if (admission.kind !== 'taken') {
-      if (admission.kind === 'refused') this.#effects.status(target, admission.status);
-      this.#effects.close(target);
+      if (admission.kind === 'refused') this.#effects.status(sender.target, admission.status);
+      this.#effects.close(sender.target);
       return;
     }
     this.#priority.admitted(admission.body.group);
-    pulls.add({ target, worker }, admission.body, nowMs);
+    pulls.add(sender, admission.body, nowMs);
     // The request must be replicated: the next leader can only notify clients of requests that it knows.
     if (this.#hasFollowers()) this.#effects.record(RECORD_MS);
     this.#effects.turn = true;
@@ -472,7 +471,8 @@ export class ConsumerCore {
     const { held, state, log } = this.ledger;
     held.beforeRecord();
     this.#priority.beforeRecord();
-    if (this.#hasFollowers() || state.waiting.size > 0) recordInboxes(state.waiting, this.#pulls.inboxes(), log);
+    if (!this.#hasFollowers() && state.waiting.size === 0) return;
+    recordInboxes(state.waiting, waitingList(this.#pulls.all, this.#environment.knowsJobSteps()), log);
   }
 
   /** All steps that the log had at the last `beforeRecord` are recorded. */

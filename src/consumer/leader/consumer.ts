@@ -21,6 +21,7 @@ import type {
   ConsumerProgress,
   DeliveryTarget,
   Outlet,
+  PullRequest,
   ReceivedPosition,
 } from '../types.ts';
 import type { DeadlineQueue, Due } from './deadline-queue.ts';
@@ -165,13 +166,14 @@ export class Consumer implements Delivering, Due, Recorded {
 
   // ---- clients and operators ------------------------------------------------------------------------------------
 
-  pull(reply: string, headers: Buffer, body: Buffer): void {
-    this.#pull(reply, workerOf(headers, reply), headers, body);
-  }
-
-  #pull(reply: string, worker: string, headers: Buffer, body: Buffer): void {
+  pull(request: PullRequest, worker = workerOf(request.headers, request.reply)): void {
+    const { reply, headers, body, endsWithLeader = false } = request;
     const options = { queue: undefined, wildcards: true, onChange: this.#onInterestChange };
-    this.#core.pull(this.#services.outlet.openTarget(reply, options), worker, headers, body);
+    this.#core.pull(
+      { target: this.#services.outlet.openTarget(reply, options), worker, endsWithLeader },
+      headers,
+      body,
+    );
     this.#carryOut();
   }
 
@@ -188,7 +190,7 @@ export class Consumer implements Delivering, Due, Recorded {
       this.#carryOut();
     } else {
       this.#effects.nextPull = undefined;
-      this.#pull(reply, holder ?? workerOf(NOTHING, reply), NOTHING, nextPull);
+      this.pull({ reply, headers: NOTHING, body: nextPull }, holder);
     }
   }
 

@@ -3,7 +3,9 @@
  * order.
  */
 import { isSupportedLevel } from '../../base/api-level.ts';
+import { withoutHeaders } from '../../base/headers/header-block.ts';
 import { HeaderCursor } from '../../base/headers/header-cursor.ts';
+import { WORKER_HEADER } from '../../base/worker-header.ts';
 import type { ConsumerConfig } from '../types.ts';
 import { groupRefusal } from './priority-rule.ts';
 import { parsePullRequest, type PullRequestBody } from './pull-request.ts';
@@ -59,6 +61,11 @@ export function admitPull(config: ConsumerConfig, headers: Buffer, body: Buffer,
     return request.heartbeatMs > 0 ? { kind: 'dropped' } : refused(EXCEEDED_MAX_WAITING);
   }
   return { kind: 'taken', body: request };
+}
+
+/** Returns the header block of a request with only those headers that a consumer reads. */
+export function essentialHeaders(headers: Buffer): Buffer {
+  return withoutHeaders(headers, (header) => !header.isNamed(LEVEL_HEADER) && !header.isNamed(WORKER_HEADER));
 }
 
 function excessOf(config: ConsumerConfig, request: PullRequestBody): Buffer | undefined {

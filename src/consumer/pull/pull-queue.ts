@@ -15,10 +15,12 @@ import {
   batchCompleted,
   idleHeartbeat,
   messageSizeExceeds,
+  requestTimeout,
   serverShutdown,
   wrongPinId,
 } from './status-messages.ts';
-import { isNoWait, timeoutStatus, unfilled, type WaitingPull } from './waiting-pull.ts';
+import { noticeOf } from './waiting-inboxes.ts';
+import { isNoWait, timeoutStatus, unfilled, type PullSender, type WaitingPull } from './waiting-pull.ts';
 import type { WorkerLimits, WorkerVerdict } from './worker-limits.ts';
 
 const MESSAGE_AT_HAND = (): boolean => true;
@@ -71,9 +73,9 @@ export class PullQueue {
     return sum;
   }
 
-  /** The inboxes of waiting requests, in the order in which they are served. */
-  *inboxes(): Generator<string> {
-    for (const request of this.#requests) yield request.target.subject;
+  /** The waiting requests, in the order in which they are served. */
+  get all(): readonly Readonly<WaitingPull>[] {
+    return this.#requests;
   }
 
   /** Returns the `limit` requests that are served next. */
@@ -82,12 +84,13 @@ export class PullQueue {
   }
 
   /** Adds a request whose client receives at `target`. */
-  add({ target, worker }: Pick<WaitingPull, 'target' | 'worker'>, body: PullRequestBody, nowMs: number): void {
+  add({ target, worker, endsWithLeader }: PullSender, body: PullRequestBody, nowMs: number): void {
     const expiresAtMs = body.expiresMs === 0 ? Infinity : nowMs + body.expiresMs;
     const heartbeatAtMs = body.heartbeatMs > 0 ? nowMs + body.heartbeatMs : Infinity;
     this.#insert({
       target,
       worker,
+      endsWithLeader,
       noWait: body.noWait,
       hasBudget: body.maxBytes > 0,
       heartbeatMs: body.heartbeatMs,
@@ -280,18 +283,21 @@ export class PullQueue {
     );
   }
 
-  /** Leadership moved. Notifies waiting clients, except those in `known`: the new leader does that. */
-  leaderChanged(known: ReadonlySet<string>): void {
+  /** Leadership moved. Notifies waiting clients, except those in the `recorded` list: the new leader does that. */
+  leaderChanged(recorded: ReadonlySet<string>): void {
+    const known = new Set(Array.from(recorded, (entry) => noticeOf(entry).inbox));
+    const statusOf = (request: WaitingPull): Buffer =>
+      request.endsWithLeader ? requestTimeout(unfilled(request)) : LEADERSHIP_CHANGE;
     this.#endWhere(
       () => true,
-      ({ target }) => (known.has(target.subject) ? undefined : LEADERSHIP_CHANGE),
+      (request) => (known.has(request.target.subject) ? undefined : statusOf(request)),
     );
   }
 
-  /** The node is about to stop. */
-  serverStops(): void {
+  /** The node is about to stop. `hasSuccessor`: another leader will end the requests that no node carries over. */
+  serverStops(hasSuccessor: boolean): void {
     this.#endWhere(
-      () => true,
+      ({ endsWithLeader }) => !(hasSuccessor && endsWithLeader),
       (request) => serverShutdown(unfilled(request)),
     );
   }
@@ -317,7 +323,8 @@ export class PullQueue {
   }
 
   #finish(request: WaitingPull, finalStatus: Buffer | undefined): void {
-    if (this.#recorded.size > this.#requests.length) this.#effects.record(RECORD_LAZILY_MS);
+    const isRecordStale = this.#recorded.size > (request.endsWithLeader ? 0 : this.#requests.length);
+    if (isRecordStale) this.#effects.record(RECORD_LAZILY_MS);
     this.#rule.ended(request);
     request.ended = true;
     request.finalStatus = finalStatus;

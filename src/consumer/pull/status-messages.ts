@@ -1,4 +1,6 @@
 /** Owns the status messages of consumers, byte for byte: clients compare their texts. */
+import { startsWith } from '../../base/bytes/starts-with.ts';
+import { headerValue } from '../../base/headers/header-block.ts';
 import { goDurationText } from '../../base/time/go-duration.ts';
 
 function status(line: string, ...headers: string[]): Buffer {
@@ -28,6 +30,15 @@ export interface Unfilled {
   readonly bytes: number;
 }
 
+export function totalUnfilled(requests: readonly Unfilled[]): Unfilled {
+  const total = { messages: 0, bytes: 0 };
+  for (const { messages, bytes } of requests) {
+    total.messages += messages;
+    total.bytes += bytes;
+  }
+  return total;
+}
+
 function ended(line: string, unfilled: Unfilled): Buffer {
   return status(line, `Nats-Pending-Messages: ${unfilled.messages}`, `Nats-Pending-Bytes: ${unfilled.bytes}`);
 }
@@ -37,6 +48,23 @@ export const messageSizeExceeds = (unfilled: Unfilled): Buffer => ended('409 Mes
 export const wrongPinId = (unfilled: Unfilled): Buffer => ended('423 Nats-Wrong-Pin-Id', unfilled);
 export const serverShutdown = (unfilled: Unfilled): Buffer => ended('409 Server Shutdown', unfilled);
 export const batchCompleted = (unfilled: Unfilled): Buffer => ended('409 Batch Completed', unfilled);
+
+/** Returns a test for the header blocks whose status line begins with `start`. */
+function hasStatus(start: string): (headers: Buffer) => boolean {
+  const prefix = Buffer.from(`NATS/1.0 ${start}`);
+  return (headers) => startsWith(headers, 0, headers.length, prefix);
+}
+
+export const isHeartbeat = hasStatus('100');
+export const isServerShutdown = hasStatus('409 Server Shutdown');
+export const isPinRefusal = hasStatus('423');
+
+/** Returns the counts that a status names; undefined if it has none. */
+export function unfilledIn(headers: Buffer): Unfilled | undefined {
+  const messages = headerValue(headers, 'Nats-Pending-Messages');
+  if (messages === undefined) return undefined;
+  return { messages: Number(messages) || 0, bytes: Number(headerValue(headers, 'Nats-Pending-Bytes')) || 0 };
+}
 
 export function idleHeartbeat(lastConsumerSeq: number, lastStreamSeq: number, stalledOn: string | undefined): Buffer {
   const headers = [`Nats-Last-Consumer: ${lastConsumerSeq}`, `Nats-Last-Stream: ${lastStreamSeq}`];

@@ -1,5 +1,11 @@
-/** Owns the replicated list of waiting pull requests. The next leader notifies these inboxes that it took over. */
+/**
+ * Owns the replicated list of waiting pull requests, by which the next leader notifies their clients that it took over.
+ * An entry is an inbox. If no node carries its requests over, the entry is `<inbox> <messages> <bytes>`, with the counts
+ * that they still wait for: given these, a client pulls again at once.
+ */
 import type { ProgressLog } from '../state/progress-log.ts';
+import { LEADERSHIP_CHANGE, requestTimeout, totalUnfilled, type Unfilled } from './status-messages.ts';
+import { unfilled, type WaitingPull } from './waiting-pull.ts';
 
 /**
  * Most inboxes recorded per consumer. Clients beyond this notice a new leader by missing heartbeats, or when their
@@ -7,21 +13,41 @@ import type { ProgressLog } from '../state/progress-log.ts';
  */
 const MAX_RECORDED = 512;
 
-/** Makes `recorded` equal to `inboxes`, and notes each difference in `log`. */
-export function recordInboxes(recorded: Set<string>, inboxes: Iterable<string>, log: ProgressLog): void {
-  const waiting = new Set<string>();
-  for (const inbox of inboxes) {
-    if (waiting.size === MAX_RECORDED) break;
-    waiting.add(inbox);
+/** Returns the list for these requests. `withCounts`: all replicas can read entries with counts. */
+export function waitingList(requests: readonly WaitingPull[], withCounts: boolean): Set<string> {
+  const inboxes = new Set<string>();
+  let counted: Map<string, Unfilled> | undefined;
+  for (const request of requests) {
+    const inbox = request.target.subject;
+    if (inboxes.size < MAX_RECORDED) inboxes.add(inbox);
+    if (!withCounts || !request.endsWithLeader || !inboxes.has(inbox)) continue;
+    const earlier = (counted ??= new Map<string, Unfilled>()).get(inbox);
+    counted.set(inbox, earlier === undefined ? unfilled(request) : totalUnfilled([earlier, unfilled(request)]));
   }
-  for (const inbox of [...recorded]) {
-    if (waiting.has(inbox)) continue;
-    recorded.delete(inbox);
-    log.unwait(inbox);
+  for (const [inbox, { messages, bytes }] of counted ?? []) {
+    inboxes.delete(inbox);
+    inboxes.add(`${inbox} ${messages} ${bytes}`);
   }
-  for (const inbox of waiting) {
-    if (recorded.has(inbox)) continue;
-    recorded.add(inbox);
-    log.wait(inbox);
+  return inboxes;
+}
+
+/** Returns the status with which the next leader ends the requests of an entry. */
+export function noticeOf(entry: string): { readonly inbox: string; readonly status: Buffer } {
+  const [inbox = '', messages, bytes] = entry.split(' ');
+  if (messages === undefined) return { inbox, status: LEADERSHIP_CHANGE };
+  return { inbox, status: requestTimeout({ messages: Number(messages), bytes: Number(bytes) }) };
+}
+
+/** Makes `recorded` equal to `waiting`, and notes each difference in `log`. */
+export function recordInboxes(recorded: Set<string>, waiting: ReadonlySet<string>, log: ProgressLog): void {
+  for (const entry of [...recorded]) {
+    if (waiting.has(entry)) continue;
+    recorded.delete(entry);
+    log.unwait(entry);
+  }
+  for (const entry of waiting) {
+    if (recorded.has(entry)) continue;
+    recorded.add(entry);
+    log.wait(entry);
   }
 }

@@ -7,6 +7,8 @@ export interface WaitingPull {
   readonly target: DeliveryTarget;
   /** See `workerOf`. */
   readonly worker: string;
+  /** True if no node carries the request over to the next leader, which must then end it with its counts. */
+  readonly endsWithLeader: boolean;
   readonly noWait: boolean;
   readonly hasBudget: boolean;
   readonly heartbeatMs: number;
@@ -31,6 +33,8 @@ export interface WaitingPull {
   /** Status that ends the request, sent after its last held message. */
   finalStatus: Buffer | undefined;
 }
+
+export type PullSender = Pick<WaitingPull, 'target' | 'worker' | 'endsWithLeader'>;
 
 /**
  * True if the request ends as soon as no message is available (`no_wait`). With an expiry time, it waits for its first

@@ -9,6 +9,7 @@ import type { Client } from '../client/client.ts';
 import type { AcceptConnection, ClientDoor, FrontEndOptions } from '../client/front-end.ts';
 import { createServerIdentity, type ServerIdentity } from '../client/server-identity.ts';
 import { type MemoryMeter, ProcessMemory } from '../jetstream/upkeep/process-memory.ts';
+import type { LeafNetwork } from '../leafnode/index.ts';
 
 export interface Machine {
   readonly runtime: Runtime;
@@ -18,6 +19,8 @@ export interface Machine {
   readonly createClientDoor?: FrontEndOptions['createDoor'];
   /** Undefined: MQTT clients connect over TCP. */
   readonly createMqttDoor?: ((accept: AcceptConnection<Client>) => ClientDoor) | undefined;
+  /** Undefined: leaf links use TCP. */
+  readonly leafLinks?: LeafNetwork;
   readonly memory: MemoryMeter;
   readonly createIdentity: () => ServerIdentity;
 }

@@ -1,10 +1,9 @@
 /** Public interface of leafnode/: connections to servers outside this cluster. Only loaded if they are configured. */
-import {} from './compression.ts';
 import { loadCompress } from '../../archive/index.ts';
 import { LeafNodes, type LeafNodesParts } from './leaf-nodes.ts';
 
 export type { RefusedLogin } from './accepting-stage.ts';
-export type { LeafNodes, LinkWatcher } from './leaf-nodes.ts';
+export type { LeafNetwork, LeafNodes, LinkWatcher } from './leaf-nodes.ts';
 export type { OpenLink } from './open-link.ts';
 
 /**

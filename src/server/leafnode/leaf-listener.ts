@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { ClientListener } from '../client/client-listener.ts';
+import type { ClientDoor } from '../client/front-end.ts';
 import { createNonce } from '../client/rights/nonce.ts';
 import { TlsEntrance } from '../client/tls-entrance.ts';
 import type { LeafListenerOptions } from '../config/index.ts';
@@ -22,6 +23,8 @@ export interface Arrival {
   readonly admitted?: (() => void) | undefined;
 }
 
+type AdmitPlain = (transport: Duplex, address: Pick<Arrival, 'host' | 'port'>) => void;
+
 export interface LeafListenerParts {
   readonly options: LeafListenerOptions;
   readonly tls: TlsHandshakes | undefined;
@@ -31,15 +34,26 @@ export interface LeafListenerParts {
   /** Returns the first line for a connecting server. */
   readonly greeting: (to: { readonly connectionId: number; readonly nonce: string }) => Buffer;
   readonly accept: (arrival: Arrival) => void;
+  /** Replaces the TCP listener by another source of transports, which have no TLS. */
+  readonly createDoor?: ((admit: AdmitPlain) => ClientDoor) | undefined;
 }
 
 export class LeafListener {
   readonly #parts: LeafListenerParts;
-  readonly #listener: ClientListener;
+  readonly #listener: ClientDoor;
 
   constructor(parts: LeafListenerParts) {
     this.#parts = parts;
-    const { runtime, logger, tls, accept } = parts;
+    this.#listener = parts.createDoor?.(this.#admitPlain) ?? this.#createListener();
+  }
+
+  readonly #admitPlain: AdmitPlain = (transport, address) => {
+    const greeted = this.#greet(transport);
+    this.#parts.accept({ transport, connectionType: 'LEAFNODE', ...address, ...greeted, security: undefined });
+  };
+
+  #createListener(): ClientListener {
+    const { runtime, logger, tls, accept } = this.#parts;
     const entrance = new TlsEntrance({
       runtime,
       greet: (socket) => ({ greeted: this.#greet(socket) }),
@@ -48,16 +62,13 @@ export class LeafListener {
         accept({ transport, connectionType: 'LEAFNODE', host, port, connectionId, nonce, security, admitted });
       },
     });
-    this.#listener = new ClientListener('leafnode', {
+    return new ClientListener('leafnode', {
       runtime,
       logger,
       onSocket: (socket, address, hasRoom) => {
         if (!hasRoom) socket.destroy();
         else if (tls !== undefined) entrance.admit(socket, address, { handshakes: tls, allowNonTls: false });
-        else {
-          const greeted = this.#greet(socket);
-          accept({ transport: socket, connectionType: 'LEAFNODE', ...address, ...greeted, security: undefined });
-        }
+        else this.#admitPlain(socket, address);
       },
     });
   }

@@ -24,7 +24,7 @@ import { credentialsFor } from './credentials.ts';
 import { dial, type Dialled } from './dial.ts';
 import { readFirstInfo } from './first-line.ts';
 import { LeaderMigration } from './leader-migration.ts';
-import { LeafListener, type Arrival } from './leaf-listener.ts';
+import { LeafListener, type Arrival, type LeafListenerParts } from './leaf-listener.ts';
 import { LinkConnection, type LinkAddress, type LinkContext, type LinkLimits } from './link-connection.ts';
 import { LinkReplacement } from './link-replacement.ts';
 import type { LinkRights } from './link-rights.ts';
@@ -50,7 +50,14 @@ export interface LinkWatcher {
   linkRefused(login: RefusedLogin): void;
 }
 
-export interface LeafNodesParts {
+/** Replacements for the connections of the operating system. */
+export interface LeafNetwork {
+  /** Opens a connection to another server. */
+  readonly dial?: typeof dial;
+  readonly createDoor?: LeafListenerParts['createDoor'];
+}
+
+export interface LeafNodesParts extends LeafNetwork {
   readonly options: LeafNodeOptions;
   /** Returns the server's current options, including changes from reloads. */
   readonly serverOptions: () => ServerOptions;
@@ -69,8 +76,6 @@ export interface LeafNodesParts {
   /** Undefined: accepted links are not compressed. */
   readonly compress?: Compress | undefined;
   readonly watcher?: LinkWatcher;
-  /** Opens a connection to another server; by default over the network. */
-  readonly dial?: typeof dial;
 }
 
 type ConnectionType = Arrival['connectionType'];
@@ -117,6 +122,7 @@ export class LeafNodes {
       new LeafListener({
         options: listener,
         tls: parts.tls,
+        createDoor: parts.createDoor,
         runtime,
         logger,
         nextConnectionId: () => frontEnd.nextConnectionId(),

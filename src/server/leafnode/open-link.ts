@@ -18,6 +18,7 @@ import {
 } from '../router/index.ts';
 import type { Publisher } from '../router/types.ts';
 import { type LeafInfo, readInfo } from './far-server.ts';
+import { HubPulls } from './hub-pulls.ts';
 import type { LinkConnection } from './link-connection.ts';
 import { LinkStage } from './link-stage.ts';
 import { commonRules, ownDomainRules, type LinkTerms, type SharedAccount } from './link-terms.ts';
@@ -90,6 +91,8 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
   readonly #answers: AllowedAnswers | undefined;
   readonly #startUs: TimestampUs;
   readonly #source: Source;
+  /** Undefined unless the other side is the hub. */
+  readonly #pulls: HubPulls | undefined;
   /** False while the link is a spare for another one. */
   #carries = false;
   /** Whether the subject of the last message may pass the link. */
@@ -120,6 +123,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     });
     this.#source = new Source(isHub ? 'hub' : 'spoke', this.#account, this);
     this.#source.choice = this;
+    this.#pulls = isHub ? new HubPulls({ router: parts.router, runtime, account: terms.account }) : undefined;
     this.#told = new ToldInterest({
       runtime,
       account: this.#account,
@@ -138,6 +142,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     this.connection.onClosed(() => {
       this.#told.end();
       this.#account.dropPeer(this.leaf);
+      this.#pulls?.linkEnded();
       this.#parts.router.flushSoon();
     });
   }
@@ -234,6 +239,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
       this.terms.far.headers,
     );
     this.#requested(message);
+    this.#pulls?.sent(message);
     connection.gathered();
     const isNearlyFull = pending > maxPending * STALL_SHARE || (hasBacklog && share.isLow);
     if (isNearlyFull && writer.stalledMs(context.runtime.monotonicMs()) < FAST_WRITE_MS) {
@@ -258,6 +264,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     // Stored messages keep the headers with which they once asked for a trace.
     if (!isDelivery && message.payloadStart > message.headersStart && this.#publishIfTraced(message)) return;
     const isStored = isDelivery && uncoverSubject(message);
+    if (this.#pulls?.admits(message) === false) return;
     this.#parts.router.path.publish(this.#source, message, this.#isKnownSubject);
     this.#isKnownSubject = true;
     if (isStored) message.setRoute(NO_BYTES, 0, 0);

@@ -16,7 +16,17 @@ export function passesWatcher(
 ): boolean {
   if (watcher?.isWatching !== true) return true;
   if (message.routedByOther) return watcher.admitsDelivery(account, message, sender);
-  const { buffer, headersStart, headersEnd, payloadStart, payloadEnd } = message;
+  const status = statusIn(message);
+  return status === undefined || watcher.admitsStatus(account, message, status, sender);
+}
+
+/** Returns the header block of a message that is only a status; undefined for any other message. */
+export function statusIn({ buffer, headersStart, headersEnd, payloadStart, payloadEnd }: Message): Buffer | undefined {
   const hasStatus = headersEnd - headersStart > VERSION_BYTES && buffer[headersStart + VERSION_BYTES] === SPACE;
-  return !hasStatus || payloadEnd > payloadStart || watcher.admitsStatus(account, message, sender);
+  return hasStatus && payloadEnd === payloadStart ? buffer.subarray(headersStart, headersEnd) : undefined;
+}
+
+/** The size of a consumer's message, as it counts towards `max_bytes` of a pull request. */
+export function countedBytes({ subjectStart, subjectEnd, replyStart, replyEnd, bodyBytes }: Message): number {
+  return subjectEnd - subjectStart + replyEnd - replyStart + bodyBytes;
 }

@@ -13,3 +13,4 @@ export { SubjectMappings } from './subject-mappings.ts';
 export { type Subscriber, Subscription } from './subscription.ts';
 export type { TraceRequest } from './trace/trace-headers.ts';
 export { type Flushable, TurnEnd } from './turn-end.ts';
+export { countedBytes, statusIn } from './inbox-watch.ts';

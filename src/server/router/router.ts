@@ -198,10 +198,10 @@ export class SubjectRouter implements Router {
     this.#inboxWatcher = watcher;
   }
 
-  receivesHere(account: string, subject: string): boolean {
+  receiverHere(account: string, subject: string): ReturnType<Router['receiverHere']> {
     const asked = this.#serviceImports.openedReply(account, subject);
-    if (asked !== undefined) return this.receivesHere(asked.account, asked.reply.toString('latin1'));
-    return this.account(account).match(Buffer.from(subject, 'latin1'), 0, subject.length).passesThisNode;
+    if (asked !== undefined) return this.receiverHere(asked.account, asked.reply.toString('latin1'));
+    return this.account(account).match(Buffer.from(subject, 'latin1'), 0, subject.length).receiverHere;
   }
 
   deliver(route: RouteHandle, stored: StoredParts, reply: Buffer, replyBytes: number, wantsReceipt = false): boolean {

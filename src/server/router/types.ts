@@ -121,7 +121,7 @@ export interface InboxWatcher {
   readonly isWatching: boolean;
   /** Both return false to withhold the message from its receivers. `sender` undefined: this node. */
   admitsDelivery(account: string, message: Message, sender: NodeId | undefined): boolean;
-  admitsStatus(account: string, message: Message, sender: NodeId | undefined): boolean;
+  admitsStatus(account: string, message: Message, headers: Buffer, sender: NodeId | undefined): boolean;
 }
 
 /** A stored message: subject, headers and payload, next to each other in `buffer[subjectStart, end)`. */
@@ -170,8 +170,8 @@ export interface Router {
 
   /** Sets the node's only watcher. */
   watchInboxes(watcher: InboxWatcher): void;
-  /** True if messages to the subject pass this node on their way to a receiver, whichever node sends them. */
-  receivesHere(account: string, subject: string): boolean;
+  /** The kind of receiver to which this node passes the subject's messages, whichever node sends them. */
+  receiverHere(account: string, subject: string): 'client' | 'spoke' | undefined;
 
   /** Publishes a message from the server itself. Everything is copied. Returns false if there was no receiver. */
   publish(

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorWithClass } from '../../../src/base/error-text.ts';
 import { loadClusteredCode } from '../../../src/cluster/index.ts';
+import { loadLeafNodes } from '../../../src/server/assembly/leaf-loader.ts';
 import { loadMqtt } from '../../../src/server/assembly/mqtt-loader.ts';
 import { Random } from '../random.ts';
 import { VirtualTime } from '../virtual-time.ts';
@@ -30,6 +31,8 @@ export interface WorldOptions {
   readonly mqtt?: string | undefined;
   /** Further accounts. */
   readonly accounts?: string;
+  /** Further settings of the account that has the streams. */
+  readonly app?: string;
   /** Further settings at the top level. */
   readonly settings?: string;
 }
@@ -57,6 +60,12 @@ export class World {
 
   get nowMs(): number {
     return this.time.nowMs;
+  }
+
+  /** Adds a machine whose server is in no cluster and has no JetStream. `settings`: those at the top level. */
+  addOutsider(name: string, host: string, settings: string): ServerNode {
+    const config = `server_name: ${name}, listen: "${host}:${CLIENT_PORT}"\n${settings}`;
+    return new ServerNode({ name, host, config }, this, this.random.fork());
   }
 
   node(name: string): ServerNode {
@@ -90,7 +99,7 @@ export class World {
   /** Runs `script` on the virtual clock, until it ends or a promise is broken. Any exception counts as a violation. */
   async run(script: () => Promise<void>): Promise<void> {
     // Virtual time doesn't wait for the module loader.
-    await Promise.all([loadClusteredCode(), loadMqtt()]);
+    await Promise.all([loadClusteredCode(), loadMqtt(), loadLeafNodes()]);
     const { history } = this;
     const failed = (error: unknown): void => {
       if (error instanceof Overdue) history.violation(error.message);
@@ -122,7 +131,7 @@ class Overdue extends Error {}
 
 function configOf(node: { name: string; host: string; hosts: readonly string[] }, options: WorldOptions): string {
   const { name, host, hosts } = node;
-  const { jetstream = '', mqtt, accounts = '', settings = '' } = options;
+  const { jetstream = '', mqtt, accounts = '', app = '', settings = '' } = options;
   const routes = hosts.map((each) => `"nats://${each}:${CLUSTER_PORT}"`).join(', ');
   const cluster = `cluster {
     name: simulated, listen: "${host}:${CLUSTER_PORT}", routes: [${routes}]
@@ -139,7 +148,7 @@ function configOf(node: { name: string; host: string; hosts: readonly string[] }
     ${mqtt === undefined ? '' : `mqtt { listen: "${host}:${MQTT_PORT}"\n${mqtt}\n}`}
     accounts {
       ${accounts}
-      APP { jetstream: enabled, users: [{ user: app, password: secret }] }
+      APP { jetstream: enabled, users: [{ user: app, password: secret }], ${app} }
       SYS { users: [{ user: operator, password: secret }] }
     }
     system_account: SYS`;

@@ -6,7 +6,7 @@ import { startsWith } from '../../../base/bytes/starts-with.ts';
 import { shortHash } from '../../../base/short-hash.ts';
 import type { ForwardedParts } from './consumer-frames.ts';
 
-const NEXT_PREFIX = '$JS.API.CONSUMER.MSG.NEXT.';
+export const NEXT_PREFIX = '$JS.API.CONSUMER.MSG.NEXT.';
 const DOT = 0x2e;
 /**
  * Dots in `$JS.ACK.<stream>.<consumer>.<5 numbers>`. The long layout has domain and account hash before the stream, and

@@ -8,7 +8,7 @@
  * A message without a subject is a note about the next one, with the payload `u8 flags | f64 term`, and perhaps
  * `f64 seq | f64 consumerSeq | f64 timeUs`. Earlier versions ignore it, because it names no consumer.
  */
-import { enlarged, unpooledCopy } from '../../../base/bytes/byte-writing.ts';
+import { copyBytes, enlarged, unpooledCopy } from '../../../base/bytes/byte-writing.ts';
 import type { ReceivedPosition } from '../../../consumer/index.ts';
 import type { Publisher } from '../../router/types.ts';
 
@@ -38,33 +38,41 @@ export function joinParts(
   { subject, reply, headers }: Readonly<Record<'subject' | 'reply' | 'headers', string>>,
   payload: Buffer,
 ): ForwardedParts {
-  const replyEnd = subject.length + reply.length;
-  const headersEnd = replyEnd + headers.length;
-  const buffer = Buffer.allocUnsafe(headersEnd + payload.length);
-  buffer.write(subject + reply + headers, 'latin1');
-  buffer.set(payload, headersEnd);
+  const parts = newParts(subject.length, reply.length, headers.length, payload.length);
+  parts.buffer.write(subject + reply + headers, 'latin1');
+  parts.buffer.set(payload, parts.payloadStart);
+  return parts;
+}
+
+/** Copies a message, with other `headers` if they are given as a byte string. */
+export function copyParts(parts: ForwardedParts, headers?: string): ForwardedParts {
+  const { buffer, subjectStart, subjectEnd, replyStart, replyEnd, headersStart, headersEnd } = parts;
+  const { payloadStart, payloadEnd } = parts;
+  const headerBytes = headers?.length ?? headersEnd - headersStart;
+  const copy = newParts(subjectEnd - subjectStart, replyEnd - replyStart, headerBytes, payloadEnd - payloadStart);
+  copyBytes(copy.buffer, copy.subjectStart, buffer, subjectStart, subjectEnd);
+  copyBytes(copy.buffer, copy.replyStart, buffer, replyStart, replyEnd);
+  if (headers === undefined) copyBytes(copy.buffer, copy.headersStart, buffer, headersStart, headersEnd);
+  else copy.buffer.write(headers, copy.headersStart, 'latin1');
+  copyBytes(copy.buffer, copy.payloadStart, buffer, payloadStart, payloadEnd);
+  return copy;
+}
+
+/** Returns room for a message whose parts have these sizes. */
+function newParts(subject: number, reply: number, headers: number, payload: number): ForwardedParts {
+  const replyEnd = subject + reply;
+  const headersEnd = replyEnd + headers;
   return {
-    buffer,
+    buffer: Buffer.allocUnsafe(headersEnd + payload),
     subjectStart: 0,
-    subjectEnd: subject.length,
-    replyStart: subject.length,
+    subjectEnd: subject,
+    replyStart: subject,
     replyEnd,
     headersStart: replyEnd,
     headersEnd,
     payloadStart: headersEnd,
-    payloadEnd: buffer.length,
+    payloadEnd: headersEnd + payload,
   };
-}
-
-/** Copies a message, with other `headers` if they are given. */
-export function copyParts(
-  parts: ForwardedParts,
-  headers = parts.buffer.toString('latin1', parts.headersStart, parts.headersEnd),
-): ForwardedParts {
-  const { buffer } = parts;
-  const subject = buffer.toString('latin1', parts.subjectStart, parts.subjectEnd);
-  const reply = buffer.toString('latin1', parts.replyStart, parts.replyEnd);
-  return joinParts({ subject, reply, headers }, buffer.subarray(parts.payloadStart, parts.payloadEnd));
 }
 
 /** Flags that the sending node sets on a message. */

@@ -11,12 +11,13 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../../cluster/index.ts';
-import { ackKind, LEADERSHIP_CHANGE, parsePullRequest, type ConsumerSet } from '../../../consumer/index.ts';
+import { ackKind, parsePullRequest, requestTimeout, type ConsumerSet, type Unfilled } from '../../../consumer/index.ts';
 import { META_GROUP, type GroupId } from '../../../raft/index.ts';
 import { noRespondersStatus } from '../../../protocol/index.ts';
 import type { Flushable, TurnEnd } from '../../router/index.ts';
 import type { Publisher, Router, ServiceHandler } from '../../router/types.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
+import { splitAckAndPull } from './ack-and-pull.ts';
 import { AddressReader, type ConsumerAddress } from './consumer-address.ts';
 import {
   ConsumerFrameWriter,
@@ -26,14 +27,16 @@ import {
   type MessageNote,
 } from './consumer-frames.ts';
 import { LocalConsumers } from './local-consumers.ts';
-import { noLeaderStatus } from './no-leader-status.ts';
 import { PullCarrier, type SendResult } from './pull-carrier.ts';
 import { SentFrames } from './sent-frames.ts';
 import { WaitingMessage, type MessageOutcomes } from './waiting-message.ts';
+import { WorkerNames } from './worker-names.ts';
 
 /** If more is pending on a link, further messages wait. */
 const MAX_LINK_BYTES = 32 * 1024 * 1024;
 const MAX_LINK_SHARE_OF_MEMORY = 1 / 8;
+/** The usual time within which a leader has recorded a pull request. */
+const RECORDING_MS = 20;
 
 const NO_PAYLOAD: Buffer = Buffer.alloc(0);
 
@@ -54,8 +57,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   readonly #sent: SentFrames;
   /** Undefined on a single server, which has no other leader. */
   readonly #pulls: PullCarrier | undefined;
-  /** Clients that have been told of the link that breaks right now, by the reply subject of their pull requests. */
-  readonly #told = new Set<string>();
+  readonly #workers: WorkerNames;
   /** False while this node's catalogue may lack streams that exist, as it does after the loss of its disk. */
   #knowsAllStreams = false;
   /** Pull requests that wait until `#knowsAllStreams` is true. */
@@ -91,12 +93,13 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
       refuse: (message, deadlineMs) => {
         if (this.#isLeftToSender(message)) return;
         const hasWaited = deadlineMs <= options.runtime.monotonicMs();
-        if (!hasWaited || !this.#endPull(message)) this.#refuse(message);
+        if (!hasWaited || !this.#endPull(message, noRespondersStatus)) this.#refuse(message);
       },
       lose: (message) => {
-        this.#askAgain(message);
+        this.#endPull(message, (_subject, unfilled) => requestTimeout(unfilled));
       },
     };
+    this.#workers = new WorkerNames(options.runtime);
     this.#sent = new SentFrames(options.runtime);
     this.#earlyPulls = this.#route.openLane(META_GROUP, () => (this.#knowsAllStreams ? this.#cluster.node : undefined));
     this.#pulls = this.#cluster.clustered
@@ -133,13 +136,20 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     });
   }
 
+  /** Handles a message to `$JS.API.CONSUMER.MSG.NEXT.>`. Returns false if there is no such consumer. */
+  pull(publication: ForwardedParts, publisher: Publisher): boolean {
+    return this.handle(this.#workers.named(publication, publisher), publisher);
+  }
+
   /**
-   * Handles a message to `$JS.ACK.>`, `$JS.FC.>` or `$JS.API.CONSUMER.MSG.NEXT.>`. Returns false if there is no such
-   * consumer.
+   * Handles a message to `$JS.ACK.>` or `$JS.FC.>`, or a pull request that names its worker. Returns false if there is
+   * no such consumer.
    */
   handle(publication: ForwardedParts, publisher: Publisher): boolean {
     const address = this.#addresses.read(publication, publisher.account);
     if (address === undefined) return false;
+    const both = this.#pulls && splitAckAndPull(address, publication);
+    if (both !== undefined) return this.handle(both.ack, publisher) && this.pull(both.pull, publisher);
     const assignment = this.#cluster.catalogue.stream(publisher.account, address.stream);
     if (assignment === undefined) return address.kind === 'next' && this.#awaitCatalogue(publication, publisher);
     const { group } = assignment;
@@ -295,31 +305,21 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     }
   }
 
-  /** Repeats the last messages sent to the node, where that is safe: they may not have arrived, or were not stored. */
+  /**
+   * Repeats the last messages sent to the node, where that is safe: they may not have arrived, or were not stored. Pull
+   * requests that it has not recorded end, so that their clients send new ones. The next leader ends the others.
+   */
   #repeatSent(node: NodeId): void {
-    for (const frame of this.#sent.take(node)) {
+    const silenceMs = this.#cluster.nodes().find((each) => each.node === node)?.lastContactMs ?? Infinity;
+    for (const { frame, ageMs } of this.#sent.take(node)) {
       for (const message of messagesOf(frame, false)) {
         const address = this.#addresses.read(message.parts, message.account);
         const assignment = address && this.#cluster.catalogue.stream(message.account, address.stream);
         if (assignment === undefined || address!.kind === 'flowControl' || message.note?.isKept === true) continue;
+        if (address!.kind === 'next' && ageMs > silenceMs + RECORDING_MS) continue;
         this.#laneFor(assignment.group, message).linkBroke(this.#waitingMessage(address!, message));
       }
     }
-    this.#told.clear();
-    this.#router.flushSoon();
-  }
-
-  /**
-   * Tells a client whose pull request may be lost that the leader has changed, so that it sends a new one. The next
-   * leader does the same for requests that were stored.
-   */
-  #askAgain({ account, parts }: ConsumerMessage): void {
-    const { buffer, payloadStart, payloadEnd } = parts;
-    const inbox = buffer.toString('latin1', parts.replyStart, parts.replyEnd);
-    const isNak = ackKind(buffer, payloadStart, payloadEnd) === 'nak';
-    if (isNak || inbox === '' || this.#told.has(inbox)) return;
-    this.#told.add(inbox);
-    this.#router.publish(account, { subject: inbox, headers: LEADERSHIP_CHANGE, payload: NO_PAYLOAD });
   }
 
   #receive(frame: Buffer, relayed: boolean): void {
@@ -343,15 +343,15 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     else if (!this.#local.handle(group, address, parts, message.note)) this.#refuse(message);
   }
 
-  /** Ends a pull request that has waited in vain, so that its client sends another. False for any other message. */
-  #endPull({ account, parts }: ConsumerMessage): boolean {
+  /** Ends a pull request with its counts, so that its client sends another. Returns false for any other message. */
+  #endPull({ account, parts }: ConsumerMessage, statusOf: (subject: string, unfilled: Unfilled) => Buffer): boolean {
     const { buffer, subjectStart, subjectEnd, replyStart, replyEnd } = parts;
     if (replyEnd === replyStart || this.#addresses.read(parts, account)?.kind !== 'next') return false;
     const body = parsePullRequest(buffer.subarray(parts.payloadStart, parts.payloadEnd));
     if ('problem' in body) return false;
     const subject = buffer.toString('latin1', subjectStart, subjectEnd);
     const inbox = buffer.toString('latin1', replyStart, replyEnd);
-    const headers = noLeaderStatus(subject, { messages: body.batch, bytes: body.maxBytes });
+    const headers = statusOf(subject, { messages: body.batch, bytes: body.maxBytes });
     this.#router.publish(account, { subject: inbox, headers, payload: NO_PAYLOAD });
     this.#router.flushSoon();
     return true;

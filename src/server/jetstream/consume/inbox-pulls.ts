@@ -1,12 +1,9 @@
 /**
- * Owns the account of the pull requests that one inbox has open at one consumer: what is left of their messages, bytes
- * and time. The client's node keeps it from what it passes on to the client, as client libraries do.
- *
- * Neither a message nor a status names its request. So both count against the request that expires first, which keeps
- * the sums exact even if the leader served the requests in another order.
+ * Owns what a client's node knows about the pull requests that one inbox has open at one consumer: their counts, the
+ * leader that has them, and the last message that the client has received.
  */
 import type { NodeId } from '../../../base/brand.ts';
-import type { PullRequestBody, ReceivedPosition, Unfilled } from '../../../consumer/index.ts';
+import { type OpenPull, PullCounts, type ReceivedPosition } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import { type ForwardedParts, joinParts } from './consumer-frames.ts';
 
@@ -26,31 +23,7 @@ export interface PullAddress {
   readonly inbox: string;
 }
 
-export class OpenPull implements Unfilled {
-  /** A byte string. */
-  readonly headers: string;
-  readonly body: PullRequestBody;
-  /** Infinity: the request waits as long as its client subscribes. */
-  readonly expiresAtMs: number;
-  messages: number;
-  bytes: number;
-  /** False while the request waits on this node. */
-  isSent = false;
-
-  constructor(headers: string, body: PullRequestBody, nowMs: number) {
-    this.headers = headers;
-    this.body = body;
-    this.expiresAtMs = body.expiresMs === 0 ? Infinity : nowMs + body.expiresMs;
-    this.messages = body.batch;
-    this.bytes = body.maxBytes;
-  }
-
-  get isFilled(): boolean {
-    return this.messages === 0 || (this.body.maxBytes > 0 && this.bytes === 0);
-  }
-}
-
-export class InboxPulls {
+export class InboxPulls extends PullCounts {
   readonly address: PullAddress;
   /** The leader that has the sent requests, and its term. */
   leader: NodeId | undefined;
@@ -66,24 +39,19 @@ export class InboxPulls {
   readonly #received = { seq: 0, consumerSeq: 0, timeUs: 0 };
   /** The inbox has received each consumer sequence from this one to that of its last message. */
   #gaplessFrom = 1;
-  /** Ordered by expiry. */
-  #pulls: OpenPull[] = [];
 
   constructor(address: PullAddress) {
+    super();
     this.address = address;
   }
 
-  get size(): number {
-    return this.#pulls.length;
-  }
-
   get hasSent(): boolean {
-    return this.#pulls.some(isSent);
+    return this.all.some(isSent);
   }
 
   /** True if a request belongs to a priority group, and so may be given a pin. */
   get mayBePinned(): boolean {
-    return (this.#pulls[0]?.body.group?.name ?? '') !== '';
+    return (this.all[0]?.body.group?.name ?? '') !== '';
   }
 
   /** The last message that has reached the inbox. */
@@ -111,51 +79,12 @@ export class InboxPulls {
   }
 
   unsent(): OpenPull[] {
-    return this.#pulls.filter((pull) => !pull.isSent);
-  }
-
-  add(pull: OpenPull): void {
-    let at = this.#pulls.length;
-    while (at > 0 && this.#pulls[at - 1]!.expiresAtMs > pull.expiresAtMs) at--;
-    this.#pulls.splice(at, 0, pull);
-  }
-
-  /** Removes and returns the requests for which `ends` is true. */
-  end(ends: (pull: OpenPull) => boolean): OpenPull[] {
-    const ended = this.#pulls.filter(ends);
-    if (ended.length > 0) this.#pulls = this.#pulls.filter((pull) => !ends(pull));
-    return ended;
-  }
-
-  /** The leader has refused a request, or ended one that did not want to wait, without saying which. */
-  endLatest(): void {
-    const latest = this.#pulls.findLast((pull) => pull.isSent && pull.body.noWait) ?? this.#pulls.findLast(isSent);
-    this.end((pull) => pull === latest);
-  }
-
-  /** Counts messages and bytes that the client has received, or that a status says it will not receive. */
-  take(messages: number, bytes: number): void {
-    let messagesLeft = messages;
-    let bytesLeft = bytes;
-    for (let at = 0; at < this.#pulls.length;) {
-      const pull = this.#pulls[at]!;
-      if (!pull.isSent) {
-        at++;
-        continue;
-      }
-      // The rest of one count moves on to the next request: the status that ends this one will subtract it.
-      messagesLeft -= pull.messages;
-      bytesLeft = pull.body.maxBytes > 0 ? bytesLeft - pull.bytes : 0;
-      pull.messages = Math.max(0, -messagesLeft);
-      pull.bytes = Math.max(0, -bytesLeft);
-      if (!pull.isFilled) return;
-      this.#pulls.splice(at, 1);
-    }
+    return this.all.filter((pull) => !pull.isSent);
   }
 
   /** Takes all requests back from the leader. */
   recall(): void {
-    for (const pull of this.#pulls) pull.isSent = false;
+    for (const pull of this.all) pull.isSent = false;
     this.leader = undefined;
     this.isInDoubt = false;
     this.isRecalled = true;

@@ -45,6 +45,7 @@ export class LocalConsumers {
           reply,
           headers: Buffer.from(buffer.subarray(parts.headersStart, parts.headersEnd)),
           body: Buffer.from(buffer.subarray(parts.payloadStart, parts.payloadEnd)),
+          endsWithLeader: note?.isKept !== true,
         });
       case 'flowControl':
         return consumers.flowControl(

@@ -5,23 +5,30 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { headerValue } from '../../../base/headers/header-block.ts';
-import { LEADERSHIP_CHANGE } from '../../../consumer/index.ts';
+import {
+  isHeartbeat,
+  isPinRefusal,
+  isServerShutdown,
+  LEADERSHIP_CHANGE,
+  unfilledIn,
+  type OpenPull,
+} from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { Message } from '../../../protocol/index.ts';
+import { countedBytes } from '../../router/index.ts';
 import type { InboxWatcher } from '../../router/types.ts';
-import { InboxPulls, type OpenPull, type PullAddress } from './inbox-pulls.ts';
+import { InboxPulls, type PullAddress } from './inbox-pulls.ts';
 
-/** Further requests are passed on without being listed. Their clients get `409 Leadership Change`. */
+/** Further requests are passed on without being listed, and end at a change of leader. */
 const MAX_PULLS = 32_768;
 /** Twice the default of `max_waiting`. */
 const MAX_PULLS_PER_INBOX = 1_024;
-/** Length of `NATS/1.0 `. */
-const STATUS_AT = 9;
 
 export interface OpenPullsOptions {
   readonly node: NodeId;
   /** True if another node can take the place of the group's leader. */
   readonly isReplicated: (group: GroupId) => boolean;
+  readonly isBehindLink: (account: string, inbox: string) => boolean;
 }
 
 export class OpenPulls implements InboxWatcher {
@@ -84,37 +91,36 @@ export class OpenPulls implements InboxWatcher {
     const candidates = this.#byInbox.get(this.#inboxOf(message));
     const pulls = candidates?.length === 1 ? candidates[0] : candidates && deliveredBy(candidates, account, message);
     if (pulls?.address.account !== account) return true;
-    const { subjectStart, subjectEnd, replyBuffer, replyStart, replyEnd, bodyBytes } = message;
+    const { replyBuffer, replyStart, replyEnd } = message;
     const isLate = sender !== undefined && sender !== pulls.leader;
     if (!pulls.noteReceived(replyBuffer, replyStart, replyEnd, isLate)) return false;
     if (pulls.mayBePinned) pulls.pinId = headerValue(headersOf(message), 'Nats-Pin-Id') ?? '';
     const before = pulls.size;
-    pulls.take(1, subjectEnd - subjectStart + replyEnd - replyStart + bodyBytes);
+    pulls.take(1, countedBytes(message));
     this.#shrunk(pulls, before);
     return true;
   }
 
-  admitsStatus(account: string, message: Message, sender: NodeId | undefined): boolean {
+  admitsStatus(account: string, message: Message, headers: Buffer, sender: NodeId | undefined): boolean {
     const candidates = this.#byInbox.get(this.#inboxOf(message))?.filter(({ address }) => address.account === account);
     if (candidates === undefined || candidates.length === 0) return true;
-    const headers = headersOf(message);
     if (headers.equals(LEADERSHIP_CHANGE)) return false;
     const from = sender ?? this.#options.node;
     const pulls = candidates.find(({ leader }) => leader === from);
-    const messages = headerValue(headers, 'Nats-Pending-Messages');
     // A former leader that wakes up ends requests which have moved on.
-    if (pulls === undefined) return messages === undefined;
-    const status = headers.toString('latin1', STATUS_AT, headers.indexOf('\r'));
-    if (status.startsWith('100')) return true;
-    // The clients of a stopping node are about to reconnect, and then pull again.
-    const movesOn = sender !== undefined && this.#options.isReplicated(pulls.address.group);
-    if (status === '409 Server Shutdown' && movesOn) return false;
+    if (pulls === undefined) return unfilledIn(headers) === undefined;
+    if (isHeartbeat(headers)) return true;
+    if (isServerShutdown(headers) && this.#outlastsStop(pulls.address, sender)) return false;
     const before = pulls.size;
-    if (status.startsWith('423')) pulls.pinId = '';
-    if (messages === undefined) pulls.endLatest();
-    else pulls.take(Number(messages) || 0, Number(headerValue(headers, 'Nats-Pending-Bytes')) || 0);
+    if (isPinRefusal(headers)) pulls.pinId = '';
+    pulls.takeStatus(headers);
     this.#shrunk(pulls, before);
     return true;
+  }
+
+  /** The clients of a stopping node are about to reconnect, and then pull again. Those behind its leaf links are not. */
+  #outlastsStop({ account, group, inbox }: PullAddress, stopping: NodeId | undefined): boolean {
+    return this.#options.isReplicated(group) && (stopping !== undefined || this.#options.isBehindLink(account, inbox));
   }
 
   #inboxOf({ addressBuffer, addressStart, addressEnd }: Message): string {

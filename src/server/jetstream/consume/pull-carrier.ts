@@ -8,26 +8,25 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { ECHO_SERVICE, type ClusterNode } from '../../../cluster/index.ts';
-import { parsePullRequest, requestTimeout } from '../../../consumer/index.ts';
+import { essentialHeaders, OpenPull, parsePullRequest, requestTimeout } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
-import { NO_BYTES } from '../../../protocol/index.ts';
+import { NO_BYTES, noRespondersStatus } from '../../../protocol/index.ts';
 import type { Router } from '../../router/types.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
 import type { ConsumerAddress } from './consumer-address.ts';
 import type { ConsumerMessage, ForwardedParts } from './consumer-frames.ts';
-import { OpenPull, type InboxPulls } from './inbox-pulls.ts';
-import { noLeaderStatus } from './no-leader-status.ts';
+import type { InboxPulls } from './inbox-pulls.ts';
 import { OpenPulls } from './open-pulls.ts';
 import { UnsentPulls, type UnsentOutcomes } from './unsent-pulls.ts';
 
-/** Longer requests are not kept. Those of client libraries have a few hundred bytes. */
-const MAX_REQUEST_BYTES = 1024;
+/** Limit for the texts that are kept of a request. Those of client libraries have about a hundred bytes. */
+const MAX_KEPT_BYTES = 1024;
+/** A longer header block is reduced to the headers that a consumer reads. */
+const MAX_PLAIN_HEADER_BYTES = 128;
 /** Longest wait for the last messages of a former leader that this node still hears. */
 const LAST_MESSAGES_MS = 1_000;
 const SWEEP_MS = 200;
 const INBOXES_PER_SWEEP = 2_000;
-/** A leader may end a request this long after its expiry, because the status follows messages that wait for a commit. */
-const LATE_STATUS_MS = 5_000;
 
 /** `missing`: the leader is this node, and has no such consumer. */
 export type SendResult = 'sent' | 'overloaded' | 'missing';
@@ -43,7 +42,7 @@ export interface ConsumerWay {
 export interface PullCarrierOptions {
   readonly cluster: Pick<ClusterNode, 'node' | 'catalogue' | 'termOf' | 'request' | 'onLeaderChange'>;
   readonly route: LeaderRoute;
-  readonly router: Pick<Router, 'watchInboxes' | 'receivesHere' | 'publish' | 'flushSoon'>;
+  readonly router: Pick<Router, 'watchInboxes' | 'receiverHere' | 'publish' | 'flushSoon'>;
   readonly runtime: Runtime;
 }
 
@@ -63,7 +62,8 @@ export class PullCarrier {
     this.#options = options;
     this.#way = way;
     const isReplicated = (group: GroupId): boolean => (cluster.catalogue.streamOfGroup(group)?.members.length ?? 0) > 1;
-    this.#open = new OpenPulls({ node: cluster.node, isReplicated });
+    const isBehindLink = (account: string, inbox: string): boolean => router.receiverHere(account, inbox) === 'spoke';
+    this.#open = new OpenPulls({ node: cluster.node, isReplicated, isBehindLink });
     router.watchInboxes(this.#open);
     cluster.onLeaderChange((group, leader) => {
       if (leader === undefined || !this.#open.isWatching) return;
@@ -84,14 +84,17 @@ export class PullCarrier {
   ): boolean | undefined {
     const { buffer, subjectStart, subjectEnd, replyStart, replyEnd, headersStart, headersEnd } = parts;
     const { router, runtime } = this.#options;
-    const bytes = subjectEnd - subjectStart + replyEnd - replyStart + parts.payloadEnd - headersStart;
-    if (replyEnd === replyStart || bytes > MAX_REQUEST_BYTES) return undefined;
+    if (replyEnd === replyStart) return undefined;
     const inbox = buffer.toString('latin1', replyStart, replyEnd);
     const body = parsePullRequest(buffer.subarray(parts.payloadStart, parts.payloadEnd));
     // Messages for an inbox on another node could not be counted here.
-    if ('problem' in body || body.expiresMs < 0 || !router.receivesHere(account, inbox)) return undefined;
+    if ('problem' in body || body.expiresMs < 0 || router.receiverHere(account, inbox) === undefined) return undefined;
     const subject = buffer.toString('latin1', subjectStart, subjectEnd);
-    const pull = new OpenPull(buffer.toString('latin1', headersStart, headersEnd), body, runtime.monotonicMs());
+    const given = buffer.subarray(headersStart, headersEnd);
+    const headers = (given.length > MAX_PLAIN_HEADER_BYTES ? essentialHeaders(given) : given).toString('latin1');
+    const groupBytes = body.group === undefined ? 0 : body.group.name.length + body.group.id.length;
+    if (subject.length + inbox.length + headers.length + groupBytes > MAX_KEPT_BYTES) return undefined;
+    const pull = new OpenPull(headers, body, runtime.monotonicMs());
     const pulls = this.#open.add({ account, group, stream, consumer, subject, inbox }, pull);
     if (pulls === undefined) return undefined;
     this.#sweepLater();
@@ -166,7 +169,7 @@ export class PullCarrier {
       const hasWaited = deadlineMs <= this.#options.runtime.monotonicMs();
       pulls.isMoving = false;
       for (const pull of this.#open.end(pulls, ({ isSent }) => !isSent)) {
-        this.#answer(pulls, noLeaderStatus(pulls.address.subject, hasWaited ? pull : undefined));
+        this.#answer(pulls, noRespondersStatus(pulls.address.subject, hasWaited ? pull : undefined));
       }
     },
   };
@@ -181,7 +184,7 @@ export class PullCarrier {
       if (result === 'overloaded') return false;
       if (result !== 'missing') continue;
       this.#open.end(pulls, (each) => each === pull);
-      this.#answer(pulls, noLeaderStatus(pulls.address.subject, undefined));
+      this.#answer(pulls, noRespondersStatus(pulls.address.subject));
     }
     return true;
   }
@@ -205,7 +208,7 @@ export class PullCarrier {
   /** Ends all requests without a status if the client has left their inbox. */
   #isWanted(pulls: InboxPulls): boolean {
     const { account, inbox } = pulls.address;
-    if (this.#options.router.receivesHere(account, inbox)) return true;
+    if (this.#options.router.receiverHere(account, inbox) !== undefined) return true;
     this.#open.end(pulls, () => true);
     return false;
   }
@@ -215,7 +218,7 @@ export class PullCarrier {
     const hasLeader = pulls.leader !== undefined && this.#options.route.leaderOf(pulls.address.group) === pulls.leader;
     const isOver = (pull: OpenPull): boolean => pull.expiresAtMs <= nowMs && !(pull.isSent && hasLeader);
     for (const pull of this.#open.end(pulls, isOver)) this.#answer(pulls, requestTimeout(pull));
-    this.#open.end(pulls, (pull) => pull.expiresAtMs + LATE_STATUS_MS <= nowMs);
+    this.#open.end(pulls, (pull) => pull.isOverdue(nowMs));
   }
 
   #answer({ address: { account, inbox } }: InboxPulls, headers: Buffer): void {

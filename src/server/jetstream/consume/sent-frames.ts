@@ -43,12 +43,13 @@ export class SentFrames {
   }
 
   /** Removes and returns the frames that may not have arrived, oldest first. */
-  take(node: NodeId): Buffer[] {
+  take(node: NodeId): { readonly frame: Buffer; readonly ageMs: number }[] {
     const sent = this.#sent.get(node);
     if (sent === undefined) return [];
     this.#sent.delete(node);
     this.#forgetOld(sent);
-    return sent.frames.slice(sent.passed).map(({ frame }) => frame);
+    const nowMs = this.#runtime.monotonicMs();
+    return sent.frames.slice(sent.passed).map(({ frame, atMs }) => ({ frame, ageMs: nowMs - atMs }));
   }
 
   #forgetOld(sent: Sent): void {

@@ -13,7 +13,6 @@ import { SenderQuota } from '../sender-quota.ts';
 import { answerBytes, type AnswerTurns } from './answer-turns.ts';
 import { decodeApiResponse, encodeApiRequest } from './api-frames.ts';
 import type { ConsumerGateway } from '../consume/consumer-gateway.ts';
-import { WorkerNames } from '../consume/worker-names.ts';
 import { callLeader } from '../leader-call.ts';
 import { LEADER_WAIT_MS, type LeaderRoute } from '../leader-route.ts';
 import { DirectGetGateway } from './direct-get-gateway.ts';
@@ -46,7 +45,6 @@ export class ApiGateway implements ServiceHandler {
   readonly #logger: Logger;
   readonly #advisories: Advisories;
   readonly #consumers: ConsumerGateway;
-  readonly #workers: WorkerNames;
   readonly #directGets: DirectGetGateway;
   readonly #captures: StreamCaptures;
   readonly #seen: SeenIndexes;
@@ -77,7 +75,6 @@ export class ApiGateway implements ServiceHandler {
     this.#logger = options.logger;
     this.#advisories = options.advisories;
     this.#consumers = options.consumers;
-    this.#workers = new WorkerNames(options.backend.runtime);
     this.#captures = options.captures;
     this.#seen = options.seen;
     this.#budget = options.memoryBudget;
@@ -94,9 +91,7 @@ export class ApiGateway implements ServiceHandler {
 
   handle(publication: Publication, publisher: Publisher): boolean {
     const { buffer, subjectStart, subjectEnd } = publication;
-    if (hasPrefix(buffer, subjectStart, subjectEnd, NEXT_PREFIX)) {
-      return this.#consumers.handle(this.#workers.named(publication, publisher), publisher);
-    }
+    if (hasPrefix(buffer, subjectStart, subjectEnd, NEXT_PREFIX)) return this.#consumers.pull(publication, publisher);
     return this.#directGets.answer(publication, publisher) || this.#start(publication, publisher);
   }
 

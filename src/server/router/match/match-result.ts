@@ -68,10 +68,11 @@ export class MatchResult {
     return this.targets > this.handlers.length + this.#stalledHops || this.handlers.some(takesStored);
   }
 
-  /** Whether a client of this node, or a spoke that is linked to it, receives the messages that any node sends. */
-  get passesThisNode(): boolean {
-    if (this.plain.some(({ subscriber }) => subscriber.kind !== 'answers')) return true;
-    return this.hops.some(({ peer, plain }) => peer.kind === 'link' && !peer.isHub && plain.length > 0);
+  /** See `Router.receiverHere`. */
+  get receiverHere(): 'client' | 'spoke' | undefined {
+    if (this.plain.some(({ subscriber }) => subscriber.kind !== 'answers')) return 'client';
+    const hasSpoke = this.hops.some(({ peer, plain }) => peer.kind === 'link' && !peer.isHub && plain.length > 0);
+    return hasSpoke ? 'spoke' : undefined;
   }
 
   /** Nodes with subscribers without a queue group. */

@@ -20,7 +20,8 @@ export interface ClientOptions {
   readonly stays?: boolean;
   /** Pause between attempts to connect. */
   readonly reconnectMs?: number;
-  readonly user?: 'app' | 'operator';
+  /** Default: `app`. */
+  readonly user?: string;
 }
 
 export interface PublishOptions {

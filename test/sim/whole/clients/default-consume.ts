@@ -7,7 +7,7 @@
 import type { Timer } from '../../../../src/base/runtime.ts';
 import type { World } from '../world.ts';
 import type { Client } from './client.ts';
-import { api, type Delivery, deliveryOf, NS_PER_MS } from './jetstream.ts';
+import { ATTEMPT_MS, type Delivery, deliveryOf, NS_PER_MS, outcomeOf } from './jetstream.ts';
 import { headerOf, type Message } from './message-reader.ts';
 
 const MAX_MESSAGES = 100;
@@ -20,11 +20,19 @@ export class DefaultConsume {
   readonly #client: Client;
   readonly #consumer: string;
   readonly #inbox: string;
+  readonly #apiPrefix: string;
   #pending = 0;
   #silence: Timer | undefined;
   #isResetting = false;
 
-  constructor(world: World, client: Client, consumer: string, received: (delivery: Delivery) => void) {
+  constructor(
+    world: World,
+    client: Client,
+    consumer: string,
+    received: (delivery: Delivery) => void,
+    apiPrefix = '$JS.API',
+  ) {
+    this.#apiPrefix = apiPrefix;
     this.#world = world;
     this.#client = client;
     this.#consumer = consumer;
@@ -48,7 +56,7 @@ export class DefaultConsume {
     const batch = MAX_MESSAGES - this.#pending;
     const request = { batch, max_bytes: 0, idle_heartbeat: HEARTBEAT_MS * NS_PER_MS, expires: EXPIRES_MS * NS_PER_MS };
     this.#pending += batch;
-    this.#client.publish(`$JS.API.CONSUMER.MSG.NEXT.${this.#consumer}`, JSON.stringify(request), {
+    this.#client.publish(`${this.#apiPrefix}.CONSUMER.MSG.NEXT.${this.#consumer}`, JSON.stringify(request), {
       reply: this.#inbox,
     });
     this.#watchSilence();
@@ -63,7 +71,10 @@ export class DefaultConsume {
   async #reset(): Promise<void> {
     if (this.#isResetting) return;
     this.#isResetting = true;
-    await this.#world.within(Infinity, 'consumer info', () => api(this.#client, `CONSUMER.INFO.${this.#consumer}`));
+    const subject = `${this.#apiPrefix}.CONSUMER.INFO.${this.#consumer}`;
+    await this.#world.within(Infinity, 'consumer info', async () => {
+      return outcomeOf(await this.#client.request(subject, '', { timeoutMs: ATTEMPT_MS })).kind === 'done';
+    });
     this.#isResetting = false;
     this.#pending = 0;
     this.#pull();

@@ -1,11 +1,15 @@
-/** Owns the simulator's twin of the TCP listener for clients. It gives each connection to the front end as a stream. */
+/** Owns the simulator's twins of the TCP listeners, and of dialling a leaf link. They give each connection as a stream. */
 import { Duplex } from 'node:stream';
-import type { Client } from '../../../../src/server/client/client.ts';
-import type { AcceptConnection, ClientDoor } from '../../../../src/server/client/front-end.ts';
+import type { ClientDoor } from '../../../../src/server/client/front-end.ts';
+import type { dial } from '../../../../src/server/leafnode/dial.ts';
+import { readInfo } from '../../../../src/server/leafnode/far-server.ts';
+import { readFirstInfo } from '../../../../src/server/leafnode/first-line.ts';
 import type { Network, Socket } from './network.ts';
 import type { Process } from './process.ts';
 
-export function simulatedDoor(network: Network, process: Process, accept: AcceptConnection<Client>): ClientDoor {
+type Accept = (transport: Duplex, from: { readonly host: string; readonly port: number }) => unknown;
+
+export function simulatedDoor(network: Network, process: Process, accept: Accept): ClientDoor {
   let stopListening: (() => void) | undefined;
   let remotePort = 40_000;
   const door = {
@@ -23,6 +27,18 @@ export function simulatedDoor(network: Network, process: Process, accept: Accept
     },
   };
   return door;
+}
+
+export function simulatedDial(network: Network, process: Process): typeof dial {
+  return async ({ host, port }, { remote }) => {
+    const transport = streamOf(network.connect(process, `${host}:${port}`));
+    try {
+      return { transport, info: readInfo((await readFirstInfo(transport, process, remote.firstInfoTimeoutMs))!) };
+    } catch (error) {
+      transport.destroy();
+      throw error;
+    }
+  };
 }
 
 function streamOf(socket: Socket): Duplex {

@@ -6,7 +6,7 @@ import type { ServerIdentity } from '../../../../src/server/client/server-identi
 import type { MemoryMeter } from '../../../../src/server/jetstream/upkeep/process-memory.ts';
 import type { Network } from './network.ts';
 import type { Process } from './process.ts';
-import { simulatedDoor } from './simulated-door.ts';
+import { simulatedDial, simulatedDoor } from './simulated-door.ts';
 import { SimulatedEndpoint } from './simulated-endpoint.ts';
 import { SimulatedFiles } from './simulated-files.ts';
 import { simulatedIndexes } from './simulated-index.ts';
@@ -33,6 +33,7 @@ export function simulatedMachine({ process, network, volume, writesCanSync }: Ma
     },
     createClientDoor: (accept) => simulatedDoor(network, process, accept),
     createMqttDoor: (accept) => simulatedDoor(network, process, accept),
+    leafLinks: { createDoor: (admit) => simulatedDoor(network, process, admit), dial: simulatedDial(network, process) },
     memory: STEADY_MEMORY,
     createIdentity: () => identityOf(process),
   };
