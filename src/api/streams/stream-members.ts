@@ -20,6 +20,9 @@ import { plainConfig } from './stream-request.ts';
 
 /** Time limit for learning the state of the replicas, which decides which of them stay. */
 const STANDING_TIMEOUT_MS = 2000;
+/** A scale-down usually takes a few commits, and an election if its leader has just failed. */
+const SCALE_DOWN_WAIT_MS = 1500;
+const SCALE_DOWN_CHECK_MS = 10;
 
 export type NewMembers =
   { readonly ok: true; readonly members: readonly NodeId[] } | { readonly ok: false; readonly error: ApiError };
@@ -35,16 +38,37 @@ interface ReplicaStanding {
 }
 
 /** Returns which change of a stream's members is in progress. */
-export function reconfigurationOf(assignment: StreamAssignment): 'none' | 'move' | 'scale' {
+function reconfigurationOf(assignment: StreamAssignment): 'none' | 'move' | 'scale' {
   const { reconfiguration } = assignment;
   if (reconfiguration === undefined) return 'none';
   const { numReplicas } = assignedConfig(reconfiguration.origin);
   return numReplicas === assignedConfig(assignment).numReplicas ? 'move' : 'scale';
 }
 
+/**
+ * Like `reconfigurationOf`, but first lets a reduction of the replicas end. That copies no data, so clients take it to be
+ * done when its call is answered.
+ */
+export async function lastingReconfiguration(
+  { catalogue, runtime }: ApiBackend,
+  assignment: StreamAssignment,
+): Promise<ReturnType<typeof reconfigurationOf>> {
+  const untilMs = runtime.monotonicMs() + SCALE_DOWN_WAIT_MS;
+  let latest = assignment;
+  while (isScalingDown(latest) && runtime.monotonicMs() < untilMs) {
+    await new Promise<void>((resolve) => runtime.after(SCALE_DOWN_CHECK_MS, resolve));
+    latest = catalogue.streamOfGroup(assignment.group) ?? latest;
+  }
+  return reconfigurationOf(latest);
+}
+
+function isScalingDown({ reconfiguration, members }: StreamAssignment): boolean {
+  return reconfiguration !== undefined && members.length < reconfiguration.origin.members.length;
+}
+
 /** Returns why a stream can't be moved now. Undefined: it can. */
-export function moveObstacle(assignment: StreamAssignment): ApiError | undefined {
-  const underWay = reconfigurationOf(assignment);
+export async function moveObstacle(backend: ApiBackend, assignment: StreamAssignment): Promise<ApiError | undefined> {
+  const underWay = await lastingReconfiguration(backend, assignment);
   if (underWay === 'move') return MOVE_IN_PROGRESS;
   return underWay === 'scale' ? RECONFIGURATION_IN_PROGRESS : undefined;
 }

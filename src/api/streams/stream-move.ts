@@ -66,7 +66,7 @@ async function moveStream(call: Call, account: string, name: string): Promise<An
     if (assignment === undefined) return { ok: false, error: STREAM_NOT_FOUND };
     const source = server === '' ? anyMember(call, assignment) : memberNamed(assignment, server);
     if (source === undefined) return { ok: false, error: PEER_NOT_A_MEMBER };
-    const obstacle = moveObstacle(assignment);
+    const obstacle = await moveObstacle(backend, assignment);
     if (obstacle !== undefined) return { ok: false, error: obstacle };
     return moveAway(call, assignment, source, { cluster, tags: strings(tags) });
   });

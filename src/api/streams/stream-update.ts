@@ -27,7 +27,7 @@ import type { Answer, Call, Endpoint } from '../call.ts';
 import { askForConsumers } from '../consumers/consumer-list.ts';
 import { assignedConfig } from './stream-info-json.ts';
 import { checkRoom, configLimits } from './stream-limits.ts';
-import { moveObstacle, newMembers, reconfigurationOf, type NewMembers } from './stream-members.ts';
+import { lastingReconfiguration, moveObstacle, newMembers, type NewMembers } from './stream-members.ts';
 import { answerWithInfo, checkSubjectName, plainConfig, readStreamRequest } from './stream-request.ts';
 
 /** Time limit for reading a stream's consumers, to check them against new limits. */
@@ -106,9 +106,11 @@ async function membersFor(call: Call, existing: StreamAssignment, config: Stream
   const moves = !samePlacement(current, config);
   if (!call.backend.clustered || (!scales && !moves)) return { ok: true, members: existing.members };
   if (scales && moves) return { ok: false, error: MOVE_AND_SCALE };
-  const obstacle = moves ? moveObstacle(existing) : undefined;
+  const obstacle = moves ? await moveObstacle(call.backend, existing) : undefined;
   if (obstacle !== undefined) return { ok: false, error: obstacle };
-  if (scales && reconfigurationOf(existing) === 'move') return { ok: false, error: MOVE_IN_PROGRESS };
+  if (scales && (await lastingReconfiguration(call.backend, existing)) === 'move') {
+    return { ok: false, error: MOVE_IN_PROGRESS };
+  }
   return newMembers(call.backend, existing, config);
 }
 

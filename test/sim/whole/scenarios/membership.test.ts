@@ -2,7 +2,7 @@
  * Tests streams that get more, fewer or other replicas while messages are published: no acknowledged message is lost.
  */
 import assert from 'node:assert/strict';
-import { api, settledMembers, type StreamInfo, streamInfo } from '../clients/jetstream.ts';
+import { api, settledMembers, type StreamInfo, streamInfo, tryApi } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
@@ -203,3 +203,20 @@ scenario('the info of a stream whose only node is down says that it is offline',
     return answer?.payload.includes('"err_code":10118');
   });
 });
+
+scenario(
+  'a stream can be moved or scaled as soon as its scale-down is answered',
+  { nodes: 3, settings: 'server_tags: [any]' },
+  async (stage) => {
+    const update = async (config: object): Promise<void> => {
+      const outcome = await tryApi(stage.operator.admin, 'STREAM.UPDATE.S', { name: 'S', ...config });
+      assert.equal(outcome.kind, 'done', JSON.stringify(outcome));
+    };
+    await createStream(stage, 'S', { num_replicas: 3 });
+    for (const replicas of [1, 3, 2]) await update({ num_replicas: replicas });
+    await settled(stage, 'S', are(2));
+    await update({ num_replicas: 1 });
+    await update({ num_replicas: 1, placement: { tags: ['any'] } });
+    await settled(stage, 'S', are(1));
+  },
+);
