@@ -1,5 +1,5 @@
 /**
- * Owns the dispatch of API calls: which endpoint a subject names, on which node it is answered, the checks that all
+ * Owns the dispatch of API calls: on which node each is answered, the checks that all
  * calls have in common, and the envelope of answers.
  */
 import {
@@ -24,10 +24,10 @@ import { statusReply } from '../kv/index.ts';
 import { META_GROUP, type GroupId, type LogIndex } from '../raft/index.ts';
 import { envelope } from './answer-envelope.ts';
 import { AccountTurns } from './account-turns.ts';
-import type { ApiBackend, ApiRequest, ApiResponse } from './backend.ts';
+import type { ApiBackend, ApiResponse } from './backend.ts';
 import { failure } from './call.ts';
 import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
-import { findEndpoint } from './routes.ts';
+import { mayRepeat, type RoutedRequest } from './routes.ts';
 import { STREAM_INFO } from './streams/stream-info.ts';
 import { assignedConfig } from './streams/stream-info-json.ts';
 
@@ -60,60 +60,31 @@ export class Api {
     this.#turns = new AccountTurns(backend.runtime);
   }
 
-  /** Returns false if there is no such call. It gets no answer. */
-  isCall(subject: string): boolean {
-    return findEndpoint(subject) !== undefined;
-  }
-
-  /** True if the call changes nothing. Its answer may be far larger than its request. */
-  onlyReads(subject: string): boolean {
-    return findEndpoint(subject)?.endpoint.onlyReads === true;
-  }
-
-  /** True if the call may go to the next leader although the previous one may have carried it out. */
-  mayRepeat(subject: string): boolean {
-    const endpoint = findEndpoint(subject)?.endpoint;
-    return endpoint?.onlyReads === true || endpoint?.idempotent === true;
-  }
-
   /**
    * Returns the node that should handle a call that arrived at this node. Undefined: the call needs a leader, and this
    * node knows none now.
    */
-  nodeFor(account: string, subject: string): NodeId | undefined {
+  nodeFor({ account, endpoint, args }: RoutedRequest): NodeId | undefined {
     const backend = this.#backend;
-    const found = findEndpoint(subject);
-    if (found === undefined) return undefined;
-    if (found.endpoint.place === 'callersNode') return backend.node;
-    if (found.endpoint.place === 'metaLeader') return backend.metaLeader();
-    const assignment = backend.catalogue.stream(account, found.args[0]!);
-    if (found.endpoint.place === 'anyReplica') return this.#directGetNode(account, found.args[0]!, assignment);
+    if (endpoint.place === 'callersNode') return backend.node;
+    if (endpoint.place === 'metaLeader') return backend.metaLeader();
+    const assignment = backend.catalogue.stream(account, args[0]!);
+    if (endpoint.place === 'anyReplica') return this.#directGetNode(account, args[0]!, assignment);
     // This node may not know the stream yet. Only the meta leader can say that it does not exist.
     if (assignment === undefined) return backend.metaLeader();
     return backend.leaderOf(assignment);
   }
 
-  /**
-   * Returns the stream whose earlier publishes the call must see. Undefined if it names none, or is a direct get, which
-   * any replica answers at once.
-   */
-  streamOf(subject: string): string | undefined {
-    const found = findEndpoint(subject);
-    return found?.endpoint.place === 'anyReplica' ? undefined : found?.args[0];
-  }
-
   /** Returns the group whose leader the call needs. */
-  groupFor(account: string, subject: string): GroupId {
-    const found = findEndpoint(subject);
-    if (found === undefined || found.endpoint.place === 'metaLeader') return META_GROUP;
-    return this.#backend.catalogue.stream(account, found.args[0]!)?.group ?? META_GROUP;
+  groupFor({ account, endpoint, args }: RoutedRequest): GroupId {
+    if (endpoint.place === 'metaLeader') return META_GROUP;
+    return this.#backend.catalogue.stream(account, args[0]!)?.group ?? META_GROUP;
   }
 
   /** Returns a node that can answer the call although the stream has no leader. Undefined: there is none. */
-  nodeWithoutLeader(account: string, subject: string): NodeId | undefined {
-    const found = findEndpoint(subject);
-    if (found?.endpoint.place !== 'streamLeader' || found.endpoint.leaderless === undefined) return undefined;
-    return this.#replicaFor(account, this.#backend.catalogue.stream(account, found.args[0]!));
+  nodeWithoutLeader({ account, endpoint, args }: RoutedRequest): NodeId | undefined {
+    if (endpoint.place !== 'streamLeader' || endpoint.leaderless === undefined) return undefined;
+    return this.#replicaFor(account, this.#backend.catalogue.stream(account, args[0]!));
   }
 
   /** Chooses a replica of the stream, or else one of its mirrors. A replica on this node is preferred. */
@@ -145,10 +116,9 @@ export class Api {
    * Returns the log index that a replica must have applied before it answers the call. Undefined: any state will do,
    * or the replica asks the leader for the index.
    */
-  notBefore(account: string, subject: string): LogIndex | undefined {
-    const found = findEndpoint(subject);
-    if (found?.endpoint.place !== 'anyReplica') return undefined;
-    const assignment = this.#backend.catalogue.stream(account, found.args[0]!);
+  notBefore({ account, endpoint, args }: RoutedRequest): LogIndex | undefined {
+    if (endpoint.place !== 'anyReplica') return undefined;
+    const assignment = this.#backend.catalogue.stream(account, args[0]!);
     return assignment && !hasLinearizableGets(assignment) ? this.#backend.replicas.seenIndex(assignment) : undefined;
   }
 
@@ -164,40 +134,36 @@ export class Api {
   }
 
   /** Handles a call on this node, which `nodeFor` has chosen. Never rejects. */
-  async handle(request: ApiRequest): Promise<ApiResponse> {
+  async handle(request: RoutedRequest): Promise<ApiResponse> {
     try {
       return await this.#dispatchIfRoom(request);
     } catch (error) {
-      if (!(error instanceof UnavailableError)) return this.failed(request.subject, error);
+      if (!(error instanceof UnavailableError)) return this.failed(request, error);
       // A change that can't be repeated may have been made, so the client must not be told that it failed. It gets no
       // answer, and can check after its timeout.
-      return error.safeToRetry || this.mayRepeat(request.subject) ? LEADERLESS : NONE;
+      return error.safeToRetry || mayRepeat(request) ? LEADERLESS : NONE;
     }
   }
 
   /** Logs an exception that no code expected, and returns the error for the client that made the call. */
-  failed(subject: string, error: unknown): ApiResponse {
+  failed({ subject, endpoint }: RoutedRequest, error: unknown): ApiResponse {
     this.#logger.error({ subject, stack: error instanceof Error ? error.stack : String(error) }, 'api request failed');
-    const endpoint = findEndpoint(subject)?.endpoint;
-    if (endpoint === undefined) return NONE;
     return endpoint.place === 'anyReplica' ? INTERNAL_ERROR_STATUS : envelopeOf(endpoint, failure(INTERNAL_ERROR));
   }
 
   /** Subjects with many tokens become large trees, so such a request is refused unless the node can spare their memory. */
-  #dispatchIfRoom(request: ApiRequest): Promise<ApiResponse> | ApiResponse {
+  #dispatchIfRoom(request: RoutedRequest): Promise<ApiResponse> | ApiResponse {
     const tokens = request.body.length > MANY_TOKENS ? countDots(request.body) : 0;
     if (tokens <= MANY_TOKENS) return this.#dispatch(request);
     const bytes = Math.min(tokens, MAX_TOKENS) * TREE_NODE_BYTES * TREES_PER_CALL;
     const answer = this.#backend.memory.lend(bytes, () => this.#dispatch(request), bytes);
-    const endpoint = findEndpoint(request.subject)?.endpoint;
-    if (answer !== undefined || endpoint === undefined) return answer ?? NONE;
+    if (answer !== undefined) return answer;
+    const { endpoint } = request;
     return endpoint.place === 'anyReplica' ? NO_RESPONDERS : envelopeOf(endpoint, failure(INSUFFICIENT_RESOURCES));
   }
 
-  async #dispatch(request: ApiRequest): Promise<ApiResponse> {
-    const found = findEndpoint(request.subject);
-    if (found === undefined) return NONE;
-    const { endpoint, args } = found;
+  async #dispatch(request: RoutedRequest): Promise<ApiResponse> {
+    const { endpoint, args } = request;
     if (endpoint.systemOnly === true && request.account !== this.#backend.systemAccount) return NONE;
     const totals = this.#totalsOf(request.account);
     const call: Call = { backend: this.#backend, request, account: request.account, args, totals, turns: this.#turns };
@@ -302,10 +268,7 @@ export class Api {
   }
 
   /** Returns the answer for a call when there is no leader, or when the node that had to handle it failed. */
-  unavailable({ account, subject }: Pick<ApiRequest, 'account' | 'subject'>): ApiResponse {
-    const found = findEndpoint(subject);
-    if (found === undefined) return NONE;
-    const { endpoint, args } = found;
+  unavailable({ account, endpoint, args }: RoutedRequest): ApiResponse {
     if (endpoint.place === 'anyReplica') return NO_RESPONDERS;
     const backend = this.#backend;
     // A node without a meta leader may be the one that is cut off.

@@ -14,5 +14,5 @@ export { replaceMember, shrinkTo } from './streams/stream-members.ts';
 export { dynamicMetadata, streamStateJson } from './streams/stream-wire.ts';
 export { peerId } from './wire.ts';
 export type * from './backend.ts';
-export { findEndpoint } from './routes.ts';
+export { findEndpoint, mayRepeat, routed, type RoutedRequest } from './routes.ts';
 export { NO_USAGE, sumOfUsage, tierName } from './account-tiers.ts';

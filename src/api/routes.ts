@@ -1,6 +1,7 @@
 /** Owns the table of API calls, and the search for the one that matches a subject. */
 import { ACCOUNT_INFO } from './account-info.ts';
 import { ACCOUNT_PURGE } from './account-purge.ts';
+import type { ApiRequest } from './backend.ts';
 import type { Endpoint } from './call.ts';
 import {
   CONSUMER_CREATE,
@@ -90,16 +91,22 @@ export interface FoundEndpoint {
   readonly args: readonly string[];
 }
 
-/** Each call is looked up about ten times, mostly in a row. */
-let last: { readonly subject: string; readonly found: FoundEndpoint | undefined } | undefined;
+/** A request with the endpoint that its subject names. */
+export type RoutedRequest = ApiRequest & FoundEndpoint;
+
+/** Returns undefined if there is no such call. It gets no answer. */
+export function routed(request: ApiRequest): RoutedRequest | undefined {
+  const found = findEndpoint(request.subject);
+  return found && { ...request, ...found };
+}
+
+/** True if the call may go to the next leader although the previous one may have carried it out. */
+export function mayRepeat({ endpoint }: FoundEndpoint): boolean {
+  return endpoint.onlyReads === true || endpoint.idempotent === true;
+}
 
 /** Returns undefined if there is no such call. */
 export function findEndpoint(subject: string): FoundEndpoint | undefined {
-  if (last?.subject !== subject) last = { subject, found: searchEndpoint(subject) };
-  return last.found;
-}
-
-function searchEndpoint(subject: string): FoundEndpoint | undefined {
   if (!subject.startsWith(API_PREFIX)) return undefined;
   const tokens = subject.slice(API_PREFIX.length).split('.');
   for (const pattern of PATTERNS) {

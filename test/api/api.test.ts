@@ -5,9 +5,7 @@ import { UnavailableError } from '../../src/base/errors.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { ConsumerInfo } from '../../src/consumer/index.ts';
 import { Api, findEndpoint, peerId } from '../../src/api/index.ts';
-import { FakeCluster, SEEN_INDEX, UNLIMITED } from './fake-node.ts';
-
-const NOTHING = Buffer.alloc(0);
+import { callTo, FakeCluster, SEEN_INDEX, UNLIMITED } from './fake-node.ts';
 
 function errCode(answer: Record<string, unknown> | undefined): number | undefined {
   return (answer?.['error'] as { readonly err_code: number } | undefined)?.err_code;
@@ -182,13 +180,12 @@ test('a node whose replica is not up to date forwards direct gets to another nod
   const [asked, other] = [cluster.node('n1'), cluster.node('n2')];
   await asked.call('STREAM.CREATE.S', { name: 'S', subjects: ['s'], num_replicas: 3, allow_direct: true });
   await asked.call('STREAM.CREATE.T', { name: 'T', subjects: ['t'], num_replicas: 3 });
-  const target = (subject: string) => asked.api.nodeFor('A', `$JS.API.DIRECT.GET.${subject}`);
+  const target = (subject: string) => asked.api.nodeFor(callTo(`DIRECT.GET.${subject}`));
   assert.equal(target('S'), 'n1');
   asked.isCatchingUp = true;
   for (let i = 0; i < 20; i++) assert.notEqual(target('S'), 'n1');
   other.isCatchingUp = true;
-  const get = (subject: string) =>
-    other.api.handle({ account: 'A', subject: `$JS.API.DIRECT.GET.${subject}`, headers: NOTHING, body: NOTHING });
+  const get = (subject: string) => other.api.handle(callTo(`DIRECT.GET.${subject}`));
   assert.deepEqual(await get('S.s'), { kind: 'leaderless' }, 'it is to be asked again');
   assert.deepEqual(await get('T.t'), { kind: 'noResponders' }, 'the stream allows no direct gets');
   assert.deepEqual(await get('NONE.s'), { kind: 'noResponders' });
@@ -197,7 +194,7 @@ test('a node whose replica is not up to date forwards direct gets to another nod
 test('only the meta leader can say that a stream does not exist', async () => {
   const cluster = new FakeCluster(['n1', 'n2']);
   assert.equal(errCode(await cluster.node('n2').call('STREAM.INFO.S')), 10059);
-  const request = { account: 'A', subject: '$JS.API.STREAM.INFO.S', headers: Buffer.alloc(0), body: Buffer.alloc(0) };
+  const request = callTo('STREAM.INFO.S');
   assert.deepEqual(await cluster.node('n2').api.handle(request), { kind: 'leaderless' });
   cluster.metaLeader = undefined;
   assert.deepEqual(await cluster.node('n2').call('STREAM.INFO.S'), { kind: 'leaderless' });
@@ -207,7 +204,7 @@ test('only the meta leader can say that a stream does not exist', async () => {
 test('a forwarded request is not forwarded again', async () => {
   const cluster = new FakeCluster(['n1', 'n2', 'n3']);
   await cluster.node('n1').call('STREAM.CREATE.S', { name: 'S', num_replicas: 3 });
-  const request = { account: 'A', subject: '$JS.API.STREAM.PURGE.S', headers: Buffer.alloc(0), body: Buffer.alloc(0) };
+  const request = callTo('STREAM.PURGE.S');
   const response = await cluster.node('n2').api.handle({ ...request, forwarded: true });
   assert.ok(response.kind === 'json');
   assert.equal(errCode(JSON.parse(response.body.toString()) as Record<string, unknown>), 10008);
@@ -258,15 +255,14 @@ test('a replica answers a direct get only when it has applied what the asking no
   const cluster = new FakeCluster(['n1']);
   const node = cluster.node('n1');
   await node.call('STREAM.CREATE.S', { name: 'S', subjects: ['s'], allow_direct: true });
-  const subject = '$JS.API.DIRECT.GET.S.s';
-  const notBefore = node.api.notBefore('A', subject);
+  const get = callTo('DIRECT.GET.S.s');
+  const notBefore = node.api.notBefore(get);
   assert.equal(notBefore, SEEN_INDEX);
-  assert.equal(node.api.notBefore('A', '$JS.API.STREAM.INFO.S'), undefined, 'its leader is asked');
-  assert.equal(node.api.notBefore('A', '$JS.API.DIRECT.GET.NONE.s'), undefined);
-  const request = { account: 'A', headers: Buffer.alloc(0), body: Buffer.alloc(0) };
-  const late = await node.api.handle({ ...request, subject, notBefore: SEEN_INDEX });
+  assert.equal(node.api.notBefore(callTo('STREAM.INFO.S')), undefined, 'its leader is asked');
+  assert.equal(node.api.notBefore(callTo('DIRECT.GET.NONE.s')), undefined);
+  const late = await node.api.handle({ ...get, notBefore: SEEN_INDEX });
   assert.deepEqual([late.kind, node.awaited], ['noResponders', [`S ${SEEN_INDEX}`]]);
-  const info = await node.api.handle({ ...request, subject: '$JS.API.STREAM.INFO.S' });
+  const info = await node.api.handle(callTo('STREAM.INFO.S'));
   assert.ok(info.kind === 'json');
   assert.equal(info.progress?.group, cluster.assignments.get('A S')?.group);
 });
@@ -299,15 +295,15 @@ test('a call whose handler throws is answered with an error, and the exception i
   const logged: unknown[] = [];
   const api = new Api(node, { ...silentLogger, error: (fields) => logged.push(fields['subject']) });
   // The streams of a fake node can neither be purged nor read.
-  const call = (subject: string) => api.handle({ account: 'A', subject, headers: NOTHING, body: NOTHING });
-  const purge = await call('$JS.API.STREAM.PURGE.S');
+  const call = (subject: string) => api.handle(callTo(subject));
+  const purge = await call('STREAM.PURGE.S');
   assert.ok(purge.kind === 'json');
   assert.deepEqual(JSON.parse(purge.body.toString()), {
     type: 'io.nats.jetstream.api.v1.stream_purge_response',
     error: { code: 500, err_code: 10051, description: 'internal error' },
     purged: 0,
   });
-  const get = await call('$JS.API.DIRECT.GET.S.a');
+  const get = await call('DIRECT.GET.S.a');
   assert.ok(get.kind === 'messages');
   assert.match(Buffer.concat(get.runs).toString(), /NATS\/1\.0 500 Internal Error/);
   assert.deepEqual(logged, ['$JS.API.STREAM.PURGE.S', '$JS.API.DIRECT.GET.S.a']);

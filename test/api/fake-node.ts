@@ -16,7 +16,7 @@ import type {
 } from '../../src/cluster/index.ts';
 import type { ConsumerSet } from '../../src/consumer/index.ts';
 import type { GroupId, GroupStatus, LogIndex, Term } from '../../src/raft/index.ts';
-import { Api, assignedConfig } from '../../src/api/index.ts';
+import { Api, assignedConfig, routed, type RoutedRequest } from '../../src/api/index.ts';
 import type {
   AccountLimits,
   ApiBackend,
@@ -61,6 +61,11 @@ const EMPTY_STATE: StreamState = {
 
 /** The progress of every stream that all nodes have been told. */
 export const SEEN_INDEX = 5 as LogIndex;
+
+/** A call of account A without a body. `subject` follows `$JS.API.`. */
+export function callTo(subject: string): RoutedRequest {
+  return routed({ account: 'A', subject: `$JS.API.${subject}`, headers: Buffer.alloc(0), body: Buffer.alloc(0) })!;
+}
 
 /** The state that the nodes of a test share. */
 export class FakeCluster {
@@ -299,21 +304,17 @@ export class FakeNode implements ApiBackend, ApiReplicas {
     if (leader === undefined) return undefined;
     const node = this.#cluster.nodes.get(leader)!;
     node.forwarded.push(request.subject);
-    const response = await node.api.handle({ ...request, forwarded: true });
+    const response = await node.api.handle(routed({ ...request, forwarded: true })!);
     return response.kind === 'json' ? response : undefined;
   }
 
   /** Handles a call that arrives at this node, and forwards it like a cluster does. */
   async call(subject: string, body: object | string = '', account = 'A'): Promise<Record<string, unknown> | undefined> {
-    const target = this.api.nodeFor(account, `$JS.API.${subject}`);
-    const { api } = target === undefined ? this : this.#cluster.nodes.get(target)!;
     const text = typeof body === 'string' ? body : JSON.stringify(body);
-    const response = await api.handle({
-      account,
-      subject: `$JS.API.${subject}`,
-      headers: Buffer.alloc(0),
-      body: Buffer.from(text),
-    });
+    const request = { ...callTo(subject), account, body: Buffer.from(text) };
+    const target = this.api.nodeFor(request);
+    const { api } = target === undefined ? this : this.#cluster.nodes.get(target)!;
+    const response = await api.handle(request);
     if (response.kind === 'none') return undefined;
     if (response.kind !== 'json') return { kind: response.kind };
     return JSON.parse(response.body.toString()) as Record<string, unknown>;

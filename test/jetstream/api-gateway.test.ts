@@ -59,10 +59,6 @@ class Bench {
       route: new LeaderRoute(cluster as unknown as ClusterNode, this.runtime),
       logger: silentLogger,
       api: {
-        isCall: () => true,
-        onlyReads: () => false,
-        mayRepeat: (subject: string) => subject !== CREATE,
-        streamOf: () => undefined,
         groupFor: () => GROUP,
         nodeFor: () => this.target,
         nodeWithoutLeader: () => this.replica,
@@ -80,7 +76,10 @@ class Bench {
         flushSoon: () => undefined,
       },
       memoryBudget: new MemoryBudget(),
-      backend: { runtime: this.runtime },
+      backend: {},
+      captures: { settled: () => undefined },
+      consumers: { sent: () => undefined },
+      turns: { run: (_receiver: object, _bytes: number, ask: (isLate: boolean) => unknown) => ask(false) },
       advisories: { apiCall: () => undefined },
     };
     this.#gateway = new ApiGateway(parts as unknown as Options);

@@ -6,7 +6,7 @@ import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import type { ClusterNode } from '../../../cluster/index.ts';
 import type { Logger } from '../../../base/logger.ts';
-import type { Api, ApiRequest, ApiResponse } from '../../../api/index.ts';
+import { type Api, type ApiResponse, mayRepeat, routed, type RoutedRequest } from '../../../api/index.ts';
 import type { Publication, Publisher, Router, ServiceHandler } from '../../router/types.ts';
 import type { Advisories } from '../upkeep/advisories.ts';
 import { SenderQuota } from '../sender-quota.ts';
@@ -100,23 +100,24 @@ export class ApiGateway implements ServiceHandler {
     const subject = buffer.toString('utf8', subjectStart, subjectEnd);
     // A subject with an empty token is invalid, so the client gets "no responders".
     if (subject.includes('..') || subject.endsWith('.')) return false;
-    // A subject that matches no call gets no answer, not even "no responders", as the API is subscribed to all of them.
-    if (!this.#api.isCall(subject) || this.#underWay >= MAX_REQUESTS_UNDER_WAY || this.#quota.isOverdrawn) return true;
-    const notBefore = this.#api.notBefore(publisher.account, subject);
-    const request: ApiRequest = {
+    if (this.#underWay >= MAX_REQUESTS_UNDER_WAY || this.#quota.isOverdrawn) return true;
+    const call = routed({
       account: publisher.account,
       subject,
-      ...(notBefore !== undefined && { notBefore }),
       mayPublish: publisher.mayPublish?.bind(publisher),
       headers: Buffer.from(buffer.subarray(publication.headersStart, publication.headersEnd)),
       body: Buffer.from(buffer.subarray(publication.payloadStart, publication.payloadEnd)),
-    };
+    });
+    // A subject that matches no call gets no answer, not even "no responders", as the API is subscribed to all of them.
+    if (call === undefined) return true;
+    const notBefore = this.#api.notBefore(call);
+    const request = notBefore === undefined ? call : { ...call, notBefore };
     const reply = buffer.toString('latin1', publication.replyStart, publication.replyEnd);
     const bytes =
       REQUEST_BYTES + REQUEST_COPIES * (subject.length + reply.length + request.headers.length + request.body.length);
     this.#quota.charge(publisher, bytes);
     this.#answer(request, publisher)
-      .catch((error: unknown) => this.#api.failed(subject, error))
+      .catch((error: unknown) => this.#api.failed(request, error))
       .then((response) => {
         this.#quota.release(publisher, bytes);
         if (response.kind === 'json' && response.progress !== undefined) {
@@ -132,16 +133,16 @@ export class ApiGateway implements ServiceHandler {
     return true;
   }
 
-  async #answer(request: ApiRequest, publisher: Publisher): Promise<ApiResponse> {
-    const { account, subject, body, headers } = request;
+  async #answer(request: RoutedRequest, publisher: Publisher): Promise<ApiResponse> {
+    const { body, headers } = request;
     const arrivedMs = this.#route.nowMs();
     const earlier = this.#earlierMessages(request);
     if (earlier.length > 0) await this.#counted(Promise.all(earlier));
     // The node that answers need not lead a stream. It is looked for again before each attempt.
-    const lane = this.#route.openLane(this.#api.groupFor(account, subject), () => this.#api.nodeFor(account, subject));
+    const lane = this.#route.openLane(this.#api.groupFor(request), () => this.#api.nodeFor(request));
     const response = await callLeader(lane, {
       bytes: body.length + headers.length,
-      mayRepeat: this.#api.mayRepeat(subject),
+      mayRepeat: mayRepeat(request),
       ask: (node) => this.#askInTurn(node, request, publisher),
       maxWaitMs: Math.max(LEADER_WAIT_MS - (this.#route.nowMs() - arrivedMs), PUBLISH_TIMEOUT_MS),
     });
@@ -152,9 +153,9 @@ export class ApiGateway implements ServiceHandler {
    * Returns what a call waits for, so that it overtakes nothing that arrived before it: the outcome of publishes to its
    * stream, and the departure of acks and pull requests for other nodes, which take the same link as the call.
    */
-  #earlierMessages({ account, subject }: ApiRequest): Promise<void>[] {
-    const stream = this.#api.streamOf(subject);
-    if (stream === undefined) return [];
+  #earlierMessages({ account, subject, endpoint, args: [stream] }: RoutedRequest): Promise<void>[] {
+    // Any replica answers a direct get at once.
+    if (stream === undefined || endpoint.place === 'anyReplica') return [];
     // A client that aborts the upload of an object purges its chunks without waiting for their acknowledgements, and
     // none of them may stay.
     const maxWaitMs = subject.startsWith(PURGE_PREFIX) ? undefined : PUBLISH_TIMEOUT_MS;
@@ -172,8 +173,8 @@ export class ApiGateway implements ServiceHandler {
     }
   }
 
-  async #answerWithoutLeader(request: ApiRequest, publisher: Publisher): Promise<ApiResponse> {
-    const node = this.#api.nodeWithoutLeader(request.account, request.subject);
+  async #answerWithoutLeader(request: RoutedRequest, publisher: Publisher): Promise<ApiResponse> {
+    const node = this.#api.nodeWithoutLeader(request);
     // A forwarded request does not wait for the leader again.
     const response =
       node && (await this.#askInTurn(node, { ...request, forwarded: true }, publisher).catch(() => undefined));
@@ -181,8 +182,8 @@ export class ApiGateway implements ServiceHandler {
   }
 
   /** Like `#ask`. A call that reads first waits until there is memory for its answer. */
-  #askInTurn(node: NodeId, request: ApiRequest, publisher: Publisher): Promise<ApiResponse | undefined> {
-    if (!this.#api.onlyReads(request.subject)) return this.#ask(node, request);
+  #askInTurn(node: NodeId, request: RoutedRequest, publisher: Publisher): Promise<ApiResponse | undefined> {
+    if (request.endpoint.onlyReads !== true) return this.#ask(node, request);
     const budget = this.#budget;
     const receiver = { key: publisher.connectionId, mustWait: () => budget.outputMustWait(publisher.outputBytes ?? 0) };
     return this.#turns.run<ApiResponse | undefined>(receiver, answerBytes(request, budget), (isLate) =>
@@ -191,19 +192,19 @@ export class ApiGateway implements ServiceHandler {
   }
 
   /** Resolves with undefined if the node could not handle the request. Rejects with `UnavailableError` if it failed. */
-  async #ask(node: NodeId, request: ApiRequest): Promise<ApiResponse | undefined> {
+  async #ask(node: NodeId, request: RoutedRequest): Promise<ApiResponse | undefined> {
     const isHere = node === this.#cluster.node;
     const response = await this.#counted(isHere ? this.#api.handle(request) : this.#askPeer(node, request));
     return response.kind === 'leaderless' ? undefined : response;
   }
 
-  async #askPeer(node: NodeId, request: ApiRequest): Promise<ApiResponse> {
+  async #askPeer(node: NodeId, request: RoutedRequest): Promise<ApiResponse> {
     const frame = encodeApiRequest(request, NO_ENVELOPE);
     const answer = await this.#cluster.request(node, API_SERVICE, frame, ANSWER_TIMEOUT_MS);
     return decodeApiResponse(answer) ?? { kind: 'none' };
   }
 
-  #publish(response: ApiResponse, request: ApiRequest, reply: string, publisher: Publisher): void {
+  #publish(response: ApiResponse, request: RoutedRequest, reply: string, publisher: Publisher): void {
     if (reply === '') return;
     switch (response.kind) {
       case 'json':

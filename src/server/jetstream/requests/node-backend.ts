@@ -1,5 +1,6 @@
 /** Owns the implementation of api/'s `ApiBackend` with the cluster and this node's streams. */
 import type { NodeId } from '../../../base/brand.ts';
+import { invariant } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type {
@@ -24,10 +25,13 @@ import {
   type ApiStream,
   type RedriveStreams,
   type RestoreRequest,
+  type RoutedRequest,
   type ServerLimits,
   type SnapshotRequest,
   type StreamAction,
   Api,
+  mayRepeat,
+  routed,
 } from '../../../api/index.ts';
 import { LEVEL_OF } from '../../../stream/index.ts';
 import type { Router } from '../../router/types.ts';
@@ -61,7 +65,7 @@ const NO_ANSWER: ApiResponse = { kind: 'none' };
 
 /** A request for a stream's leader. */
 interface LeaderQuestion {
-  readonly request: ApiRequest;
+  readonly request: RoutedRequest;
   readonly envelope: ApiEnvelope;
 }
 
@@ -232,16 +236,18 @@ export class NodeBackend implements ApiBackend {
     timeoutMs: number,
   ): Promise<JsonResponse | undefined> {
     const deadlineMs = this.runtime.monotonicMs() + timeoutMs;
-    const mayRepeat = this.api.mayRepeat(request.subject);
+    const call = routed({ ...request, forwarded: true });
+    invariant(call !== undefined, `${request.subject} is a call`);
+    const isRepeatable = mayRepeat(call);
     const response = await callLeader(this.#route.openLane(group), {
       bytes: request.body.length + request.headers.length,
-      mayRepeat,
+      mayRepeat: isRepeatable,
       ask: async (leader) => {
         const leftMs = Math.max(1, deadlineMs - this.runtime.monotonicMs());
         const envelope = { group, revision, timeoutMs: Math.min(leftMs, READY_TIMEOUT_MS) };
-        const answer = await this.#askNode(leader, { request: { ...request, forwarded: true }, envelope }, leftMs);
+        const answer = await this.#askNode(leader, { request: call, envelope }, leftMs);
         // A node of an earlier version also sends no answer if it is not ready yet.
-        return answer?.kind === 'none' && mayRepeat ? undefined : answer;
+        return answer?.kind === 'none' && isRepeatable ? undefined : answer;
       },
       maxWaitMs: timeoutMs,
     });
@@ -265,17 +271,19 @@ export class NodeBackend implements ApiBackend {
 
   async #answerPeer(from: NodeId, frame: Buffer): Promise<Buffer> {
     const decoded = decodeApiRequest(frame);
-    if (decoded === undefined) return encodeApiResponse(NO_ANSWER);
-    if (decoded.envelope.group === 0) return encodeApiResponse(await this.#handleInTurn(from, decoded.request));
-    return encodeApiResponse((await this.#answerWhenReady(decoded)) ?? { kind: 'leaderless' });
+    const request = decoded && routed(decoded.request);
+    if (request === undefined) return encodeApiResponse(NO_ANSWER);
+    const { envelope } = decoded!;
+    if (envelope.group === 0) return encodeApiResponse(await this.#handleInTurn(from, request));
+    return encodeApiResponse((await this.#answerWhenReady({ request, envelope })) ?? { kind: 'leaderless' });
   }
 
   /**
    * A call that reads waits until there is memory for its answer, and until the link has taken earlier ones. The
    * questions that it asks a stream's leader take no turn, so two nodes never wait for each other's memory.
    */
-  #handleInTurn(from: NodeId, request: ApiRequest): Promise<ApiResponse> {
-    if (!this.api.onlyReads(request.subject)) return this.api.handle(request);
+  #handleInTurn(from: NodeId, request: RoutedRequest): Promise<ApiResponse> {
+    if (request.endpoint.onlyReads !== true) return this.api.handle(request);
     const { budget } = this.memory;
     const receiver = {
       key: from,
