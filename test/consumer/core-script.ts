@@ -13,7 +13,7 @@
  *                            the first token of the inbox names the worker
  *     turn                   gives the consumer a turn to deliver
  *     ack 1 .. | term 1 ..   acknowledges or terminates messages, by their sequences in the stream
- *     nak 1 [delay=1000] | progress 1 | next 1 [to=inbox]
+ *     nak 1 [delay=1000] [attempt=1] | progress 1 | next 1 [to=inbox]
  *     record                 writes the noted progress to the log, and reports it as recorded
  *     advance 1000           advances the clock by 1000 ms; the core is called when it asked for that
  *     leave inbox | return inbox   the client unsubscribes or subscribes again
@@ -71,7 +71,7 @@ export class ConsumerScript implements ScriptRun {
   readonly #targets = new Map<string, Target>();
   readonly #refusing = new Set<string>();
   /** The last delivery of each message: attempts and consumer sequence. */
-  readonly #delivered = new Map<number, { readonly attempts: number; readonly consumerSeq: number }>();
+  readonly #delivered = new Map<number, { readonly attempts: number; readonly consumerSeq: number }[]>();
   #flowRequest = '';
   /** The settings of `consumer` and of each `configure`. */
   readonly #settings = new Map<string, string>();
@@ -208,7 +208,12 @@ export class ConsumerScript implements ScriptRun {
         return;
       case 'nak': {
         const delayMs = Number(options.get('delay') ?? 0);
-        this.#ack(core, Number(first), `-NAK ${JSON.stringify({ delay: delayMs * NS_PER_MS })}`);
+        this.#ack(
+          core,
+          Number(first),
+          `-NAK ${JSON.stringify({ delay: delayMs * NS_PER_MS })}`,
+          Number(options.get('attempt') ?? 0),
+        );
         return;
       }
       case 'next':
@@ -265,8 +270,10 @@ export class ConsumerScript implements ScriptRun {
     return target;
   }
 
-  #ack(core: ConsumerCore, seq: number, payload: string): void {
-    const { attempts, consumerSeq } = this.#delivered.get(seq) ?? assert.fail(`message ${seq} was not delivered`);
+  /** `attempt`: the delivery that is answered; 0 for the last. */
+  #ack(core: ConsumerCore, seq: number, payload: string, attempt = 0): void {
+    const { attempts, consumerSeq } =
+      this.#delivered.get(seq)?.at(attempt - 1) ?? assert.fail(`message ${seq} was not delivered`);
     const body = Buffer.from(payload);
     core.ack({ attempts, seq, consumerSeq, timeUs: 0 }, body, 0, body.length, '');
   }
@@ -289,7 +296,8 @@ export class ConsumerScript implements ScriptRun {
     const payload = message.buffer.toString('utf8', message.payloadStart, message.end);
     const [attempts, seq, consumerSeq, , pending] = reply.toString('latin1', 0, replyBytes).split('.').slice(4);
     const taken = !this.#refusing.has(subject);
-    this.#delivered.set(Number(seq), { attempts: Number(attempts), consumerSeq: Number(consumerSeq) });
+    const earlier = this.#delivered.get(Number(seq)) ?? [];
+    this.#delivered.set(Number(seq), [...earlier, { attempts: Number(attempts), consumerSeq: Number(consumerSeq) }]);
     const facts = `attempt=${attempts!} consumerSeq=${consumerSeq!} pending=${pending!}`;
     this.#events.push(`${subject} <- ${payload} ${facts}${taken ? '' : ' (reached no client)'}`);
     return taken;

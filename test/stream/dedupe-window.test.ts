@@ -38,6 +38,25 @@ test('message ids are known until they expire', () => {
   assert.equal(find(window, 'id-2000'), 2000);
 });
 
+test('at the limit of ids, each new one displaces the oldest, in memory and in checkpoints', () => {
+  const limit = 700;
+  const window = new DedupeWindow(limit);
+  const pages = new Map<string, Buffer>();
+  for (let seq = 1; seq <= 3_000; seq++) {
+    add(window, `id-${seq}`, seq);
+    assert.equal(window.held, Math.min(seq, limit));
+    if (seq % 1_000 !== 0) continue;
+    window.pages.freeze();
+    write(window, pages);
+  }
+  assert.equal(pages.size, 2);
+  for (const each of [window, restored(pages, window.head)]) {
+    assert.deepEqual([each.size, find(each, 'id-2300'), find(each, 'id-2301')], [limit, 0, 2301]);
+  }
+  add(window, 'id-2300', 3_001);
+  assert.deepEqual([find(window, 'id-2300'), find(window, 'id-2301')], [3001, 0]);
+});
+
 test('a message id that was removed can be added again, and then expires with its new message', () => {
   const window = new DedupeWindow();
   for (let seq = 1; seq <= 600; seq++) add(window, `id-${seq}`, seq);

@@ -126,9 +126,11 @@ export class Dispatcher {
     this.restartPacing();
   }
 
-  #createReply(): AckReplyWriter {
-    this.#reply = new AckReplyWriter(this.#environment.replies.ack, this.#ledger.state.name);
-    this.delivery.reply = this.#reply.buffer;
+  get #replyWriter(): AckReplyWriter {
+    if (this.#reply === undefined) {
+      this.#reply = new AckReplyWriter(this.#environment.replies.ack, this.#ledger.state.name);
+      this.delivery.reply = this.#reply.buffer;
+    }
     return this.#reply;
   }
 
@@ -309,7 +311,7 @@ export class Dispatcher {
     const wasDeferred = attempt === 1 && !isFromSource;
     const left = ahead + ledger.state.numDeferred - (wasDeferred ? 1 : 0);
     const consumerSeq = ledger.state.deliveredConsumerSeq + 1;
-    const replyBytes = (this.#reply ?? this.#createReply()).write(attempt, seq, consumerSeq, timestampUs, left);
+    const replyBytes = this.#replyWriter.write(attempt, seq, consumerSeq, timestampUs, left);
     const bytes = replyBytes + this.#contentBytes(message);
     const { jobs } = ledger.state.config;
     if (jobs?.rate !== undefined && !this.#rateAllows(this.rate.allowedAtMs(jobs.rate))) return 'none';
@@ -427,13 +429,7 @@ export class Dispatcher {
         if (step === 'message' && (request ?? this.push) !== undefined) {
           const { attempts, consumerSeq, left } = next;
           const message = kept ?? this.#view;
-          const replyBytes = (this.#reply ?? this.#createReply()).write(
-            attempts,
-            seq,
-            consumerSeq,
-            message.timestampUs,
-            left,
-          );
+          const replyBytes = this.#replyWriter.write(attempts, seq, consumerSeq, message.timestampUs, left);
           this.#prepare(message, request, replyBytes);
           return true;
         }

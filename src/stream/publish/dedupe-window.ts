@@ -36,6 +36,7 @@ export class DedupeWindow {
   readonly pages: PageTracker;
   /** Time of the log in which ids did not age. The queue's times leave it out. Part of the checkpoint. */
   pausedUs = 0;
+  readonly #maxIds: number;
   #ids = new InternedStrings(COLUMNS);
   /**
    * The queue of ids in order of time, a page of entries each. Entries are numbered by ordinals, which only grow: those in
@@ -48,7 +49,8 @@ export class DedupeWindow {
   #head = 0;
   #tail = 0;
 
-  constructor() {
+  constructor(maxIds = MAX_DEDUPE_IDS) {
+    this.#maxIds = maxIds;
     this.pages = new PageTracker(DEDUPE_PAGES, (page) => this.#encodePage(page));
   }
 
@@ -87,7 +89,7 @@ export class DedupeWindow {
 
   /** Adds an id that is not in the window. `timeUs` must not decrease. */
   add(buffer: Buffer, start: number, end: number, seq: number, timeUs: number): void {
-    if (this.size >= MAX_DEDUPE_IDS) this.#forgetUpTo(this.#head + 1);
+    if (this.size >= this.#maxIds) this.#forgetUpTo(this.#head + 1);
     this.#free(FREED_PER_ID);
     const ordinal = this.#tail;
     if (ordinal % IDS_PER_PAGE === 0) this.pages.created(pageOf(ordinal));
