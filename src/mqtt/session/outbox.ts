@@ -9,6 +9,7 @@
  * id, and would take a repeated PUBLISH for a new message. And an id is used again only when PUBCOMP is on disk: a
  * repeated PUBREL would release the wrong message.
  */
+import { Fifo } from '../../base/fifo.ts';
 import { isFailure, PUBACK, type PUBCOMP, PUBREC } from '../codec/packets.ts';
 import type { Delivery } from './feed-position.ts';
 import type { Outgoing } from './filters.ts';
@@ -77,30 +78,6 @@ class Flight {
   }
 }
 
-/** First in, first out, in constant time. */
-class Flights {
-  #items: Flight[] = [];
-  #head = 0;
-
-  get first(): Flight | undefined {
-    return this.#items[this.#head];
-  }
-
-  push(flight: Flight): void {
-    this.#items.push(flight);
-  }
-
-  dropFirst(): void {
-    if (++this.#head * 2 < this.#items.length) return;
-    this.#items = this.#items.slice(this.#head);
-    this.#head = 0;
-  }
-
-  all(): Flight[] {
-    return this.#items.slice(this.#head);
-  }
-}
-
 export class Outbox {
   /** Bytes of the messages that wait. */
   queuedBytes = 0;
@@ -111,13 +88,13 @@ export class Outbox {
   #floor: OutboxState['floor'];
   #sentSeq: number;
   /** Stored messages above the floor, in the order of the stream. */
-  #stored = new Flights();
+  #stored = new Fifo<Flight>();
   /** Stored messages from the saved state that the consumer has not delivered again yet, in the order of the stream. */
-  readonly #expected = new Flights();
-  readonly #queue = new Flights();
+  readonly #expected = new Fifo<Flight>();
+  readonly #queue = new Fifo<Flight>();
   /** Retained messages go before all others, and QoS 0 waits for them in `#live`. */
-  readonly #retained = new Flights();
-  readonly #live = new Flights();
+  readonly #retained = new Fifo<Flight>();
+  readonly #live = new Fifo<Flight>();
   /** In the order of sending. */
   readonly #byId = new Map<number, Flight>();
   #inFlight = 0;
@@ -242,8 +219,8 @@ export class Outbox {
   /** The stream's sequences have started again. Handshakes that have begun are still completed. */
   forgetStored(): void {
     this.#takeExpected(Infinity);
-    for (const flight of this.#stored.all()) flight.seq = 0;
-    this.#stored = new Flights();
+    for (const flight of this.#stored.toArray()) flight.seq = 0;
+    this.#stored = new Fifo<Flight>();
     this.#floor = NEW_OUTBOX.floor;
     this.#sentSeq = 0;
   }
@@ -274,7 +251,7 @@ export class Outbox {
   beginSave(): OutboxState {
     this.#saving = [...this.#saving, ...this.#unsaved];
     this.#unsaved = [];
-    const inOrder = [...this.#stored.all(), ...this.#expected.all()];
+    const inOrder = [...this.#stored.toArray(), ...this.#expected.toArray()];
     const others = [...this.#byId.values()].filter(
       ({ source, seq, step }) =>
         step !== 'done' && (source === 'retained' || (source === 'stored' && seq <= this.#floor.seq)),
@@ -304,7 +281,7 @@ export class Outbox {
 
   // ---- steps of one message --------------------------------------------------------------------------------------
 
-  #admit(flight: Flight, message: Outgoing | undefined, queue: Flights): void {
+  #admit(flight: Flight, message: Outgoing | undefined, queue: Fifo<Flight>): void {
     if (message === undefined) {
       this.#abandon(flight);
       return;
@@ -325,22 +302,22 @@ export class Outbox {
     let last: Flight | undefined;
     while (this.#stored.first?.step === 'done') {
       last = this.#stored.first;
-      this.#stored.dropFirst();
+      this.#stored.shift();
     }
     if (last === undefined) return;
     this.#floor = { seq: last.seq, storedMs: last.storedMs };
     this.#effects.ackThrough(last.reply);
   }
 
-  #mayLeave(queue: Flights): boolean {
+  #mayLeave(queue: Fifo<Flight>): boolean {
     return queue === this.#retained || this.isOpen;
   }
 
-  #drain(queue: Flights, nowMs: number): void {
+  #drain(queue: Fifo<Flight>, nowMs: number): void {
     for (let flight = queue.first; flight !== undefined && this.#mayLeave(queue); flight = queue.first) {
       const message = flight.message!;
       if (flight.step === 'queued' && !this.#hasRoomFor(flight, message)) return;
-      queue.dropFirst();
+      queue.shift();
       flight.message = undefined;
       this.queuedBytes -= bytesOf(message);
       if (flight.step === 'queued') this.#send(flight, message, nowMs);
@@ -418,7 +395,7 @@ export class Outbox {
   /** Returns the saved flight of this message. Those of earlier messages are over: the stream has lost them. */
   #takeExpected(seq: number): Flight | undefined {
     for (let flight = this.#expected.first; flight !== undefined && flight.seq <= seq; flight = this.#expected.first) {
-      this.#expected.dropFirst();
+      this.#expected.shift();
       if (flight.seq === seq) return flight;
       flight.seq = 0;
       if (flight.step === 'queued') this.#abandon(flight);

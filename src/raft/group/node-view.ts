@@ -2,10 +2,10 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import type { Turns } from '../../base/turns.ts';
 import type { PeerFlows } from './catch-up/peer-flows.ts';
 import type { CheckpointPolicy } from './checkpoints/checkpointer.ts';
 import type { HostMetrics } from '../host-metrics.ts';
-import type { CompactionSlots } from './upkeep/compaction-slots.ts';
 import type { SurveyTurns } from './upkeep/survey-turns.ts';
 import type { Timing } from '../timing.ts';
 
@@ -16,7 +16,7 @@ export interface NodeView {
   readonly timing: Timing;
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
-  readonly compactionSlots: CompactionSlots;
+  readonly compactionSlots: Turns;
   readonly surveyTurns: SurveyTurns;
   readonly flows: PeerFlows;
   /** Number of groups open on this node. */

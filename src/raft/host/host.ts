@@ -7,6 +7,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import { Turns } from '../../base/turns.ts';
 import { Amnesia } from './amnesia.ts';
 import { GroupMaintainer } from './group-maintainer.ts';
 import { BatchWriter } from './batch-writer.ts';
@@ -14,7 +15,6 @@ import { PeerFlows } from '../group/catch-up/peer-flows.ts';
 import { DEFAULT_CHECKPOINT_POLICY, type CheckpointPolicy } from '../group/checkpoints/checkpointer.ts';
 import { worthCheckpointing } from '../group/checkpoints/replay-bound.ts';
 import { worthReleasing } from '../group/upkeep/log-budget.ts';
-import { CompactionSlots } from '../group/upkeep/compaction-slots.ts';
 import { SurveyTurns } from '../group/upkeep/survey-turns.ts';
 import { makeMembership } from '../../storage/format/index.ts';
 import { FirstElections } from './first-elections.ts';
@@ -51,6 +51,8 @@ import type {
 } from '../types.ts';
 import { UnopenedGroups } from './unopened-groups.ts';
 
+/** Groups that compact their records at the same time, which bounds the memory for that. */
+const COMPACTIONS_AT_ONCE = 4;
 /** Most slabs of memory groups that a review empties. */
 const SLABS_PER_REVIEW = 24;
 /** Applying entries stops after this time per turn, so that sockets get their share. */
@@ -96,7 +98,7 @@ class Host implements RaftHost, GroupHost<Group> {
   readonly timing: Timing;
   readonly metrics: HostMetrics;
   readonly checkpointPolicy: CheckpointPolicy;
-  readonly compactionSlots = new CompactionSlots();
+  readonly compactionSlots = new Turns(COMPACTIONS_AT_ONCE);
   readonly surveyTurns: SurveyTurns;
   readonly flows: PeerFlows;
   readonly #options: RaftHostOptions;

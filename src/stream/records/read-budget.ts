@@ -3,6 +3,7 @@
  * oldest are evicted first, records loaded ahead of readers, and the columns of blocks.
  */
 import { cacheBytes, memoryLimitBytes } from '../../base/platform/memory-limit.ts';
+import { Turns } from '../../base/turns.ts';
 import type { LogIndex } from '../../raft/index.ts';
 import { BlockCache } from '../store/block-cache.ts';
 
@@ -39,6 +40,7 @@ export interface AheadReader {
 
 export class ReadBudget {
   readonly blocks: BlockCache;
+  readonly loads = new Turns(MAX_LOADS);
   readonly #maxLoadedBytes: number;
   readonly #maxAheadBytes: number;
   /** All loaded records, oldest first. */
@@ -47,27 +49,12 @@ export class ReadBudget {
   /** When each reader last made progress, longest ago first. */
   readonly #readers = new Map<AheadReader, number>();
   #aheadBytes = 0;
-  #loads = 0;
-  readonly #waitingLoads: (() => void)[] = [];
 
   /** Tests choose smaller limits. */
   constructor(limits: Partial<Record<ReadLimit, number>> = {}) {
     this.blocks = new BlockCache(limits.blockBytes ?? MAX_BLOCK_BYTES, limits.blockSlots);
     this.#maxLoadedBytes = limits.loadedBytes ?? MAX_LOADED_BYTES;
     this.#maxAheadBytes = limits.aheadBytes ?? MAX_AHEAD_BYTES;
-  }
-
-  /** Runs `load` at once, or when one of the loads in progress has ended. */
-  async inTurn<T>(load: () => Promise<T>): Promise<T> {
-    if (this.#loads < MAX_LOADS) this.#loads++;
-    else await new Promise<void>((resolve) => this.#waitingLoads.push(resolve));
-    try {
-      return await load();
-    } finally {
-      const next = this.#waitingLoads.shift();
-      if (next === undefined) this.#loads--;
-      else next();
-    }
   }
 
   /** Adds a loaded record. The newest one is kept until the next is added, whatever its size. */

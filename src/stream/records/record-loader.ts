@@ -107,7 +107,7 @@ export class RecordLoader {
       try {
         // Memory for reading ahead is reserved already.
         const read = (): Promise<Buffer> => this.#group.readRecord(index);
-        return await (waiting.size === 0 ? read() : this.budget.inTurn(read));
+        return await (waiting.size === 0 ? read() : this.budget.loads.run(read));
       } catch (error) {
         // The group reports and repairs the damage, so a later attempt may succeed.
         if (attempt === 1) this.#logger.warn({ index, error }, 'stream.record_unreadable');

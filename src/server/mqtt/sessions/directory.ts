@@ -5,7 +5,7 @@
 import { type Absence, decodeRecord, type SessionRecord, shareKey, storedShares } from '../../../mqtt/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { SESSIONS, type Streams } from '../store/streams.ts';
-import { SharedRun } from '../store/turns.ts';
+import { SharedRun } from '../store/shared-run.ts';
 
 const ENTRY_BYTES = 400;
 /** Deleted records show only in the stream's count. All are read again for that, with this pause for each entry. */

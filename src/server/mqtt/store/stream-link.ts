@@ -4,13 +4,13 @@
  */
 import { randomToken } from '../../../base/random-token.ts';
 import type { Timer } from '../../../base/runtime.ts';
+import { Turns } from '../../../base/turns.ts';
 import { Message, NO_BYTES } from '../../../protocol/index.ts';
 import { type AccountSubjects, type Flushable, Source, streamsIn } from '../../router/index.ts';
 import type { CaptureHandler, InPlaceReceiver, MessageInPlace, Publisher } from '../../router/types.ts';
 import type { BrokerContext } from '../context.ts';
 import { messageOf, type MessageParts } from '../message-layout.ts';
 import { API_CODE, StoreError } from './store-error.ts';
-import { Turns } from './turns.ts';
 
 /**
  * Further calls wait here, where their time limit doesn't run. Timeouts would feed a storm of reconnects. The number

@@ -1,12 +1,13 @@
 /** Owns the broker's five streams in one account: their names, their creation, and reading single messages. */
 import { fromByteString } from '../../../base/byte-string.ts';
 import { randomToken } from '../../../base/random-token.ts';
+import { Turns } from '../../../base/turns.ts';
 import { parseDelivery } from '../../../mqtt/index.ts';
 import type { MessageInPlace } from '../../router/types.ts';
 import { type BrokerContext, delay } from '../context.ts';
+import { SharedRun } from './shared-run.ts';
 import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
 import type { StreamLink } from './stream-link.ts';
-import { SharedRun, Turns } from './turns.ts';
 
 export const SESSIONS = '$MQTT_sess';
 export const MESSAGES = '$MQTT_msgs';

@@ -1,8 +1,8 @@
-/** Tests the limit on the requests that the broker has under way. */
+/** Tests the limit on the tasks that run at once. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Turns } from '../../src/server/mqtt/store/turns.ts';
+import { Turns } from '../../src/base/turns.ts';
 
 test('tasks start in order, and their number follows a limit that changes', async () => {
   const turns = new Turns(3);

@@ -1,0 +1,32 @@
+/** Owns a queue that is first in, first out, in constant time. An empty one has no array, as there may be thousands. */
+
+export class Fifo<T> {
+  /** The places before `#head` are cleared, so that they keep no item alive. */
+  #items: (T | undefined)[] | undefined;
+  #head = 0;
+
+  get first(): T | undefined {
+    return this.#items?.[this.#head];
+  }
+
+  push(item: T): void {
+    if (this.#items === undefined) this.#items = [item];
+    else this.#items.push(item);
+  }
+
+  /** Removes and returns the first item. */
+  shift(): T | undefined {
+    const items = this.#items;
+    if (items === undefined) return undefined;
+    const first = items[this.#head];
+    items[this.#head++] = undefined;
+    if (this.#head * 2 < items.length) return first;
+    this.#items = this.#head === items.length ? undefined : items.slice(this.#head);
+    this.#head = 0;
+    return first;
+  }
+
+  toArray(): T[] {
+    return (this.#items?.slice(this.#head) ?? []) as T[];
+  }
+}

@@ -1,0 +1,26 @@
+/** Owns sharing one request among the many sessions that need it, so that they don't overrun the streams. */
+
+/** Runs a task for all who ask at about the same time. Each gets the result of a run that began after its call. */
+export class SharedRun<T> {
+  readonly #task: () => Promise<T>;
+  #current: Promise<T> | undefined;
+  #next: Promise<T> | undefined;
+
+  constructor(task: () => Promise<T>) {
+    this.#task = task;
+  }
+
+  run(): Promise<T> {
+    if (this.#next !== undefined) return this.#next;
+    if (this.#current === undefined) return this.#start();
+    const start = (): Promise<T> => this.#start();
+    return (this.#next = this.#current.then(start, start));
+  }
+
+  #start(): Promise<T> {
+    this.#next = undefined;
+    return (this.#current = this.#task().finally(() => {
+      this.#current = undefined;
+    }));
+  }
+}
