@@ -239,9 +239,9 @@ export class Api {
     if (settling !== undefined) await settling;
     const local = this.#backend.replicas.localStream(call.account, name);
     if (local !== undefined && local.stream.status.role === 'leader' && local.stream.status.ready) {
-      const answer = await endpoint.handle({ ...call, ...local, assignment });
+      const answer = await endpoint.handle(Object.assign({}, call, local, { assignment }));
       if (answer.kind === 'raw') return answer;
-      return { ...answer, progress: { group: assignment.group, appliedIndex: local.stream.appliedIndex } };
+      return { progress: { group: assignment.group, appliedIndex: local.stream.appliedIndex }, ...answer };
     }
     if (call.request.forwarded !== true) {
       const response = await this.#backend.askStreamLeader(assignment, call.request, LEADER_TIMEOUT_MS);

@@ -38,8 +38,8 @@ export class Strangers {
   readonly #most: number;
   readonly #limitMs: number | undefined;
   /** Oldest first, in both. */
-  readonly #waiting = new Map<StrangerSocket, Stranger>();
-  readonly #byHost = new Map<string, Set<StrangerSocket>>();
+  #waiting = new Map<StrangerSocket, Stranger>();
+  #byHost = new Map<string, Set<StrangerSocket>>();
 
   /** `listener`: the port's name in the log. */
   constructor(
@@ -71,6 +71,8 @@ export class Strangers {
         : this.#runtime.after(this.#limitMs, () => {
             this.#evict(socket, 'the time for its login or request is up');
           });
+    // The discarded tables of a long-lived map would keep sockets alive until a full collection.
+    if (this.#waiting.size === 0) [this.#waiting, this.#byHost] = [new Map(), new Map()];
     this.#waiting.set(socket, { host, timer, leave });
     this.#byHost.set(host, (this.#byHost.get(host) ?? new Set<StrangerSocket>()).add(socket));
     socket.once('close', leave);

@@ -33,10 +33,7 @@ export class ArrivingConsumers {
     };
     return {
       ...others,
-      // Only a stream with a limit pays for the counting.
-      get count() {
-        return others.count + arriving().length;
-      },
+      count: () => others.count() + arriving().length,
       countWith: (replicas) => others.countWith(replicas) + arriving().filter((each) => each === replicas).length,
     };
   }

@@ -155,7 +155,7 @@ export class ConsumerRegistry {
     const isCounted = this.#registrations.get(name)?.replicated.config.sourcing === false;
     const isRival = ({ replicated }: Registration): boolean => replicated.name !== name && !replicated.config.sourcing;
     return {
-      count: this.#registrations.size - this.#sourcing - (isCounted ? 1 : 0),
+      count: () => this.#registrations.size - this.#sourcing - (isCounted ? 1 : 0),
       countWith: (replicas) => this.countByReplicas(isRival).get(replicas) ?? 0,
       overlap: (filters) => this.index.someOverlapping(filters, isRival),
     };

@@ -202,7 +202,7 @@ class StreamConsumers implements ConsumerSet {
   info(name: string): ConsumerInfo | undefined {
     const registration = this.#registry.get(name);
     const consumer = this.#term?.find(name);
-    if (consumer !== undefined) return { ...consumer.info(), sentTimes: registration?.replicated.sentTimes ?? [] };
+    if (consumer !== undefined) return { sentTimes: registration?.replicated.sentTimes ?? [], ...consumer.info() };
     if (registration === undefined) return undefined;
     const state = registration.replicated;
     const source = new MessageSource(this.#host, {
@@ -214,7 +214,7 @@ class StreamConsumers implements ConsumerSet {
     });
     const numPending = source.numPending();
     source.close();
-    return { ...consumerInfo(state, numPending), sentTimes: state.sentTimes };
+    return { sentTimes: state.sentTimes, ...consumerInfo(state, numPending) };
   }
 
   *led(): Iterable<ConsumerInfo> {

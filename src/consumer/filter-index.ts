@@ -1,18 +1,21 @@
 /** Owns the lookup of consumers by subject. */
 import { byteString } from '../base/byte-string.ts';
+import { SmallSet } from '../base/small-set.ts';
 
 /** Subjects whose consumers are cached until a filter changes. */
 const MAX_CACHED_SUBJECTS = 4096;
 
 /** Most nodes use one of their three collections. The others are these, which are replaced instead of added to. */
 const NO_CHILDREN = new Map<string, never>();
-const NO_VALUES = new Set<never>();
+const NO_VALUES = new SmallSet<never>();
 
 interface Node<T> {
   readonly number: number;
+  /** The child for `*`, which is often the only one, and those for other tokens. */
+  any: Node<T> | undefined;
   children: Map<string, Node<T>>;
-  exact: Set<T>;
-  rest: Set<T>;
+  exact: SmallSet<T>;
+  rest: SmallSet<T>;
 }
 
 /**
@@ -35,14 +38,9 @@ export class FilterIndex<T> {
     const tokens = byteString(filter).split('.');
     let node = this.#root;
     const open = tokens.at(-1) === '>';
-    for (const token of open ? tokens.slice(0, -1) : tokens) {
-      let child = node.children.get(token);
-      if (node.children === NO_CHILDREN) node.children = new Map();
-      if (child === undefined) node.children.set(token, (child = this.#emptyNode()));
-      node = child;
-    }
+    for (const token of open ? tokens.slice(0, -1) : tokens) node = childOf(node, token) ?? this.#addChild(node, token);
     const kind = open ? 'rest' : 'exact';
-    if (node[kind] === NO_VALUES) node[kind] = new Set();
+    if (node[kind] === NO_VALUES) node[kind] = new SmallSet();
     node[kind].add(value);
     this.#filters++;
     this.#forgetAnswers();
@@ -83,7 +81,7 @@ export class FilterIndex<T> {
       if (token === undefined) continue;
       for (const value of node.rest) if (test(value)) return true;
       const isWildcard = token === '*' || token === '>';
-      for (const child of isWildcard ? node.children.values() : [node.children.get(token), node.children.get('*')]) {
+      for (const child of isWildcard ? [...node.children.values(), node.any] : [node.children.get(token), node.any]) {
         if (child !== undefined) open.push([child, depth + 1]);
       }
     }
@@ -102,12 +100,21 @@ export class FilterIndex<T> {
   }
 
   #forgetAnswers(): void {
+    if (this.#cache.size === 0) return; // Clearing allocates a table, also for an empty map.
     this.#cache.clear();
     this.#answers.clear();
   }
 
   #emptyNode(): Node<T> {
-    return { number: this.#nodes++, children: NO_CHILDREN, exact: NO_VALUES, rest: NO_VALUES };
+    return { number: this.#nodes++, any: undefined, children: NO_CHILDREN, exact: NO_VALUES, rest: NO_VALUES };
+  }
+
+  #addChild(parent: Node<T>, token: string): Node<T> {
+    const child = this.#emptyNode();
+    if (token === '*') return (parent.any = child);
+    if (parent.children === NO_CHILDREN) parent.children = new Map();
+    parent.children.set(token, child);
+    return child;
   }
 
   #collect(tokens: readonly string[]): Found<T> {
@@ -115,10 +122,9 @@ export class FilterIndex<T> {
     let reached = [this.#root];
     for (const token of tokens) {
       const next: Node<T>[] = [];
-      for (const { number, children, rest } of reached) {
+      for (const { number, any, children, rest } of reached) {
         if (rest.size > 0) note(found, rest, `${number}>`);
         const literal = children.get(token);
-        const any = token === '*' ? undefined : children.get('*');
         if (literal !== undefined) next.push(literal);
         if (any !== undefined) next.push(any);
       }
@@ -132,27 +138,32 @@ export class FilterIndex<T> {
   #removeAt(tokens: readonly string[], open: boolean, value: T): boolean {
     const path = [this.#root];
     for (const token of tokens) {
-      const child = path.at(-1)!.children.get(token);
+      const child = childOf(path.at(-1)!, token);
       if (child === undefined) return false;
       path.push(child);
     }
     if (!path.at(-1)![open ? 'rest' : 'exact'].delete(value)) return false;
     for (let depth = tokens.length; depth > 0; depth--) {
-      const { children, exact, rest } = path[depth]!;
-      if (children.size + exact.size + rest.size > 0) break;
-      path[depth - 1]!.children.delete(tokens[depth - 1]!);
+      const { any, children, exact, rest } = path[depth]!;
+      if (any !== undefined || children.size + exact.size + rest.size > 0) break;
+      if (tokens[depth - 1] === '*') path[depth - 1]!.any = undefined;
+      else path[depth - 1]!.children.delete(tokens[depth - 1]!);
     }
     return true;
   }
 }
 
+function childOf<T>(node: Node<T>, token: string): Node<T> | undefined {
+  return token === '*' ? node.any : node.children.get(token);
+}
+
 /** The non-empty sets of values found for a subject, and a key that identifies their combination. */
 interface Found<T> {
   key: string;
-  readonly sets: ReadonlySet<T>[];
+  readonly sets: Iterable<T>[];
 }
 
-function note<T>(found: Found<T>, set: ReadonlySet<T>, name: string): void {
+function note<T>(found: Found<T>, set: Iterable<T>, name: string): void {
   found.key += name;
   found.sets.push(set);
 }

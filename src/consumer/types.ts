@@ -282,7 +282,7 @@ export type ConsumerWork = 'deliveries' | 'removals' | 'progress';
 
 /** The consumers of a stream, except one that is being checked and those of mirrors and sources. */
 export interface OtherConsumers {
-  readonly count: number;
+  count(): number;
   /** How many of them have this number of replicas. It visits each. */
   countWith(replicas: number): number;
   /** True if one of them gets a subject that one of `filters` matches. No filters: any subject. */

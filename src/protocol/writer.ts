@@ -52,7 +52,7 @@ export class ProtocolWriter {
     this.#transport = transport;
     this.#pool = options.pool;
     this.#nowMs = options.nowMs;
-    transport.once('close', () => {
+    transport.on('close', () => {
       this.discard();
     });
   }

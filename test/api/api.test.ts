@@ -317,7 +317,7 @@ test('a call whose leader is deposed before the outcome is known goes to the nex
   cluster.consumers = {
     ...cluster.consumers,
     info: (name) => (name === 'old' ? ({} as ConsumerInfo) : undefined),
-    othersThan: () => ({ count: 0, countWith: () => 0, overlap: () => false }),
+    othersThan: () => ({ count: () => 0, countWith: () => 0, overlap: () => false }),
     create: deposed,
     pause: deposed,
     delete: deposed,

@@ -17,7 +17,7 @@ const STREAM = { ...toStreamConfigRequest({ name: 'S', subjects: ['s.>'] }), num
 
 const CONTEXT: ConsumerContext = {
   stream: STREAM,
-  others: { count: 0, countWith: () => 0, overlap: () => false },
+  others: { count: () => 0, countWith: () => 0, overlap: () => false },
   existing: undefined,
   clustered: true,
   serverMaxAckPending: 0,
@@ -57,7 +57,7 @@ test('limits of server and account apply to consumers', () => {
   assert.equal(config(explicit, { accountMaxAckPending: 10 }).maxAckPending, 10);
   assert.equal(refusal({ max_batch: 11 }, { maxRequestBatch: 10 }), 10125);
   assert.equal(config({}, { maxRequestBatch: 10 }).maxRequestBatch, 10);
-  const others = { ...CONTEXT.others, count: 1 };
+  const others = { ...CONTEXT.others, count: () => 1 };
   assert.equal(refusal({}, { others, accountMaxConsumers: 1 }), 10026);
   assert.equal(refusal({}, { others, accountMaxConsumers: 1, existing: config({}) }), undefined);
 });

@@ -62,8 +62,8 @@ function checkRoom(
   { stream, others, existing, accountMaxConsumers, tierReplicas }: ConsumerContext,
 ): ApiError | undefined {
   if (existing !== undefined || isSourcing(config)) return undefined;
-  if (stream.maxConsumers > 0 && others.count >= stream.maxConsumers) return MAX_CONSUMERS_REACHED;
-  if (accountMaxConsumers <= 0 || others.count < accountMaxConsumers) return undefined;
+  if (stream.maxConsumers > 0 && others.count() >= stream.maxConsumers) return MAX_CONSUMERS_REACHED;
+  if (accountMaxConsumers <= 0 || others.count() < accountMaxConsumers) return undefined;
   const isFull = tierReplicas === undefined || others.countWith(tierReplicas) >= accountMaxConsumers;
   return isFull ? MAX_CONSUMERS_REACHED : undefined;
 }

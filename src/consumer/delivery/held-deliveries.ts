@@ -3,6 +3,7 @@
  * message is sent: otherwise the next leader, which doesn't know of the attempt, would allow one too many. The same
  * holds for a durable consumer without acks, which delivers each message at most once.
  */
+import { SmallSet } from '../../base/small-set.ts';
 import type { StoredMessage } from '../../stream/index.ts';
 import type { ConsumerEffects } from '../core/effects.ts';
 import type { WaitingPull } from '../pull/waiting-pull.ts';
@@ -43,7 +44,7 @@ export class HeldDeliveries {
   /** Position in `#recorded` of the next delivery to send. */
   #next = 0;
   /** Sequences of the deliveries that will wait for an ack. */
-  readonly #seqs = new Set<number>();
+  readonly #seqs = new SmallSet<number>();
   #keptBytes = 0;
 
   get isEmpty(): boolean {

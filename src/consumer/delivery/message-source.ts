@@ -108,6 +108,7 @@ export class MessageSource {
       this.#listed = undefined;
     }
     this.#fromInitial = false;
+    if (this.#cursor === undefined && this.#numPending === 0) return 'end';
     const cursor = this.#openCursor();
     let step = cursor.advance();
     while (step === 'message' && this.#leftOut?.has(cursor.view.seq) === true) step = cursor.advance();

@@ -75,7 +75,7 @@ export class Broker {
     this.#isStopped = true;
     const accounts = [...this.#accounts.values()];
     for (const { janitor } of accounts) janitor.stop();
-    const released = Promise.all(accounts.map(({ sessions }) => sessions.released())).then(() => undefined);
+    const released = Promise.all(accounts.map(({ sessions }) => sessions.holdings.released())).then(() => undefined);
     await waitAtMost(this.#parts.runtime, STOP_MS, released);
     for (const { services } of this.#known.values()) services.close();
     for (const account of this.#accounts.values()) account.close();

@@ -26,7 +26,7 @@ const NO_MEMBERS: ToldMembers = { members: 0 };
  * There may be a million of these with one subscriber each, so the other lists are allocated only when needed.
  */
 export class Members {
-  readonly local: Subscription[] = [];
+  local: Subscription[] = [];
   /** The value that was last announced to other nodes. */
   announced = 0;
   announcedLeafs: string | undefined;
@@ -56,6 +56,12 @@ export class Members {
   }
 
   add(subscription: Subscription<Receiver>): void {
+    // The first push to an empty array would reserve 17 places. Matches share the array of a queue group, so that stays.
+    if (this.local.length === 0 && subscription.rules.place === 'local' && subscription.queue === undefined) {
+      this.local = [subscription as Subscription];
+      subscription.position = 0;
+      return;
+    }
     subscription.position = this.#listOf(subscription).push(subscription) - 1;
   }
 

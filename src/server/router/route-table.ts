@@ -1,4 +1,5 @@
 /** Owns the notification of an account's open routes when the subscribers of their subjects change. */
+import { SmallSet } from '../../base/small-set.ts';
 import type { Interest } from './interest.ts';
 import { SubjectTrie } from './match/subject-trie.ts';
 import type { Flushable, TurnEnd } from './turn-end.ts';
@@ -12,7 +13,7 @@ export interface WatchedRoute {
 
 export class RouteTable implements Flushable {
   readonly #turnEnd: TurnEnd;
-  readonly #bySubject = new SubjectTrie<Set<WatchedRoute>>();
+  readonly #bySubject = new SubjectTrie<SmallSet<WatchedRoute>>();
   /** Routes to be notified at the end of the turn. */
   readonly #changed = new Set<WatchedRoute>();
 
@@ -22,7 +23,7 @@ export class RouteTable implements Flushable {
 
   add(route: WatchedRoute): void {
     const others = this.#bySubject.get(route.subject);
-    if (others === undefined) this.#bySubject.set(route.subject, new Set([route]));
+    if (others === undefined) this.#bySubject.set(route.subject, new SmallSet<WatchedRoute>().add(route));
     else others.add(route);
   }
 
@@ -57,7 +58,7 @@ export class RouteTable implements Flushable {
     for (const route of changed) if (!route.closed) route.onChange();
   }
 
-  #addAll(routes: ReadonlySet<WatchedRoute> | undefined): void {
+  #addAll(routes: Iterable<WatchedRoute> | undefined): void {
     if (routes !== undefined) for (const route of routes) this.#changed.add(route);
   }
 }

@@ -24,7 +24,7 @@ import type { ForeignClient } from '../../client/client.ts';
 import type { ConnectionContext, ConnectionLimits } from '../../client/connection-context.ts';
 import type { ConnectionReport, SubscriptionReport, TrafficCounters } from '../../client/connection-report.ts';
 import type { ConnectionOrigin } from '../../client/connection.ts';
-import { mqttAttempt } from '../../client/mqtt/mqtt-login.ts';
+import { mqttAttempt, type MqttLogin } from '../../client/mqtt/mqtt-login.ts';
 import { AllowedAnswers } from '../../client/rights/allowed-answers.ts';
 import type { AuthenticationAttempt, AuthenticationOutcome, Identity } from '../../client/rights/connection-auth.ts';
 import { mayPublish } from '../../client/rights/permissions.ts';
@@ -47,6 +47,8 @@ const CONNECT_MS = 10_000;
 const SMALL_CONNECT_BYTES = 1024;
 const LEAVE_MS = 2000;
 const KEEP_ALIVE_FACTOR = 1.5;
+/** An idle connection is checked at least this often, because the time of day, by which logins expire, may jump. */
+const MAX_IDLE_MS = 30_000;
 const ASSIGNED_ID_LENGTH = 22;
 const MAX_REASON_LENGTH = 200;
 
@@ -68,9 +70,8 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   readonly #broker: BrokerAccess;
   /** Each is undefined until CONNECT has been read, or has been found in order. */
   #output: PacketOutput | undefined;
-  #attempt: AuthenticationAttempt | undefined;
+  #login: MqttLogin | undefined;
   #lifecycle: SessionLifecycle | undefined;
-  #endStored: Promise<void> | undefined;
   #withdrawLogin: (() => void) | undefined;
   #refusedUser = '';
   #isAccepted = false;
@@ -113,7 +114,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   }
 
   tick(nowMs: number): void {
-    if (this.closed) return;
+    if (nowMs < this.transport.idleUntilMs || this.closed) return;
     const { limits, authenticator, runtime, statistics } = this.#context;
     const connectMs =
       authenticator.anonymous === undefined ? limits.authTimeoutMs : Math.max(limits.authTimeoutMs, CONNECT_MS);
@@ -127,8 +128,10 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     } else if (keepAliveMs > 0 && nowMs - this.transport.silentSinceMs >= keepAliveMs * KEEP_ALIVE_FACTOR) {
       statistics.staleConnections++;
       this.close('Stale Connection');
-    } else {
-      this.#lifecycle?.session?.deliveries?.tick(nowMs);
+    } else if (this.#lifecycle?.session?.deliveries?.tick(nowMs) === false) {
+      const staleAtMs = this.transport.silentSinceMs + (keepAliveMs * KEEP_ALIVE_FACTOR || Infinity);
+      const loginLeftMs = (expiry?.atMs ?? Infinity) - runtime.wallUs() / 1000;
+      this.transport.idleUntil(Math.min(staleAtMs, nowMs + Math.min(loginLeftMs, MAX_IDLE_MS)));
     }
   }
 
@@ -146,6 +149,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
 
   changeIdentity(identity: Identity): void {
     this.identity = identity;
+    this.transport.idleUntilMs = 0;
     this.answers = identity.responses && new AllowedAnswers(this.#context.runtime, identity.responses);
     this.termsChanged();
     this.#lifecycle?.rightsChanged();
@@ -154,7 +158,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   reviewLogin(): void {
     const before = this.identity;
     if (before === undefined) return;
-    this.#context.authenticator.authenticate(this.#attempt!, (outcome) => {
+    this.#context.authenticator.authenticate(this.#attempt, (outcome) => {
       if (this.closed || this.identity !== before) return;
       if (outcome.kind === 'refused') this.close(outcome.reason, undefined, refusalText(outcome));
       else if (outcome.identity.account !== before.account)
@@ -176,7 +180,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     if (!this.closed) this.hold();
     await waitAtMost(runtime, LEAVE_MS, this.#lifecycle?.intake?.idle() ?? Promise.resolve());
     this.close(reason);
-    await waitAtMost(runtime, LEAVE_MS, this.#endStored ?? Promise.resolve());
+    await waitAtMost(runtime, LEAVE_MS, this.#lifecycle?.ended() ?? Promise.resolve());
   }
 
   report(): ConnectionReport {
@@ -185,7 +189,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     return {
       connectionId,
       clientType: 'mqtt',
-      mqttClient: this.#attempt?.mqttClient,
+      mqttClient: this.#login?.clientId,
       ip: host,
       port,
       startUs: wallUsAt(runtime, this.#openedMs),
@@ -223,7 +227,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
       context,
       traffic: this.traffic,
     });
-    this.#attempt = mqttAttempt({ ...connect, clientId }, this.#origin, this.#context.connectionType);
+    this.#login = { clientId, user: connect.user, password: connect.password };
     this.#trace(
       `CONNECT version=${connect.version} clean=${String(connect.cleanStart)} keepAlive=${connect.keepAliveS}`,
     );
@@ -287,6 +291,10 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     this.end(failureEnding(error));
   }
 
+  get #attempt(): AuthenticationAttempt {
+    return mqttAttempt(this.#login!, this.#origin, this.#context.connectionType);
+  }
+
   #loggedIn(outcome: AuthenticationOutcome, connect: Connect, clientId: string): void {
     if (outcome.kind === 'refused') {
       this.#refusedUser = outcome.user;
@@ -313,7 +321,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
       this.onFailure(error);
       return;
     }
-    this.#endStored = this.#lifecycle.run(connect, (acceptance) => {
+    void this.#lifecycle.begin(connect, (acceptance) => {
       this.#accept(acceptance);
     });
   }
@@ -446,7 +454,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     const { forwardedFor } = this.#origin;
     const address = `${forwardedFor === undefined ? '' : `${forwardedFor}/`}${formatAddress(this.#origin)}`;
     const user = this.identity?.user ? `${this.account}/user:${this.identity.user}` : '';
-    const names = [this.#attempt?.mqttClient ?? '', user].filter((name) => name !== '').map(quoted);
+    const names = [this.#login?.clientId ?? '', user].filter((name) => name !== '').map(quoted);
     return [`${address} - mid:${this.connectionId}`, ...names].join(' - ');
   }
 

@@ -182,6 +182,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
     this.#feed = 'paused';
     if (info.num_ack_pending === 0) this.#subscribeToFeed();
     else void this.#restart();
+    this.#device.transport.idleUntilMs = 0;
   }
 
   detach(): void {
@@ -242,12 +243,18 @@ export class Deliveries implements Subscriber, OutboxEffects {
     return this.#feed === 'paused';
   }
 
-  /** Keeps the shared messages with this member, whose consumer would otherwise give them to another one. */
-  tick(nowMs: number): void {
+  /** Returns false if it needs no further tick before its next `flush`. */
+  tick(nowMs: number): boolean {
     if (this.#feed === 'paused') this.flush();
-    if (this.#shared === undefined || nowMs - this.#sharedKeptAtMs < MAX_REPEAT_MS / 3) return;
+    if (this.#shared !== undefined) this.#keepShared(this.#shared, nowMs);
+    return this.#feed === 'paused' || (this.#shared?.size ?? 0) > 0;
+  }
+
+  /** Keeps the shared messages with this member, whose consumer would otherwise give them to another one. */
+  #keepShared(replies: ReadonlyMap<string, string>, nowMs: number): void {
+    if (nowMs - this.#sharedKeptAtMs < MAX_REPEAT_MS / 3) return;
     this.#sharedKeptAtMs = nowMs;
-    for (const reply of this.#shared.values()) this.#account.link.tell(reply, '+WPI');
+    for (const reply of replies.values()) this.#account.link.tell(reply, '+WPI');
   }
 
   /** Takes no further message. It may be called during a delivery. */

@@ -66,7 +66,6 @@ export class LiveSession implements IntakeSession {
   readonly #saves = new SharedRun(() => this.#write());
   /** Ends when the last change of subscriptions has. */
   #changes: Promise<void> | undefined;
-  #lastSave: Promise<unknown> | undefined;
   #holding: Promise<string> | undefined;
   #keptBytes = 0;
 
@@ -91,7 +90,7 @@ export class LiveSession implements IntakeSession {
     const { record } = this.claim;
     if (record.heldAs !== undefined) return this.#holding ?? Promise.resolve(record.heldAs);
     record.heldAs = record.key;
-    return (this.#holding = this.#save().then(() => record.key));
+    return (this.#holding = this.#saves.run().then(() => record.key));
   }
 
   /** Prepares the session, calls `accept` to send CONNACK, and then sends what was in flight. @throws {StoreError} */
@@ -104,7 +103,7 @@ export class LiveSession implements IntakeSession {
     const needsConsumer = record.filters.some(isStored);
     if (record.filters.length < before.length || (needsConsumer && !record.hasConsumer)) {
       record.hasConsumer ||= needsConsumer;
-      await this.#save();
+      await this.#saves.run();
       await sessions.leaveShares(before.filter((filter) => !record.filters.includes(filter)));
     }
     const [info, retained] = await Promise.all([
@@ -147,10 +146,11 @@ export class LiveSession implements IntakeSession {
     const before = this.claim.record.filters;
     const byText = new Map(before.map((filter) => [filter.filter, filter]));
     const room = this.#roomBeside(before);
+    const start = this.claim.record.hasConsumer ? NOT_YET : 0;
     const wantRetained: Filter[] = [];
     const reasons = requests.map((request) => {
       const former = byText.get(request.filter);
-      const filter = this.#granted(request, former !== undefined && isStored(former) ? former.afterSeq : NOT_YET);
+      const filter = this.#granted(request, former !== undefined && isStored(former) ? former.afterSeq : start);
       if (typeof filter === 'number') return filter;
       if (former === undefined && !room.take(filter))
         return this.#refuse('Subscription Limit', filter.filter, REASON.quotaExceeded);
@@ -192,7 +192,7 @@ export class LiveSession implements IntakeSession {
 
   /** A consumer that lags would bring older messages for a new filter, which the stream keeps for other sessions. */
   async #withStarts(filters: readonly Filter[]): Promise<Filter[]> {
-    const mayLag = this.claim.record.hasConsumer && filters.some((each) => isStored(each) && each.afterSeq === NOT_YET);
+    const mayLag = filters.some((each) => isStored(each) && each.afterSeq === NOT_YET);
     const afterSeq = mayLag ? (await this.#account.streams.info(MESSAGES)).state.last_seq : 0;
     return filters.map((filter) => (filter.afterSeq === NOT_YET ? { ...filter, afterSeq } : filter));
   }
@@ -218,7 +218,7 @@ export class LiveSession implements IntakeSession {
   /** Call it after the connection has closed. Resolves when the record has the last state, and no write is open. */
   async close(): Promise<void> {
     await this.#changes;
-    await this.#lastSave;
+    await this.#saves.settled();
     this.deliveries?.close();
     this.#charge(0);
     if (this.deliveries === undefined) return;
@@ -251,7 +251,7 @@ export class LiveSession implements IntakeSession {
     record.filters = filters;
     record.hasConsumer ||= filters.some(isStored);
     this.#useFilters();
-    await this.#save();
+    await this.#saves.run();
     const joined = storedShares(filters).filter((filter) => !before.includes(filter));
     const [info] = await Promise.all([
       isSame ? undefined : this.#fitConsumer(),
@@ -298,9 +298,10 @@ export class LiveSession implements IntakeSession {
     const isTooDeep = maxSubscriptionTokens > 0 && subject.split('.').length > maxSubscriptionTokens;
     if (parsed === undefined || isTooDeep || Buffer.byteLength(subject + (parsed.group ?? '')) > maxControlLine)
       return this.#refuse('Invalid Filter', text, REASON.invalidFilter);
-    const mostQos = parsed.group !== undefined || this.#context.options().downgradeQos2Subscribe ? 1 : 2;
+    const { subjects, group } = parsed;
+    const mostQos = group !== undefined || this.#context.options().downgradeQos2Subscribe ? 1 : 2;
     const qos = Math.min(request.qos, mostQos) as Qos;
-    const filter = { filter: text, ...parsed, qos, noLocal, retainAsPublished, subscriptionId, afterSeq };
+    const filter = { filter: text, subjects, group, qos, noLocal, retainAsPublished, subscriptionId, afterSeq };
     // Both versions get the code that the reference server gives, and that Eclipse Paho's conformance tests expect.
     return this.#maySubscribe(filter) ? filter : this.#refuse('Subscription Violation', subject, REASON.unspecified);
   }
@@ -383,14 +384,8 @@ export class LiveSession implements IntakeSession {
   }
 
   readonly #saveSoon = (): void => {
-    if (!this.#device.closed) this.#save().catch(this.#failed);
+    if (!this.#device.closed) this.#saves.run().catch(this.#failed);
   };
-
-  #save(): Promise<void> {
-    const saved = this.#saves.run();
-    this.#lastSave = saved.catch(asStoreError);
-    return saved;
-  }
 
   async #write(): Promise<void> {
     await Promise.resolve(); // All changes of this turn share the write.

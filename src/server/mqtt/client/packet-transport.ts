@@ -39,6 +39,8 @@ export class PacketTransport implements Flushable {
   lastReadMs: number;
   /** Since when the client has been silent while it could have been heard. */
   silentSinceMs: number;
+  /** The connection needs no tick before this time. Output and pauses reset it. */
+  idleUntilMs = 0;
   readonly #stream: Duplex;
   readonly #context: ConnectionContext;
   readonly #owner: TransportOwner;
@@ -98,6 +100,7 @@ export class PacketTransport implements Flushable {
 
   /** For the gate. Others pause the input through that. */
   pause(): void {
+    this.idleUntilMs = 0;
     this.reader.pause();
   }
 
@@ -105,6 +108,11 @@ export class PacketTransport implements Flushable {
     if (this.gate.isPaused) this.silentSinceMs = nowMs;
     if (this.writer.stalledMs(nowMs) >= this.#context.limits.writeDeadlineMs)
       this.#evict('Slow Consumer (Write Deadline)');
+  }
+
+  /** Spares the connection its ticks until `atMs`, unless the transport needs them. There may be thousands. */
+  idleUntil(atMs: number): void {
+    if (!this.gate.isPaused && this.writer.pendingBytes === 0) this.idleUntilMs = atMs;
   }
 
   /** Call it after each packet that was given to the writer. */
@@ -123,6 +131,7 @@ export class PacketTransport implements Flushable {
   flush(): void {
     const { writer } = this;
     this.#isFlushPending = false;
+    this.idleUntilMs = 0;
     const waitsForDrain = this.#owner.beforeFlush();
     writer.flush();
     if (this.#owner.closed || writer.pendingBytes === 0) return;

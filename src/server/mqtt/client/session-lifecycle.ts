@@ -17,7 +17,8 @@ import { Source } from '../../router/index.ts';
 import type { MqttAccount } from '../account.ts';
 import { type BrokerContext, delay, maxExpiryMs, wallMs } from '../context.ts';
 import { type Claim, Superseded } from '../sessions/claim.ts';
-import type { Arrival, SessionHolder } from '../sessions/sessions.ts';
+import type { Holding, SessionHolder } from '../sessions/holdings.ts';
+import type { Arrival } from '../sessions/sessions.ts';
 import { API_CODE, asStoreError } from '../store/store-error.ts';
 import type { Device } from './device.ts';
 import { admitted, forwarded, Intake, RECEIVE_MAXIMUM } from './intake.ts';
@@ -37,7 +38,8 @@ export class SessionLifecycle implements SessionHolder {
   readonly #device: Device;
   readonly #arrival: Arrival;
   #isClosed = false;
-  #endStored: ((stored: Promise<void>) => void) | undefined;
+  #holding: Holding | undefined;
+  #hasBegun = false;
 
   /** `clientId` replaces an empty one of CONNECT. @throws {PacketError} if the will is refused */
   constructor(context: BrokerContext, account: MqttAccount, device: Device, connect: Connect, clientId: string) {
@@ -55,11 +57,23 @@ export class SessionLifecycle implements SessionHolder {
     return this.session?.claim;
   }
 
-  /** Resolves when the end of the connection is stored. `accept` sends CONNACK. */
-  run(connect: Connect, accept: (acceptance: Acceptance) => void): Promise<void> {
-    const { sessions } = this.#account;
-    const hash = shortHash(this.#arrival.clientId);
-    return sessions.hold(hash, this, REASON.takenOver, () => this.#serve(connect, accept)).catch(this.#failed);
+  /** Takes the session, and resolves when it is served or has failed. `accept` sends CONNACK. */
+  async begin(connect: Connect, accept: (acceptance: Acceptance) => void): Promise<void> {
+    const { holdings } = this.#account.sessions;
+    this.#holding = holdings.enter(shortHash(this.#arrival.clientId), this, REASON.takenOver);
+    try {
+      await holdings.turnOf(this.#holding);
+      await this.#serve(connect, accept);
+    } catch (error) {
+      this.#failed(error);
+    }
+    this.#hasBegun = true;
+    if (this.#isClosed) void this.#end();
+  }
+
+  /** Resolves when the end of the connection is stored. */
+  async ended(): Promise<void> {
+    await this.#holding?.left();
   }
 
   async #serve(connect: Connect, accept: (acceptance: Acceptance) => void): Promise<void> {
@@ -70,19 +84,10 @@ export class SessionLifecycle implements SessionHolder {
     const { claim, isPresent } = opened;
     const session = new LiveSession(this.#context, this.#account, this.#device, { claim, window });
     this.session = session;
-    await session
-      .resume(() => {
-        this.intake = new Intake(this.#context, this.#account, this.#device, session);
-        accept({ reason: REASON.success, sessionPresent: isPresent, properties: this.#terms(connect) });
-      })
-      .catch(this.#failed);
-    return this.#afterClose();
-  }
-
-  /** Not an async function, whose frame each idle connection would keep. */
-  #afterClose(): Promise<void> {
-    if (this.#isClosed) return this.#storeEnd();
-    return new Promise((resolve) => (this.#endStored = resolve));
+    await session.resume(() => {
+      this.intake = new Intake(this.#context, this.#account, this.#device, session);
+      accept({ reason: REASON.success, sessionPresent: isPresent, properties: this.#terms(connect) });
+    });
   }
 
   evict(code: number): void {
@@ -114,17 +119,25 @@ export class SessionLifecycle implements SessionHolder {
     this.session?.deliveries?.stop();
     this.intake?.forgetLastTopic();
     this.#isClosed = true;
-    this.#endStored?.(this.#storeEnd());
+    if (this.#hasBegun) void this.#end();
   }
 
-  readonly #failed = (error: unknown): void => {
+  #failed(error: unknown): void {
     const failure = asStoreError(error);
     if (failure.code === API_CODE.streamNotFound) this.#account.streams.forget();
     this.#device.storeFailed(failure);
-  };
+  }
 
-  async #storeEnd(): Promise<void> {
-    const session = this.session!;
+  async #end(): Promise<void> {
+    try {
+      if (this.session !== undefined) await this.#storeEnd(this.session);
+    } catch (error) {
+      this.#failed(error);
+    }
+    await this.#account.sessions.holdings.leave(this.#holding!);
+  }
+
+  async #storeEnd(session: LiveSession): Promise<void> {
     const { claim } = session;
     const sinceMs = wallMs(this.#context);
     await this.intake?.idle();

@@ -76,7 +76,7 @@ export class Claim {
       if (stored !== undefined) {
         this.seq = stored.seq;
         this.isStoredAsEnding = record.expiryS === 0;
-        directory.note(this.hash, stored.seq, record);
+        directory.noteWritten(this.hash, stored.seq, record);
         return;
       }
       await this.#catchUp();

@@ -64,6 +64,12 @@ export class Directory {
     if (seq > (known?.seq ?? 0)) this.entries.set(hash, entryOf(seq, record));
   }
 
+  /** Notes a write of this node, which needn't be read again unless an unread one lies before it. */
+  noteWritten(hash: string, seq: number, record: SessionRecord): void {
+    this.note(hash, seq, record);
+    if (seq === this.#readThrough + 1) this.#readThrough = seq;
+  }
+
   /** The record was deleted, unless it has been written after `seq`. */
   forget(hash: string, seq = Infinity): void {
     if ((this.entries.get(hash)?.seq ?? NaN) <= seq && this.entries.delete(hash))
@@ -83,8 +89,9 @@ export class Directory {
 
   async #sync(): Promise<void> {
     const { runtime } = this.#context;
+    const knownSeq = this.#readThrough;
     const { messages, last_seq: lastSeq } = (await this.#streams.info(SESSIONS)).state;
-    if (lastSeq < this.#readThrough) this.clear();
+    if (lastSeq < knownSeq) this.clear();
     if (lastSeq > this.#readThrough) await this.#readFrom(this.#readThrough + 1);
     this.#readThrough = Math.max(this.#readThrough, lastSeq);
     let counted = this.#strays;

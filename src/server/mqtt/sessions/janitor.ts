@@ -103,10 +103,10 @@ export class Janitor {
   #needsWork(hash: string, entry: Entry, dueByMs: number): boolean {
     const { key, owner } = entry;
     if (key === '' && owner === undefined) return false;
-    if (owner === undefined) return this.#dueAtMs(entry) <= dueByMs && !this.#sessions.isHeld(hash);
-    if (owner === this.#context.serverId) return !this.#sessions.isHeld(hash);
+    if (owner === undefined) return this.#dueAtMs(entry) <= dueByMs && !this.#sessions.holdings.has(hash);
+    if (owner === this.#context.serverId) return !this.#sessions.holdings.has(hash);
     const rounds = this.#place.isAlone ? 1 : ROUNDS_UNTIL_FAILED;
-    return (this.#missed.get(owner) ?? 0) >= rounds && !this.#sessions.isHeld(hash);
+    return (this.#missed.get(owner) ?? 0) >= rounds && !this.#sessions.holdings.has(hash);
   }
 
   #dueAtMs(absence: Absence): number {
@@ -134,29 +134,21 @@ export class Janitor {
       if (record === undefined || !this.#needsWork(hash, entryOf(seq, record), wallMs(this.#context))) return;
       const { owner = this.#context.serverId } = record;
       if (owner !== this.#context.serverId && this.#sessions.owners.isReachable(owner)) return;
-      await this.#sessions.hold(hash, {}, REASON.takenOver, () => this.#sessions.settle(hash, seq, record));
+      await this.#sessions.holdings.during(hash, REASON.takenOver, () => this.#sessions.settle(hash, seq, record));
     } catch (error) {
       this.#failed(error);
     }
   }
 
-  /** Listing the consumers is costly, so it is done only if a queue can be too long, or for a rare search. */
   async #sweep(searchesOrphans: boolean): Promise<void> {
     if (this.#isSweeping) return;
     this.#isSweeping = true;
     try {
-      const { streams, consumers } = this.#stores;
-      const { maxQueuedMessages } = this.#context.options();
-      const { state } = await streams.info(MESSAGES);
-      if (state.consumer_count === 0 || (state.messages <= maxQueuedMessages && !searchesOrphans)) return;
-      const unbound: ConsumerInfo[] = [];
-      for await (const info of consumers.list()) if (info.push_bound !== true) unbound.push(info);
-      if (searchesOrphans) await this.#removeOrphans(unbound);
-      for (const { name } of unbound.filter((info) => info.num_pending + info.num_ack_pending > maxQueuedMessages)) {
-        const info = this.#isStopped ? undefined : await consumers.info(name);
-        if (info?.config.deliver_subject !== undefined && info.push_bound !== true)
-          await trimQueue(this.#context, { link: streams.link, consumers }, info);
-      }
+      const { state } = await this.#stores.streams.info(MESSAGES);
+      if (state.consumer_count === 0) return;
+      if (searchesOrphans) await this.#removeOrphans();
+      // Listing the consumers is costly, so it is done only if a queue can be too long.
+      if (state.messages > this.#context.options().maxQueuedMessages) await this.#trimQueues();
     } catch (error) {
       this.#failed(error);
     } finally {
@@ -164,17 +156,38 @@ export class Janitor {
     }
   }
 
-  /** The consumers were listed before the records are read, so the record of each one that is in use is among them. */
-  async #removeOrphans(listed: readonly ConsumerInfo[]): Promise<void> {
-    const { consumers, directory } = this.#stores;
-    await directory.sync();
-    const used = new Set([...directory.entries.values()].flatMap(({ key, shares }) => [key, ...shares]));
-    for (const { name, config } of listed) {
-      const key = consumers.keyOf(name)!;
-      if (used.has(key)) continue;
-      if (config.deliver_group !== undefined) await this.#sessions.dropShareIfUnused(key);
-      else if ((await loadRecord(this.#stores, key.split('-')[0]!)).record?.key !== key) await consumers.remove(name);
+  async #trimQueues(): Promise<void> {
+    const { streams, consumers } = this.#stores;
+    const { maxQueuedMessages } = this.#context.options();
+    const tooLong: string[] = [];
+    for await (const { name, push_bound: isBound, num_pending: waiting, num_ack_pending: sent } of consumers.list())
+      if (isBound !== true && waiting + sent > maxQueuedMessages) tooLong.push(name);
+    for (const name of tooLong) {
+      const info = await this.#infoIfUnbound(name);
+      if (info?.config.deliver_subject !== undefined)
+        await trimQueue(this.#context, { link: streams.link, consumers }, info);
     }
+  }
+
+  /** The consumers are listed before the records are read, so the record of each one that is in use is among them. */
+  async #removeOrphans(): Promise<void> {
+    const { consumers, directory } = this.#stores;
+    const unused = await consumers.keys();
+    await directory.sync();
+    for (const { key, shares } of directory.entries.values()) for (const used of [key, ...shares]) unused.delete(used);
+    for (const key of unused) {
+      const info = await this.#infoIfUnbound(consumers.nameOf(key));
+      if (info === undefined) continue;
+      if (info.config.deliver_group !== undefined) await this.#sessions.dropShareIfUnused(key);
+      else if ((await loadRecord(this.#stores, key.split('-')[0]!)).record?.key !== key)
+        await consumers.remove(info.name);
+    }
+  }
+
+  /** Undefined: the consumer is gone or has a subscriber, or the janitor has stopped. */
+  async #infoIfUnbound(name: string): Promise<ConsumerInfo | undefined> {
+    const info = this.#isStopped ? undefined : await this.#stores.consumers.info(name);
+    return info?.push_bound === true ? undefined : info;
   }
 
   /** The next round tries again. */

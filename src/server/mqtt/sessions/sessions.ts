@@ -6,7 +6,6 @@
  * and is deleted after it.
  */
 import { randomToken } from '../../../base/random-token.ts';
-import { waitAtMost } from '../../../base/runtime.ts';
 import { shortHash } from '../../../base/short-hash.ts';
 import {
   endsAtMs,
@@ -22,15 +21,14 @@ import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
 import type { Author, Dispatch } from '../publish/dispatch.ts';
 import type { Consumers } from '../store/consumers.ts';
 import type { HeldMessages } from '../store/held-messages.ts';
-import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
+import { asStoreError } from '../store/store-error.ts';
 import { Claim, HashTaken, type Loaded, loadRecord, NO_RECORD, type Records, Superseded } from './claim.ts';
+import { Holdings } from './holdings.ts';
 import { Owners } from './owners.ts';
 import { progressOf, removeFormerConsumers } from './reference-session.ts';
 
 const TOKEN_LENGTH = 8;
 const MAX_ATTEMPTS = 8;
-/** Among thousands of sessions that end at once, one may take this many times as long as a request may. */
-const MAX_HOLDER_WAITS = 12;
 
 export interface SessionStores extends Records {
   readonly consumers: Consumers;
@@ -38,86 +36,30 @@ export interface SessionStores extends Records {
   readonly dispatch: Dispatch;
 }
 
-/** Works on one session on this node, as a connection or the janitor does. */
-export interface SessionHolder {
-  /** Undefined until it has taken the record. */
-  readonly claim?: Claim | undefined;
-  /** Asks it to finish. `reason` is for its client. */
-  evict?(reason: number): void;
-}
-
-interface Holding {
-  readonly holder: SessionHolder;
-  readonly left: Promise<unknown>;
-}
-
 export type Arrival = Pick<SessionRecord, 'clientId' | 'version' | 'user' | 'expiryS' | 'will'>;
 
 export class Sessions {
+  readonly holdings: Holdings;
   readonly owners: Owners;
   /** Is called when a session has become absent on this node. */
   onAbsent: ((hash: string, record: SessionRecord) => void) | undefined;
   readonly #context: BrokerContext;
   readonly #stores: SessionStores;
-  /** The last holder of each session, who waits for the earlier ones. */
-  readonly #holdings = new Map<string, Holding>();
 
   constructor(context: BrokerContext, stores: SessionStores) {
     this.#context = context;
     this.#stores = stores;
+    this.holdings = new Holdings(context, stores.streams.link);
     this.owners = new Owners(context, stores.streams.link, async (hash, reason) => {
-      const holding = this.#holdings.get(hash);
+      const holding = this.holdings.get(hash);
       holding?.holder.evict?.(reason === REASON.administrativeAction ? reason : REASON.takenOver);
-      await holding?.left;
+      await holding?.left();
     });
     stores.directory.onRead = (hash, seq, record) => {
-      const holder = this.#holdings.get(hash)?.holder;
+      const holder = this.holdings.get(hash)?.holder;
       if (holder?.claim !== undefined && seq > holder.claim.seq && record.claim !== holder.claim.record.claim)
         holder.evict?.(REASON.takenOver);
     };
-  }
-
-  isHeld(hash: string): boolean {
-    return this.#holdings.has(hash);
-  }
-
-  /** Resolves when all present holders have left. */
-  async released(): Promise<void> {
-    await Promise.all(Array.from(this.#holdings.values(), ({ left }) => left));
-  }
-
-  /** Evicts the session's holder on this node with `reason`, and then runs `task` as the only one. @throws {StoreError} */
-  hold<T>(hash: string, holder: SessionHolder, reason: number, task: () => Promise<T>): Promise<T> {
-    const before = this.#holdings.get(hash);
-    const work = this.#afterHolder(before).then(task);
-    this.#register(hash, holder, work, before?.left);
-    before?.holder.evict?.(reason);
-    return work;
-  }
-
-  /** A holder that has given up waiting doesn't end the wait of the next one. */
-  #register(
-    hash: string,
-    holder: SessionHolder,
-    work: Promise<unknown>,
-    earlierLeft: Promise<unknown> | undefined,
-  ): void {
-    const leave = async (): Promise<void> => {
-      await earlierLeft;
-      if (this.#holdings.get(hash)?.holder === holder) this.#holdings.delete(hash);
-    };
-    this.#holdings.set(hash, { holder, left: work.then(leave, leave) });
-  }
-
-  async #afterHolder(before: Holding | undefined): Promise<void> {
-    if (before === undefined) return;
-    const state = { hasLeft: false };
-    const left = before.left.then(() => void (state.hasLeft = true));
-    for (let waits = 0; !state.hasLeft && waits < MAX_HOLDER_WAITS; waits++) {
-      await waitAtMost(this.#context.runtime, this.#context.options().apiTimeoutMs, left);
-      if (!this.#stores.streams.link.isAnswering) break;
-    }
-    if (!state.hasLeft) throw new StoreError(API_CODE.unavailable, 'the end of the last connection is not stored yet');
   }
 
   /**
@@ -185,8 +127,8 @@ export class Sessions {
   /** Ends a session, and closes its connection on any node. False: there is none. @throws {StoreError} */
   remove(clientId: string): Promise<boolean> {
     const hash = shortHash(clientId);
-    const wasHere = this.isHeld(hash);
-    return this.hold(hash, {}, REASON.administrativeAction, async () => {
+    const wasHere = this.holdings.has(hash);
+    return this.holdings.during(hash, REASON.administrativeAction, async () => {
       const existed = wasHere || (await loadRecord(this.#stores, hash)).record !== undefined;
       const { seq, record } = await this.#loadReleased(hash, REASON.administrativeAction);
       if (record !== undefined) await this.close(this.#claim(hash, seq, { ...record, expiryS: 0 }));

@@ -43,11 +43,6 @@ export class Consumers {
     return this.#prefix + key;
   }
 
-  /** Undefined: the consumer is not one of this broker's. */
-  keyOf(name: string): string | undefined {
-    return name.startsWith(this.#prefix) ? name.slice(this.#prefix.length) : undefined;
-  }
-
   deliverSubject(key: string): string {
     return DELIVER_PREFIX + this.nameOf(key);
   }
@@ -73,10 +68,10 @@ export class Consumers {
 
   #sessionConfig({ key, filters, startSeq, expiryS }: SessionRecord, window: number): ConsumerConfig {
     return this.#config(key, storedSubjects(filters), {
+      ack_policy: 'all',
       ...(startSeq === 0
         ? { deliver_policy: 'new' }
         : { deliver_policy: 'by_start_sequence', opt_start_seq: startSeq }),
-      ack_policy: 'all',
       ack_wait: this.repeatMs * NS_PER_MS,
       max_ack_pending: window,
       // After a crash, the next connection must know which messages the client may have got.
@@ -115,12 +110,26 @@ export class Consumers {
 
   /** Yields this broker's consumers. @throws {StoreError} */
   async *list(): AsyncGenerator<ConsumerInfo> {
+    for await (const page of this.#pages<ConsumerInfo>('LIST'))
+      yield* page.filter(({ name }) => name.startsWith(this.#prefix));
+  }
+
+  /** The keys of this broker's consumers, which cost far less than `list`. @throws {StoreError} */
+  async keys(): Promise<Set<string>> {
+    const keys = new Set<string>();
+    for await (const page of this.#pages<string>('NAMES'))
+      for (const name of page) if (name.startsWith(this.#prefix)) keys.add(name.slice(this.#prefix.length));
+    return keys;
+  }
+
+  async *#pages<T>(call: 'LIST' | 'NAMES'): AsyncGenerator<T[]> {
     for (let offset = 0; ;) {
-      type Listed = { readonly total: number; readonly consumers: ConsumerInfo[] | null };
-      const { total, consumers } = await this.#streams.link.call<Listed>(`CONSUMER.LIST.${MESSAGES}`, { offset });
-      yield* (consumers ?? []).filter(({ name }) => name.startsWith(this.#prefix));
-      offset += consumers?.length ?? 0;
-      if (offset >= total || !consumers?.length) return;
+      type Listed = { readonly total: number; readonly consumers: T[] | null };
+      const { total, consumers } = await this.#streams.link.call<Listed>(`CONSUMER.${call}.${MESSAGES}`, { offset });
+      if (!consumers?.length) return;
+      yield consumers;
+      offset += consumers.length;
+      if (offset >= total) return;
     }
   }
 

@@ -17,6 +17,11 @@ export class SharedRun<T> {
     return (this.#next = this.#current.then(start, start));
   }
 
+  /** Resolves when the runs that were asked for so far have ended, successfully or not. */
+  async settled(): Promise<void> {
+    await Promise.allSettled([this.#next ?? this.#current]);
+  }
+
   #start(): Promise<T> {
     this.#next = undefined;
     return (this.#current = this.#task().finally(() => {

@@ -10,6 +10,7 @@ import { type AccountSubjects, type Flushable, Source, streamsIn } from '../../r
 import type { CaptureHandler, InPlaceReceiver, MessageInPlace, Publisher } from '../../router/types.ts';
 import type { BrokerContext } from '../context.ts';
 import { messageOf, type MessageParts } from '../message-layout.ts';
+import { OpenRequests } from './open-requests.ts';
 import { API_CODE, StoreError } from './store-error.ts';
 
 /**
@@ -84,10 +85,8 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   /** The broker's traffic stays out of accounts that import this one's subjects, and is never mapped. */
   readonly #source: Source;
   readonly #pastStreams: Source;
-  /** Oldest first. */
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new OpenRequests<Pending>();
   #answered: Pending[] = [];
-  #lastNumber = 0;
   #lastAnswerMs = 0;
   #timer: Timer | undefined;
   readonly #calls = new Turns(CALLS_AT_ONCE.least);
@@ -155,11 +154,11 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   /** Like `store`, without a promise. The request's buffers are copied. */
   send(request: Request, awaiting: Awaiting): void {
     const { runtime, memoryBudget } = this.#context;
-    const number = ++this.#lastNumber;
+    const number = this.#pending.nextNumber;
     const message = messageOf(request, `${this.#replyPrefix}${number}`);
     const pending = new Pending(request, message, awaiting, runtime.monotonicMs());
     memoryBudget.shares.publishes.charge(pending.message.buffer.length);
-    this.#pending.set(number, pending);
+    this.#pending.add(pending);
     if (this.isClosed) {
       this.#settle(number, pending, new StoreError(API_CODE.unavailable, 'the server is stopping'));
       return;
@@ -253,7 +252,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
         this.#attempt(pending);
       }
     }
-    this.#timer = this.#pending.size === 0 ? undefined : this.#context.runtime.after(CHECK_MS, this.#check);
+    this.#timer = this.#pending.isEmpty ? undefined : this.#context.runtime.after(CHECK_MS, this.#check);
   };
 
   #settle(number: number, pending: Pending, outcome: object): void {
@@ -279,7 +278,7 @@ function parseAnswer(answer: Buffer, wasRepeated: boolean): object {
   try {
     const json = JSON.parse(answer.toString()) as { error?: { err_code?: number; description?: string } };
     if (json.error !== undefined) return new StoreError(json.error.err_code ?? 0, String(json.error.description));
-    return wasRepeated ? { ...json, duplicate: false } : json;
+    return wasRepeated ? Object.assign(json, { duplicate: false }) : json;
   } catch {
     return new StoreError(0, 'the answer is not JSON');
   }

@@ -53,7 +53,7 @@ export class MatchResult {
       for (const subscription of far) if (isLinked(subscription)) hops.to(subscription).plain.push(subscription);
     }
     this.handlers = interests.some(({ handlers }) => handlers.length > 0) ? handlersOf(interests) : NONE;
-    this.plain = interests.flatMap(({ local }) => local);
+    this.plain = interests.length === 1 ? interests[0]!.local.slice() : interests.flatMap(({ local }) => local);
     this.queues = interests.some(({ queues }) => queues.size > 0) ? mergedGroups(interests, hops) : NONE;
     this.hops = hops.all;
     const copied = this.queues.reduce((sum, group) => sum + group.local.length, 0);

@@ -1,0 +1,57 @@
+/** Tests the collections that save memory against the plain ones that they replace. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { Fifo } from '../../src/base/fifo.ts';
+import { SmallSet } from '../../src/base/small-set.ts';
+import { OpenRequests } from '../../src/server/mqtt/store/open-requests.ts';
+
+const STEPS = fc.array(fc.record({ adds: fc.boolean(), value: fc.nat(3) }), { size: 'medium' });
+
+test('a small set behaves like a set, also in its order', () => {
+  fc.assert(
+    fc.property(STEPS, (steps) => {
+      const [small, plain] = [new SmallSet<number>(), new Set<number>()];
+      for (const { adds, value } of steps) {
+        assert.equal(small.has(value), plain.has(value));
+        if (adds) assert.deepEqual([...small.add(value)], [...plain.add(value)]);
+        else assert.deepEqual([small.delete(value), ...small], [plain.delete(value), ...plain]);
+        assert.equal(small.size, plain.size);
+      }
+    }),
+  );
+});
+
+test('a queue behaves like an array that is pushed to and shifted', () => {
+  fc.assert(
+    fc.property(STEPS, (steps) => {
+      const [fifo, plain] = [new Fifo<number>(), [] as number[]];
+      for (const [at, { adds }] of steps.entries()) {
+        if (adds) for (const each of [fifo, plain]) each.push(at);
+        else assert.equal(fifo.shift(), plain.shift());
+        assert.deepEqual([fifo.first, fifo.toArray()], [plain[0], plain]);
+      }
+    }),
+  );
+});
+
+test('open requests keep their numbers, whichever is answered first, also during an iteration', () => {
+  fc.assert(
+    fc.property(STEPS, (steps) => {
+      const [open, plain] = [new OpenRequests<string>(), new Map<number, string>()];
+      for (const [at, { adds, value }] of steps.entries()) {
+        const answered = adds ? undefined : [...plain.keys()][value];
+        if (answered === undefined) {
+          plain.set(open.nextNumber, `request ${at}`);
+          open.add(`request ${at}`);
+        } else {
+          for (const each of [open, plain]) each.delete(answered);
+          assert.equal(open.get(answered), undefined);
+        }
+        assert.deepEqual([open.isEmpty, ...open], [plain.size === 0, ...plain]);
+      }
+      const closed = Array.from(open, ([number]) => (open.delete(number), number));
+      assert.deepEqual([open.isEmpty, closed], [true, [...plain.keys()]]);
+    }),
+  );
+});
