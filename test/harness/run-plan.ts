@@ -2,7 +2,7 @@
 
 /**
  * Folders whose files run in one process. They test the same code, which is then loaded and optimised once. Their tests
- * must leave the process as they found it.
+ * must leave the process as they found it. An uncaught error fails the folder; run one file to see which test caused it.
  */
 const SHARED_FOLDERS = [
   'api',

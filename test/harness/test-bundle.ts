@@ -11,6 +11,7 @@ import type { TestProcess } from './run-plan.ts';
 /** Packages are found from there. */
 const cache = resolve(import.meta.dirname, '..', '..', 'node_modules', '.cache');
 
+const UNTRACKED_PROMISES = 'harness/untracked-promises';
 const PRELUDE = `import ${JSON.stringify(join(import.meta.dirname, 'prelude.ts'))};`;
 
 /** Tests find other files by the place of their own source. Each test file starts with the prelude. */
@@ -35,7 +36,7 @@ export async function bundleTests(directory: string, sources: readonly string[])
     rmSync(output, { recursive: true, force: true });
   });
   await build({
-    entryPoints: [...sources],
+    entryPoints: [...sources, join(directory, `${UNTRACKED_PROMISES}.ts`)],
     outbase: directory,
     outdir: output,
     outExtension: { '.js': '.mjs' },
@@ -59,6 +60,6 @@ export function programOf(directory: string, { name, files }: TestProcess): stri
   const bundled = files.map((file) => file.replace(/ts$/, 'mjs'));
   if (bundled.length === 1) return join(directory, bundled[0]!);
   const program = join(directory, `${name}.mjs`);
-  writeFileSync(program, bundled.map((file) => `import './${file}';\n`).join(''));
+  writeFileSync(program, [`${UNTRACKED_PROMISES}.mjs`, ...bundled].map((file) => `import './${file}';\n`).join(''));
   return program;
 }

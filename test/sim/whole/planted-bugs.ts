@@ -4,6 +4,7 @@ import { KeyQueues } from '../../../src/consumer/order/key-queues.ts';
 import { ActiveSegment } from '../../../src/storage/log/active-segment.ts';
 import { LoggedDisk } from '../../../src/storage/log/logged-disk.ts';
 import { LostGroups } from '../../../src/storage/lost-groups.ts';
+import { RouterOutlet } from '../../../src/server/jetstream/consume/consumer-outlet.ts';
 import { PullCarrier } from '../../../src/server/jetstream/consume/pull-carrier.ts';
 import { Lane } from '../../../src/server/jetstream/leader-route.ts';
 import { ReadConfirmations } from '../../../src/server/jetstream/requests/read-confirmations.ts';
@@ -48,7 +49,7 @@ export const PLANTED_BUGS = {
   },
   droppedPulls: {
     what: 'a change of leader drops the open pull requests',
-    changes: [faulty(PullCarrier, { carry: () => undefined })],
+    changes: [faulty(PullCarrier, { carry: () => undefined }), faulty(RouterOutlet, { status: () => true })],
     symptom: /a default consume\(\) on .* has no delivery/,
     seed: 1,
   },
