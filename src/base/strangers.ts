@@ -72,7 +72,10 @@ export class Strangers {
             this.#evict(socket, 'the time for its login or request is up');
           });
     // The discarded tables of a long-lived map would keep sockets alive until a full collection.
-    if (this.#waiting.size === 0) [this.#waiting, this.#byHost] = [new Map(), new Map()];
+    if (this.#waiting.size === 0) {
+      this.#waiting = new Map();
+      this.#byHost = new Map();
+    }
     this.#waiting.set(socket, { host, timer, leave });
     this.#byHost.set(host, (this.#byHost.get(host) ?? new Set<StrangerSocket>()).add(socket));
     socket.once('close', leave);
