@@ -52,6 +52,7 @@ export interface ConsumerServices {
 
 export class Consumer implements Delivering, Due, Recorded {
   armedAtMs = Infinity;
+  heapIndex = 0;
   awake = false;
   readonly #services: ConsumerServices;
   readonly #effects = new ConsumerEffects();

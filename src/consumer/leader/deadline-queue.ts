@@ -1,6 +1,6 @@
 /**
- * Owns the single timer for all consumers of a stream. An owner that postpones its deadline stays in the heap: it is
- * called at the old time and returns the new one.
+ * Owns the single timer for all consumers of a stream. An owner that postpones its deadline keeps its place in the heap:
+ * it is called at the old time and returns the new one. No owner has more than one place, and a disarmed one has none.
  */
 import type { Runtime, Timer } from '../../base/runtime.ts';
 
@@ -8,22 +8,19 @@ import type { Runtime, Timer } from '../../base/runtime.ts';
 const MAX_TIMER_MS = 0x7fff_ffff;
 
 export interface Due {
-  /** This owner's earliest entry in the queue; Infinity if none. Only the queue writes it. */
+  /** Time of the next call of `due`; Infinity if none. Only the queue writes it. */
   armedAtMs: number;
+  /** Index in the queue's heap, while the owner is armed. Only the queue writes it. */
+  heapIndex: number;
   /** Handles the owner's expired deadlines and returns the time of the next call; Infinity for none. */
   due(nowMs: number): number;
-}
-
-interface Slot {
-  readonly atMs: number;
-  readonly owner: Due;
 }
 
 export class DeadlineQueue {
   readonly #runtime: Runtime;
   readonly #nowMs: () => number;
-  /** Binary heap by time. */
-  readonly #heap: Slot[] = [];
+  /** Binary heap by `armedAtMs`. */
+  readonly #heap: Due[] = [];
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
 
@@ -35,14 +32,20 @@ export class DeadlineQueue {
   /** Makes sure that `owner.due` is called at `atMs` or earlier. */
   arm(owner: Due, atMs: number): void {
     if (atMs >= owner.armedAtMs) return;
+    const index = owner.armedAtMs === Infinity ? this.#heap.length : owner.heapIndex;
     owner.armedAtMs = atMs;
-    this.#push({ atMs, owner });
+    this.#rise(owner, index);
     this.#setTimer();
   }
 
   /** Cancels the calls of `owner.due`. */
   disarm(owner: Due): void {
+    if (owner.armedAtMs === Infinity) return;
     owner.armedAtMs = Infinity;
+    const last = this.#heap.pop()!;
+    if (last === owner) return;
+    this.#rise(last, owner.heapIndex);
+    this.#sink(last, last.heapIndex);
   }
 
   close(): void {
@@ -50,17 +53,15 @@ export class DeadlineQueue {
     this.#timer = undefined;
     // No deadline is earlier than -Infinity, so `#setTimer` never sets a timer again.
     this.#timerAtMs = -Infinity;
-    this.#heap.length = 0;
+    for (const owner of this.#heap.splice(0)) owner.armedAtMs = Infinity;
   }
 
   #run(): void {
     this.#timer = undefined;
     this.#timerAtMs = Infinity;
     const nowMs = this.#nowMs();
-    while (this.#heap.length > 0 && this.#heap[0]!.atMs <= nowMs) {
-      const { atMs, owner } = this.#pop();
-      if (owner.armedAtMs !== atMs) continue;
-      owner.armedAtMs = Infinity;
+    for (let owner = this.#heap[0]; owner !== undefined && owner.armedAtMs <= nowMs; owner = this.#heap[0]) {
+      this.disarm(owner);
       // Each owner is called at most once per millisecond, so one that is always due can't block the event loop.
       this.arm(owner, Math.max(owner.due(nowMs), nowMs + 1));
     }
@@ -68,7 +69,7 @@ export class DeadlineQueue {
   }
 
   #setTimer(): void {
-    const next = this.#heap[0]?.atMs ?? Infinity;
+    const next = this.#heap[0]?.armedAtMs ?? Infinity;
     if (next >= this.#timerAtMs || next === Infinity) return;
     this.#timer?.cancel();
     this.#timerAtMs = next;
@@ -77,35 +78,31 @@ export class DeadlineQueue {
     });
   }
 
-  #push(slot: Slot): void {
-    const heap = this.#heap;
-    let at = heap.length;
-    heap.push(slot);
+  #rise(owner: Due, from: number): void {
+    let at = from;
     while (at > 0) {
       const parent = (at - 1) >>> 1;
-      if (heap[parent]!.atMs <= slot.atMs) break;
-      heap[at] = heap[parent]!;
+      if (this.#heap[parent]!.armedAtMs <= owner.armedAtMs) break;
+      this.#place(this.#heap[parent]!, at);
       at = parent;
     }
-    heap[at] = slot;
+    this.#place(owner, at);
   }
 
-  #pop(): Slot {
+  #sink(owner: Due, from: number): void {
     const heap = this.#heap;
-    const top = heap[0]!;
-    const last = heap.pop()!;
-    const size = heap.length;
-    if (size === 0) return top;
-    let at = 0;
-    for (;;) {
-      let child = at * 2 + 1;
-      if (child >= size) break;
-      if (child + 1 < size && heap[child + 1]!.atMs < heap[child]!.atMs) child++;
-      if (heap[child]!.atMs >= last.atMs) break;
-      heap[at] = heap[child]!;
+    let at = from;
+    for (let child = at * 2 + 1; child < heap.length; child = at * 2 + 1) {
+      if (child + 1 < heap.length && heap[child + 1]!.armedAtMs < heap[child]!.armedAtMs) child++;
+      if (heap[child]!.armedAtMs >= owner.armedAtMs) break;
+      this.#place(heap[child]!, at);
       at = child;
     }
-    heap[at] = last;
-    return top;
+    this.#place(owner, at);
+  }
+
+  #place(owner: Due, at: number): void {
+    this.#heap[at] = owner;
+    owner.heapIndex = at;
   }
 }
