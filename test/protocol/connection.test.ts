@@ -182,6 +182,7 @@ test('what a connection did is counted, and remembered once it is closed', async
   assert.deepEqual(connection!.subscriptionReports()[1], { subject: 'a', queue: 'q', sid: '2', delivered: 1, max: 5 });
   client.transport.end();
   await client.expectClosed();
+  assert.equal(server.frontEnd.history.subscriptionsOf(report).length, 2);
   for (let i = 0; i < 2; i++) {
     const other = await TestClient.connected(server);
     server.frontEnd.connection(connection!.connectionId + 1 + i)?.kick();
@@ -194,6 +195,7 @@ test('what a connection did is counted, and remembered once it is closed', async
       [3, 'Kicked'],
     ],
   );
+  assert.deepEqual(server.frontEnd.history.subscriptionsOf(report), [], 'its subscriptions are forgotten with it');
   assert.equal(server.frontEnd.traffic().outBytes, 28);
   assert.equal(server.frontEnd.router.account('$G').subscriptions, 0);
 });

@@ -31,6 +31,7 @@ export class ConnectionHistory {
       this.#reports.push(report);
       return;
     }
+    this.#forget(this.#reports[this.#oldest]!.connectionId);
     this.#reports[this.#oldest] = report;
     this.#oldest = (this.#oldest + 1) % this.#capacity;
   }
@@ -47,11 +48,15 @@ export class ConnectionHistory {
   #remember(connectionId: number, subscriptions: readonly SubscriptionReport[]): void {
     this.#subscriptions.set(connectionId, subscriptions);
     this.#subscriptionsBytes += bytesOf(subscriptions);
-    for (const [id, oldest] of this.#subscriptions) {
+    for (const oldest of this.#subscriptions.keys()) {
       if (this.#subscriptionsBytes <= SUBSCRIPTIONS_BYTES) return;
-      this.#subscriptions.delete(id);
-      this.#subscriptionsBytes -= bytesOf(oldest);
+      this.#forget(oldest);
     }
+  }
+
+  #forget(connectionId: number): void {
+    this.#subscriptionsBytes -= bytesOf(this.#subscriptions.get(connectionId) ?? []);
+    this.#subscriptions.delete(connectionId);
   }
 }
 
