@@ -9,6 +9,7 @@ import { WebSocket } from 'ws';
 import { freePorts } from '../harness/free-ports.ts';
 import { withServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { join } from './real-device.ts';
 
 const USERS =
   'no_auth_user: app\nauthorization { users: [{ user: app, password: a }, { user: leaving, password: b }] }';
@@ -75,5 +76,19 @@ test('MQTT.js keeps its session through a kill, over TCP and WebSocket, and a re
     });
   }).finally(() => {
     for (const client of clients) client.end(true);
+  });
+});
+
+test('a device is refused with the cause, once a reload has taken JetStream from its account', () => {
+  const config = 'no_auth_user: app\naccounts { APP { jetstream: enabled, users: [{ user: app, password: a }] } }';
+  return withServers({ nodes: 1, mqtt: '', config }, async ({ first: server }) => {
+    await join(server, 'early');
+    const text = await readFile(server.configFile, 'utf8');
+    await writeFile(server.configFile, text.replace('jetstream: enabled', 'jetstream: disabled'));
+    process.kill(server.pid!, 'SIGHUP');
+    await waitFor('the reload', async () => (await server.log()).includes('Reloaded server configuration'));
+    await assert.rejects(join(server, 'late'), /Server unavailable/);
+    await waitFor('the cause', async () => (await server.log()).includes('JetStream not enabled for account'));
+    assert.doesNotMatch(await server.log(), /"late".*no answer in time/);
   });
 });

@@ -376,6 +376,21 @@ scenario(
   },
 );
 
+scenario('a stream with fewer replicas than the cluster could give it is reported', THREE, async (stage) => {
+  const isReported = async (at: number): Promise<boolean> =>
+    (await connect(stage, `device${at}`, { at })).node.logged.has('mqtt.replicasDiffer');
+  assert.equal(await isReported(0), false);
+  await api(stage.operator.admin, 'STREAM.DELETE.$MQTT_rmsgs');
+  await createStream(stage, '$MQTT_rmsgs', { subjects: ['$MQTT.rmsgs.>'], num_replicas: 2 });
+  assert.equal(await isReported(1), true);
+});
+
+scenario('stream_replicas is never lowered', { nodes: 3, mqtt: 'stream_replicas: 5' }, async (stage) => {
+  const device = knock(stage, 'device', { version: 5 });
+  assert.equal(await device.ended(), 0x88);
+  assert.ok([...device.node.logged].some((line) => line.includes('no suitable peers')));
+});
+
 scenario('streams that exist are used as they are, and a memory stream may start again', ONE, async (stage) => {
   await createStream(stage, '$MQTT_msgs', {
     subjects: ['$MQTT.msgs.>'],

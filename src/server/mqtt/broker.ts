@@ -88,7 +88,10 @@ export class Broker {
     const services = before?.services ?? new Services(this.#context, name, () => this.#accountOf(name));
     this.#known.set(name, { options, services });
     this.#wake(name);
-    if (before !== undefined) this.#dropRetainedWithoutRights(before.options.users, options).catch(asStoreError);
+    if (before === undefined) return;
+    if (before.options.jetStream !== undefined && options.jetStream === undefined)
+      this.#accounts.get(name)?.streams.forget();
+    this.#dropRetainedWithoutRights(before.options.users, options).catch(asStoreError);
   }
 
   /** Wills and expiry must not wait for the account's first client. */

@@ -86,7 +86,7 @@ export class Streams {
     }));
   }
 
-  /** Call it when a stream has turned out to be missing. */
+  /** Call it when a stream may be missing. The next client then checks them all. */
   forget(): void {
     if (this.isEnsured) this.#ensured = undefined;
     this.isEnsured = false;
@@ -210,17 +210,15 @@ export class Streams {
       (await this.link.call<StreamInfo>(`STREAM.INFO.${name}`));
     if ((info.config.subjects ?? []).length === 0)
       throw new StoreError(API_CODE.unavailable, `${name} has no subjects, as during an import`);
-    const { streamReplicas = info.config.num_replicas } = this.#context.options();
-    if (streamReplicas !== info.config.num_replicas) {
-      const fields = {
-        account: this.link.account.name,
-        stream: name,
-        replicas: info.config.num_replicas,
-        streamReplicas,
-      };
-      this.#context.logger.warn(fields, 'mqtt.replicasDiffer');
-    }
+    this.#checkReplicas(name, info.config.num_replicas);
     return info;
+  }
+
+  /** A stream keeps its replicas when the option changes, and when the cluster grows. */
+  #checkReplicas(stream: string, replicas: number): void {
+    const expected = this.#context.options().streamReplicas ?? Math.max(replicas, this.#place.replicas() ?? 0);
+    if (replicas === expected) return;
+    this.#context.logger.warn({ account: this.link.account.name, stream, replicas, expected }, 'mqtt.replicasDiffer');
   }
 
   /** Undefined: another node was faster, with other settings. */
