@@ -16,6 +16,7 @@ const NEEDING_TOOLS = [
   'differential/',
   'leafnode/cluster-processes',
   'leafnode/credentials',
+  'leafnode/mqtt',
   'leafnode/processes',
   'leafnode/transports',
   'migration/',

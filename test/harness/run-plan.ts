@@ -26,6 +26,7 @@ const ALONE = [
   'jetstream/advisories',
   'leafnode/cluster-processes',
   'leafnode/credentials',
+  'leafnode/mqtt',
   'leafnode/operator',
   'leafnode/processes',
   'leafnode/transports',

@@ -16,6 +16,11 @@ scenario(
       QOS.map((qos) => connect(stage, `sub${qos}`, { at: 1, version: qos === 1 ? 5 : 4 })),
     );
     for (const qos of QOS) assert.deepEqual(await subscribers[qos]!.subscribe({ 'a/+': qos }), [qos]);
+    for (const qos of QOS) {
+      const absent = await connect(stage, `absent${qos}`, LASTING);
+      await absent.subscribe({ 'a/+': qos });
+      await absent.disconnect();
+    }
     const { client, got } = await listen(stage, 'a.*');
     const publisher = await connect(stage, 'pub', { at: 2 });
     for (const qos of QOS) {
@@ -29,6 +34,9 @@ scenario(
     );
     client.publish('a.c', 'nats');
     for (const each of subscribers) assert.deepEqual(await each.messages(), ['a/c=nats q0']);
+    const kept = [[], ['a/b=m1 q1', 'a/b=m2 q1'], ['a/b=m1 q1', 'a/b=m2 q2']];
+    for (const qos of QOS)
+      assert.deepEqual(await (await connect(stage, `absent${qos}`, LASTING)).messages(), kept[qos]);
     const info = await api<{ config: { num_replicas: number } }>(stage.operator.admin, 'STREAM.INFO.$MQTT_msgs');
     assert.equal(info?.config.num_replicas, 3);
 
