@@ -1,12 +1,15 @@
 /** Owns operations on collections whose usual form is too slow for the hot path. */
 
+const NO_ITEMS: readonly never[] = [];
+
 /** Empties a short array and keeps its memory. Setting `length` calls into V8's runtime, even for an empty array. */
 export function clearArray(array: unknown[]): void {
   while (array.length > 0) array.pop();
 }
 
 /** Empties an array and returns its items. A new array in its place would grow to 17 slots with its first item. */
-export function takeAll<T>(array: T[]): T[] {
+export function takeAll<T>(array: T[]): readonly T[] {
+  if (array.length === 0) return NO_ITEMS;
   const items = array.slice();
   clearArray(array);
   return items;

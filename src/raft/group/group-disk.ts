@@ -22,6 +22,8 @@ export interface GroupWrite {
 /** Adds a change to a batch. */
 export type BatchChange = (batch: WriteBatch) => void;
 
+export type InstallCheckpoint = (batch: WriteBatch, received: NonNullable<Effects['install']>) => void;
+
 export class GroupDisk {
   readonly #storage: GroupStorage;
   readonly #effects: Effects;
@@ -75,11 +77,7 @@ export class GroupDisk {
    * Adds everything that must be stored to `batch`. `install` adds a received checkpoint, which takes effect with it.
    * `entriesMayLag`: entries need not wait for a sync.
    */
-  collect(
-    batch: WriteBatch,
-    entriesMayLag: boolean,
-    install: (received: NonNullable<Effects['install']>) => void,
-  ): GroupWrite {
+  collect(batch: WriteBatch, entriesMayLag: boolean, install: InstallCheckpoint): GroupWrite {
     const effects = this.#effects;
     this.#writesInFlight++;
     this.#wroteOnlyEntries = this.#storage.storage === 'file' && this.#hasOnlyEntries();
@@ -89,7 +87,7 @@ export class GroupDisk {
     for (const put of this.#puts) put(batch);
     clearArray(this.#puts);
     const { install: received, hardState } = effects;
-    if (received !== undefined) install(received);
+    if (received !== undefined) install(batch, received);
     if (hardState !== undefined) this.#storage.putHardState(batch, hardState);
     if (effects.append.length > 0) this.#storage.append(batch, effects.append);
     const last = effects.append[effects.append.length - 1] ?? received?.snapshot;

@@ -16,7 +16,7 @@ import { Effects } from '../core/effects.ts';
 import { members } from '../core/membership.ts';
 import type { CoreOptions, RaftInput } from '../core/input.ts';
 import { GroupClock } from './group-clock.ts';
-import { GroupDisk, type BatchChange, type GroupWrite } from './group-disk.ts';
+import { GroupDisk, type BatchChange, type GroupWrite, type InstallCheckpoint } from './group-disk.ts';
 import { Handle, type HandledGroup } from './group-handle.ts';
 import type { GroupHost } from './group-host.ts';
 import { GroupMembers } from './group-members.ts';
@@ -534,11 +534,13 @@ export class Group implements HandledGroup, UpkeptGroup {
   /** Adds everything that must be stored to `batch`. */
   collect(batch: WriteBatch): GroupWrite {
     const entriesMayLag = this.machine.syncMayLag?.() === true && members(this.#core.membership).length === 1;
-    return this.#disk.collect(batch, entriesMayLag, (received) => {
-      this.#checkpoints.install(batch, received);
-      this.upkeep.startAgain();
-    });
+    return this.#disk.collect(batch, entriesMayLag, this.#install);
   }
+
+  readonly #install: InstallCheckpoint = (batch, received) => {
+    this.#checkpoints.install(batch, received);
+    this.upkeep.startAgain();
+  };
 
   /** The changes that `collect` added are on disk. */
   written(write: GroupWrite): void {

@@ -9,7 +9,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { GroupMessage, InstallSnapshotReply, PeerMessage } from '../messages.ts';
-import { openRecord, recordBytesAt, recordToKeep } from '../../storage/format/index.ts';
+import { openRecord, RECORD_HEADER_BYTES, recordBytesAt, recordToKeep } from '../../storage/format/index.ts';
 import { readSafeInteger, writeSafeInteger } from '../../base/bytes/safe-integer.ts';
 import type { Entry, GroupId, LogIndex, Term } from '../types.ts';
 
@@ -141,7 +141,7 @@ export function decodeFrame(
   if (frame[0] !== FRAME_VERSION) return 'version';
   const count = frame.readUInt32BE(4);
   if (count * MESSAGE_HEADER_BYTES > frame.length) return 'length';
-  const messages: GroupMessage[] = [];
+  const messages = new Array<GroupMessage>(count);
   let at = FRAME_HEADER_BYTES;
   for (let read = 0; read < count; read++) {
     if (at + MESSAGE_HEADER_BYTES > frame.length) return 'length';
@@ -153,7 +153,7 @@ export function decodeFrame(
     if (bytes > least && !OPEN_ENDED.has(kind)) return 'length';
     const message = readMessage(frame, kind, at, link);
     if (typeof message === 'string') return message;
-    messages.push({ group: frame.readUInt32BE(at + 4) as GroupId, message });
+    messages[read] = { group: frame.readUInt32BE(at + 4) as GroupId, message };
     at += bytes;
   }
   return at === frame.length ? messages : 'length';
@@ -281,8 +281,9 @@ function readEntries(frame: Buffer, start: number, end: number): Entry[] | Frame
   const count = frame.readUInt32BE(fields + 44);
   let index = readSafeInteger(frame, fields);
   let term = readSafeInteger(frame, fields + 8);
-  const entries: Entry[] = [];
   let at = fields + FIXED_BYTES[KIND_CODES.appendEntries]!;
+  if (at + count * RECORD_HEADER_BYTES > end) return 'length';
+  const entries = new Array<Entry>(count);
   for (let read = 0; read < count; read++) {
     const bytes = recordBytesAt(frame, at);
     if (bytes === undefined || at + bytes > end) return 'length';
@@ -290,7 +291,7 @@ function readEntries(frame: Buffer, start: number, end: number): Entry[] | Frame
     if (typeof entry === 'string') return 'record';
     if (entry.index !== ++index || entry.term < term) return 'order';
     term = entry.term;
-    entries.push(entry);
+    entries[read] = entry;
     at += bytes;
   }
   return at === end ? entries : 'length';

@@ -173,14 +173,18 @@ export class BatchLog {
     } finally {
       if (before !== undefined) await before;
     }
-    const end = offset + batch.bytes;
+    const logged = { number, durableNumber, segment, offset, end: offset + batch.bytes, changes: batch.changes };
+    this.#written(logged, sync, batch.hasValues);
+    return logged;
+  }
+
+  #written(batch: LoggedBatch, isSynced: boolean, hasValues: boolean): void {
+    const { number, segment, end } = batch;
     this.#ends.set(segment, end);
     this.#writtenNumber = number;
-    if (sync) this.#durableNumber = number;
+    if (isSynced) this.#durableNumber = number;
     if (end > this.#segmentBytes / 2) this.#makeNext();
-    const logged = { number, durableNumber, segment, offset, end, changes: batch.changes };
-    if (batch.hasValues) for (const value of valuesIn(logged)) this.#values.get(segment)?.push(value);
-    return logged;
+    if (hasValues) for (const value of valuesIn(batch)) this.#values.get(segment)?.push(value);
   }
 
   #fits({ bytes }: EncodedBatch): boolean {
