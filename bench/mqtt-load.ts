@@ -19,13 +19,14 @@ export interface Flow {
   readonly seconds: number;
 }
 
-/** `rate`: deliveries per second. `count`: published messages. @throws if a client or a message was lost */
+/** `rate`: deliveries per second. `count`: published messages. @throws unless each came once */
 export async function runFlow(ports: readonly number[], flow: Flow): Promise<{ rate: number; count: number }> {
   const { qos, publishers, subscribers, inFlight, warmSeconds, seconds } = flow;
   const args = ['flow', ports.join(), qos, publishers, subscribers, inFlight, warmSeconds, seconds].map(String);
   const { stdout } = await promisify(execFile)(EXECUTABLE, args);
   const result = JSON.parse(stdout) as { rate: number; count: number; missing: number };
-  if (result.missing !== 0) throw new Error(`${result.missing} deliveries are missing`);
+  if (result.missing > 0) throw new Error(`${result.missing} deliveries are missing`);
+  if (result.missing < 0) throw new Error(`${-result.missing} deliveries were repeated, as QoS 1 allows after a stall`);
   return result;
 }
 
