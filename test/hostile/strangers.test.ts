@@ -1,14 +1,16 @@
 /** Strangers at the ports of a real server, and what its log tells about those that it refuses. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { connect as connectTcp, type Socket } from 'node:net';
+import { connect as connectTcp, createServer, type Socket } from 'node:net';
 import { after, before, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '@nats-io/transport-node';
 import { silentLogger } from '../../src/base/logger.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { GrpcEndpoint } from '../../src/cluster/transport/grpc-endpoint.ts';
 import { OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION } from '../../src/cluster/wire.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { type Servers, startServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -46,6 +48,40 @@ function silentConnections(port: number, count: number): Socket[] {
       .on('error', () => undefined)
       .resume(),
   );
+}
+
+function greetWithWrongPassword(port: number): Promise<unknown> {
+  const node = 'guesser' as NodeId;
+  const endpoint = new GrpcEndpoint({
+    node,
+    clusterName: '',
+    listen: { host: '', port: 0 },
+    runtime: new SystemRuntime(),
+    logger: silentLogger,
+  });
+  const from = {
+    node,
+    address: '127.0.0.1:1',
+    instance: 'i',
+    version: '',
+    metaId: '',
+    clientUrls: [],
+    tags: [],
+    jetstream: false,
+    expectedNodes: 0,
+    applyLevel: 0,
+  };
+  const hello = {
+    protocol: PROTOCOL_VERSION,
+    oldestProtocol: OLDEST_PROTOCOL_VERSION,
+    cluster: '',
+    secret: 'r:guess',
+    from,
+    to: '',
+    link: undefined,
+    session: 0,
+  };
+  return endpoint.greet(`127.0.0.1:${port}`, hello);
 }
 
 test('a probe that connects and closes causes no event and no line, while a refused login causes both', async () => {
@@ -109,41 +145,26 @@ test('probes are answered while more strangers wait at the monitoring port than 
   for (const socket of strangers) socket.destroy();
 });
 
+test('a call that found no peer leaves no silent connection at one that starts a moment later', async (t) => {
+  const [port] = await freePorts(1);
+  // The first call is slow enough to outlast a late attempt.
+  for (let call = 0; call < 2; call++) await assert.rejects(greetWithWrongPassword(port!));
+  await delay(20);
+  let connections = 0;
+  const peer = createServer((socket) => {
+    connections++;
+    socket.destroy();
+  }).listen(port, '127.0.0.1');
+  t.after(() => peer.close());
+  await delay(200);
+  assert.equal(connections, 0);
+});
+
 test('the cluster port closes silent connections, logs a wrong password, and keeps its links meanwhile', async () => {
   const port = await clusterPort();
   const strangers = silentConnections(port, 300);
-  const node = 'guesser' as NodeId;
-  const endpoint = new GrpcEndpoint({
-    node,
-    clusterName: '',
-    listen: { host: '', port: 0 },
-    runtime: new SystemRuntime(),
-    logger: silentLogger,
-  });
-  const from = {
-    node,
-    address: '127.0.0.1:1',
-    instance: 'i',
-    version: '',
-    metaId: '',
-    clientUrls: [],
-    tags: [],
-    jetstream: false,
-    expectedNodes: 0,
-    applyLevel: 0,
-  };
-  const hello = {
-    protocol: PROTOCOL_VERSION,
-    oldestProtocol: OLDEST_PROTOCOL_VERSION,
-    cluster: '',
-    secret: 'r:guess',
-    from,
-    to: '',
-    link: undefined,
-    session: 0,
-  };
   await waitFor('the end of all silent connections', () => strangers.every(({ closed }) => closed));
-  await assert.rejects(endpoint.greet(`127.0.0.1:${port}`, hello));
+  await assert.rejects(greetWithWrongPassword(port));
   await logged(/\[WRN\] peer.refused .*node=guesser reason="the cluster's user or password is wrong"/);
   assert.doesNotMatch(await servers.first.log(), /peer.down/);
 });

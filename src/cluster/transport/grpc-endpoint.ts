@@ -41,7 +41,9 @@ const CLIENT_OPTIONS: grpc.ChannelOptions = {
   ...KEEPALIVE,
   'grpc.max_receive_message_length': MAX_PACKET_BYTES,
   'grpc.max_send_message_length': MAX_REQUEST_BYTES,
-  'grpc.initial_reconnect_backoff_ms': 100,
+  // After a failed attempt gRPC makes one more, even if its client was closed. A late one would reach a peer that has
+  // started meanwhile, and stay there as a silent stranger.
+  'grpc.initial_reconnect_backoff_ms': 1,
   'grpc.max_reconnect_backoff_ms': 1000,
   // Otherwise control, traffic and bulk links to the same address would share one connection.
   'grpc.use_local_subchannel_pool': 1,
