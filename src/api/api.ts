@@ -1,6 +1,6 @@
 /**
- * Owns the dispatch of API calls: on which node each is answered, the checks that all
- * calls have in common, and the envelope of answers.
+ * Owns the dispatch of API calls: on which node each is answered, the checks that all calls have in common, and the
+ * envelope of answers.
  */
 import {
   API_LEVEL_REQUIRED,

@@ -108,11 +108,12 @@ export class MessageSource {
       this.#listed = undefined;
     }
     this.#fromInitial = false;
-    if (this.#cursor === undefined && this.#numPending === 0) return 'end';
+    const isIdle = this.#cursor === undefined && this.#numPending === 0;
     const cursor = this.#openCursor();
     let step = cursor.advance();
     while (step === 'message' && this.#leftOut?.has(cursor.view.seq) === true) step = cursor.advance();
     if (step === 'message') this.#position = cursor.view.seq + 1;
+    else if (step === 'end' && isIdle) this.#closeCursor();
     return step;
   }
 
