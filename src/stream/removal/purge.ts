@@ -15,7 +15,7 @@ import { SubjectIdMatcher } from '../store/subject-id-matcher.ts';
 import type { OperationResult, ConsumerMachine, StreamOperation, SubjectFilter } from '../types.ts';
 
 /** Number of live messages that one step covers. */
-export const MESSAGES_PER_PURGE_STEP = 16_384;
+export const MESSAGES_PER_PURGE_STEP = 8_192;
 /** With this many subjects, removing a message takes `SUBJECT_COST` times as long, because its subject may go too. */
 const MANY_SUBJECTS = 250_000;
 const SUBJECT_COST = 4;
