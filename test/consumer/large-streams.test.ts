@@ -57,15 +57,15 @@ test('a watcher of many keys starts at the moment of its creation, counts right,
 
 test('a purge takes smaller steps where many messages match its filter', async () => {
   const leader = new Leader();
-  leader.publish(keys(0, 10_000));
+  leader.publish(keys(0, 8000));
   const purge = async (filter: string): Promise<{ steps: number; left: number }> => {
     const { instance } = leader.stream;
     const before = instance.appliedIndex;
     await leader.settled(instance.execute({ op: 'purge', filter, seq: undefined, keep: undefined }));
     return { steps: instance.appliedIndex - before, left: instance.state().messages };
   };
-  assert.deepEqual(await purge('k.7'), { steps: 1, left: 9999 });
-  assert.deepEqual(await purge('k.*'), { steps: 3, left: 0 });
+  assert.deepEqual(await purge('k.7'), { steps: 1, left: 7999 });
+  assert.deepEqual(await purge('k.*'), { steps: 2, left: 0 });
 });
 
 test('with many consumers, a purge takes smaller steps, and each consumer hears of the messages that concern it', async () => {

@@ -269,10 +269,12 @@ async function getStuck(connection: NatsConnection): Promise<readonly string[]> 
 async function endJobAndQueue(page: Page, received: readonly string[]): Promise<void> {
   await page.reload();
   await button(page, 'Log out').waitFor();
-  await button(page, 'Retry …').click();
+  // A view may be a second old, and still list the jobs that were sent back.
+  const poison = page.getByRole('row').filter({ has: page.getByRole('link', { name: '3', exact: true }) });
+  await button(poison, 'Retry …').click();
   await answer(page, 'Retry');
   await page.getByText('Message 3 was delivered 3 times').waitFor();
-  await button(page, 'Terminate …').click();
+  await button(poison, 'Terminate …').click();
   await answer(page, 'Terminate', { Reason: 'bad address' });
   await waitFor('the jobs behind it', () => received.length === 5);
   await page.locator('details', { hasText: /jobs.eu.*term/ }).waitFor();
