@@ -122,9 +122,9 @@ runSessions('system services', CONFIG, [
       /MSG \$SYS\.SERVER\.N[A-Z0-9]+\.CLIENT\.AUTH\.ERR 2 .*\n.*"user":"nobody".*"reason":"Authentication Failure"/,
     ],
   ),
-  session(
-    'a server reports its statistics while a client subscribes to them',
-    ['sys', 'SUB $SYS.SERVER.*.STATSZ 1\n', ''],
-    ['sys', '', /^MSG \$SYS\.SERVER\.N[A-Z0-9]+\.STATSZ 1 .*\n\{"server":.*"statsz":\{"start"/],
-  ),
+  session('a server reports its statistics while a client subscribes to them', [
+    'sys',
+    'SUB $SYS.SERVER.*.STATSZ 1\n',
+    /^MSG \$SYS\.SERVER\.N[A-Z0-9]+\.STATSZ 1 .*\n\{"server":.*"statsz":\{"start"/,
+  ]),
 ]);
