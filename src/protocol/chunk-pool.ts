@@ -13,6 +13,8 @@ const SIZES = Math.log2(MAX_CHUNK_BYTES / MIN_CHUNK_BYTES) + 1;
 
 export class ChunkPool {
   readonly share: MemoryShare;
+  /** True if the share was low when a writer last took memory. Asking the share for every message would cost more. */
+  isTight = false;
   readonly #free: Buffer[][] = Array.from({ length: SIZES }, () => []);
   readonly #keptBytesPerSize: number;
   /** The buffers of shared payloads, with the number of writers that hold each. */
@@ -29,8 +31,13 @@ export class ChunkPool {
    */
   take(bytes: number): Buffer {
     const chunk = bytes > MAX_CHUNK_BYTES ? Buffer.allocUnsafeSlow(bytes) : this.#takePooled(sizeIndex(bytes));
-    this.share.charge(chunk.length);
+    this.#charge(chunk.length);
     return chunk;
+  }
+
+  #charge(bytes: number): void {
+    this.share.charge(bytes);
+    this.isTight = this.share.isLow;
   }
 
   #takePooled(size: number): Buffer {
@@ -49,7 +56,7 @@ export class ChunkPool {
   holdShared({ buffer }: Buffer): void {
     const holders = this.#shared.get(buffer) ?? 0;
     this.#shared.set(buffer, holders + 1);
-    if (holders === 0) this.share.charge(buffer.byteLength);
+    if (holders === 0) this.#charge(buffer.byteLength);
   }
 
   dropShared({ buffer }: Buffer): void {

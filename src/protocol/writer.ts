@@ -117,7 +117,7 @@ export class ProtocolWriter {
     chunk[at + 3] = SPACE;
     at = copyBytes(chunk, at + 4, message.subjectBuffer, subjectStart, subjectEnd);
     chunk[at++] = SPACE;
-    at = copyBytes(chunk, at, sid, 0, sid.length);
+    for (let i = 0; i < sid.length; i++) chunk[at++] = sid[i]!;
     chunk[at++] = SPACE;
     if (replyEnd > replyStart) {
       at = this.#replies.copy(chunk, at, message.replyBuffer, replyStart, replyEnd);

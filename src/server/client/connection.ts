@@ -272,10 +272,10 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     const { user, signed } = this.#session.identity;
     const { estimatedRoundTripMs: roundTripMs } = this.liveness;
     const startUs = this.#timeOf(this.#acceptedMs);
-    return { name, user, signed, host: this.host, lang, version, clientType: this.#clientType, startUs, roundTripMs };
+    return { name, user, signed, host: this.host, lang, version, clientType: this.#clientType(), startUs, roundTripMs };
   }
 
-  get #clientType(): ClientType {
+  #clientType(): ClientType {
     return clientTypeOf(this.#context.connectionType);
   }
 
@@ -294,9 +294,11 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
       this.#trace.delivered(subscription, message, { withHeaders: this.#session.options.headers, isLast });
     }
     this.#gathered();
-    if (this.#writer.pendingBytes > TRIFLING_BYTES) this.#slowDown(publisher);
-    if (this.#writer.pendingBytes > this.#context.limits.maxPending)
-      this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
+    const { limits, pool } = this.#context;
+    const pending = this.#writer.pendingBytes;
+    if (pending > TRIFLING_BYTES && (pending > limits.maxPending * HOLD_SHARE || pool.isTight))
+      this.#slowDown(publisher);
+    if (pending > limits.maxPending) this.#closeSlowConsumer('Slow Consumer (Pending Bytes)');
     return true;
   }
 
@@ -501,7 +503,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     const { traffic, options, identity, subscriptions } = this.#session;
     return {
       connectionId: this.connectionId,
-      clientType: this.#clientType,
+      clientType: this.#clientType(),
       ip: this.host,
       port: this.#port,
       startUs: this.#timeOf(this.#acceptedMs),
@@ -565,7 +567,8 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
 
   #gathered(): void {
     if (this.#writer.gatheredBytes > FLUSH_BYTES) this.#writer.flush();
-    if (this.#context.pool.share.isOverdrawn) this.#context.memory.closeSlowestReaders();
+    const { pool, memory } = this.#context;
+    if (pool.isTight && pool.share.isOverdrawn) memory.closeSlowestReaders();
     if (this.#flushPending) return;
     this.#flushPending = true;
     this.#context.turnEnd.add(this);

@@ -54,21 +54,35 @@ export class MessagePath {
       if (origin.mapped === 'drop' || source.isLost) return false;
       if (origin.mapped !== 'never') origin = ORIGINS[origin.mapped];
     }
+    const { handlers, plain, queues, hops } = match;
+    const isHandled = handlers.length > 0 && origin.handlers && this.#toHandlers(handlers, message, source, origin);
+    const isDelivered = plain.length > 0 && source.choice.plain && this.#toPlain(plain, message, source, origin);
+    const isShared = queues.length + hops.length > 0 && this.#toGroupsAndHops(match, message, source, origin);
+    return isHandled || isDelivered || isShared;
+  }
+
+  #toHandlers(handlers: MatchResult['handlers'], message: Message, source: Source, origin: Origin): boolean {
     let taken = false;
-    if (origin.handlers) {
-      for (const handler of match.handlers) if (this.#toHandler(handler, message, source, origin)) taken = true;
-    }
-    if (source.choice.plain) {
-      const sent =
-        match.plain.length > 1 && isWorthSharing(message, match.plain.length) ? message.shareable() : message;
-      for (const subscription of match.plain) if (this.#toLocal(subscription, sent, source, origin)) taken = true;
-    }
-    // Receivers above may have published other messages. None below does, so the hops can collect their groups.
-    for (const group of match.queues) {
+    for (let at = 0; at < handlers.length; at++)
+      taken = this.#toHandler(handlers[at]!, message, source, origin) || taken;
+    return taken;
+  }
+
+  #toPlain(plain: MatchResult['plain'], given: Message, source: Source, origin: Origin): boolean {
+    const message = plain.length > 1 && isWorthSharing(given, plain.length) ? given.shareable() : given;
+    let taken = false;
+    for (let at = 0; at < plain.length; at++) taken = this.#toLocal(plain[at]!, message, source, origin) || taken;
+    return taken;
+  }
+
+  /** None of these receivers publishes another message meanwhile, so the hops can collect their groups. */
+  #toGroupsAndHops({ queues, hops }: MatchResult, message: Message, source: Source, origin: Origin): boolean {
+    let taken = false;
+    for (const group of queues) {
       if (origin.groups === 'named' && !source.choice.names(group)) continue;
       if (this.#toGroup(group, message, source, origin)) taken = true;
     }
-    for (const hop of match.hops) if (this.#toHop(hop, message, source, origin)) taken = true;
+    for (const hop of hops) if (this.#toHop(hop, message, source, origin)) taken = true;
     return taken;
   }
 
