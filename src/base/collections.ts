@@ -1,6 +1,6 @@
 /** Owns operations on collections whose usual form is too slow for the hot path. */
 
-const NO_ITEMS: readonly never[] = [];
+export const NO_ITEMS: readonly never[] = [];
 
 /** Empties a short array and keeps its memory. Setting `length` calls into V8's runtime, even for an empty array. */
 export function clearArray(array: unknown[]): void {

@@ -1,6 +1,5 @@
 /** Owns a set for places of which there are thousands, most with one value or none. An empty `Set` takes 152 bytes. */
-
-const NONE: readonly never[] = [];
+import { NO_ITEMS } from './collections.ts';
 
 /** Keeps its values in the order of their addition. None may be undefined. */
 export class SmallSet<T> {
@@ -42,6 +41,6 @@ export class SmallSet<T> {
 
   /** The set must not change during the iteration. */
   [Symbol.iterator](): Iterator<T> {
-    return (this.#many ?? (this.#only === undefined ? NONE : [this.#only])).values();
+    return (this.#many ?? (this.#only === undefined ? NO_ITEMS : [this.#only])).values();
   }
 }
