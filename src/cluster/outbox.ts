@@ -57,7 +57,7 @@ export class Outbox {
     this.#kinds.push(kind);
     this.#bodies.push(body);
     this.#queuedBytes += bytes;
-    if (!this.#flushDue && this.#mayWrite) {
+    if (!this.#flushDue && this.#mayWrite()) {
       this.#flushDue = true;
       this.#runtime.soon(this.#flush);
     }
@@ -83,13 +83,13 @@ export class Outbox {
     this.#queuedBytes = 0;
   }
 
-  get #mayWrite(): boolean {
+  #mayWrite(): boolean {
     return this.#writingBytes === 0 || (this.#queuedBytes >= PACKET_BYTES && this.#writingBytes < WRITE_AHEAD_BYTES);
   }
 
   readonly #flush = (): void => {
     this.#flushDue = false;
-    while (this.#head < this.#bodies.length && this.#mayWrite) this.#writeNext();
+    while (this.#head < this.#bodies.length && this.#mayWrite()) this.#writeNext();
   };
 
   #writeNext(): void {

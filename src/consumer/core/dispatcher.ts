@@ -126,7 +126,7 @@ export class Dispatcher {
     this.restartPacing();
   }
 
-  get #replyWriter(): AckReplyWriter {
+  #replyWriter(): AckReplyWriter {
     if (this.#reply === undefined) {
       this.#reply = new AckReplyWriter(this.#environment.replies.ack, this.#ledger.state.name);
       this.delivery.reply = this.#reply.buffer;
@@ -311,7 +311,7 @@ export class Dispatcher {
     const wasDeferred = attempt === 1 && !isFromSource;
     const left = ahead + ledger.state.numDeferred - (wasDeferred ? 1 : 0);
     const consumerSeq = ledger.state.deliveredConsumerSeq + 1;
-    const replyBytes = this.#replyWriter.write(attempt, seq, consumerSeq, timestampUs, left);
+    const replyBytes = this.#replyWriter().write(attempt, seq, consumerSeq, timestampUs, left);
     const bytes = replyBytes + this.#contentBytes(message);
     const { jobs } = ledger.state.config;
     if (jobs?.rate !== undefined && !this.#rateAllows(this.rate.allowedAtMs(jobs.rate))) return 'none';
@@ -429,7 +429,7 @@ export class Dispatcher {
         if (step === 'message' && (request ?? this.push) !== undefined) {
           const { attempts, consumerSeq, left } = next;
           const message = kept ?? this.#view;
-          const replyBytes = this.#replyWriter.write(attempts, seq, consumerSeq, message.timestampUs, left);
+          const replyBytes = this.#replyWriter().write(attempts, seq, consumerSeq, message.timestampUs, left);
           this.#prepare(message, request, replyBytes);
           return true;
         }
@@ -444,7 +444,7 @@ export class Dispatcher {
     const { seq } = this.delivery.message;
     const request = this.#ledger.held.recorded?.request;
     if (taken) {
-      this.#ledger.sentHeld(seq, this.#environment.nowMs());
+      this.#ledger.sentHeld(seq);
       this.#sampling.delivered(seq);
     } else {
       this.#notTaken(seq, request);

@@ -68,10 +68,10 @@ export class KeyOrder {
   /** True if the next message of the stream must join its queue before any message is delivered. */
   get readsAhead(): boolean {
     const { config, numDeferred } = this.#ledger.state;
-    return config.jobs?.order?.maxPerKey !== undefined && this.#unknown.length === 0 && numDeferred < this.#window;
+    return config.jobs?.order?.maxPerKey !== undefined && this.#unknown.length === 0 && numDeferred < this.#window();
   }
 
-  get #window(): number {
+  #window(): number {
     return this.#ledger.state.config.jobs?.order?.window ?? Infinity;
   }
 
@@ -113,7 +113,7 @@ export class KeyOrder {
       this.#admittedKey = key;
       return 'deliver';
     }
-    if (this.#ledger.state.numDeferred >= this.#window) return 'blocked';
+    if (this.#ledger.state.numDeferred >= this.#window()) return 'blocked';
     this.defer(message, key);
     return 'deferred';
   }

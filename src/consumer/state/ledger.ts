@@ -273,9 +273,10 @@ export class Ledger {
   }
 
   /** A held delivery was sent: its ack wait starts now. */
-  sentHeld(seq: number, nowMs: number): void {
+  sentHeld(seq: number): void {
     const at = this.state.pending.find(seq);
     if (at < 0) return;
+    const nowMs = this.#environment.nowMs();
     if (nowMs - this.state.pending.deliveredMsAt(at) > NOTED_HOLD_MS) this.touch(seq, nowMs);
     else this.state.touch(seq, nowMs);
     this.#expectAck(nowMs + ackWaitMs(this.state.config, this.state.pending.attempts(seq)));

@@ -24,14 +24,7 @@ import {
   subscriptionViolation,
 } from '../../protocol/index.ts';
 import { quoted, quotedBytes } from '../logging/printable.ts';
-import {
-  type AbsentClient,
-  type AccountSubjects,
-  type QueueGroup,
-  Source,
-  type Subscriber,
-  type TraceRequest,
-} from '../router/index.ts';
+import { type AbsentClient, type QueueGroup, Source, type Subscriber, type TraceRequest } from '../router/index.ts';
 import type { Publisher } from '../router/types.ts';
 import { mayPublish } from './rights/permissions.ts';
 import { refusalText } from './rights/refusal-text.ts';
@@ -134,14 +127,10 @@ export class ClientSession implements OperationHandler {
     this.#identity = context.authenticator.anonymous ?? NOBODY;
     const account = this.#identity === NOBODY ? context.router.nobody : context.router.account(this.#identity.account);
     this.#source = new Source('client', account, connection);
-    this.subscriptions = new ConnectionSubscriptions(connection, this.#account, {
+    this.subscriptions = new ConnectionSubscriptions(connection, account, {
       budget: context.memory.budget,
       runtime: context.runtime,
     });
-  }
-
-  get #account(): AccountSubjects {
-    return this.#source.account;
   }
 
   get options(): ConnectOptions {
@@ -219,7 +208,7 @@ export class ClientSession implements OperationHandler {
     if (this.#options.pedantic && !this.#subjectLiteral) this.#connection.sendError(ERR.invalidPublishSubject);
     if (this.#options.verbose) this.#connection.sendOk();
     const hasHeaders = message.payloadStart > message.headersStart;
-    const trace = hasHeaders ? router.traced.request(this.#account, message) : undefined;
+    const trace = hasHeaders ? router.traced.request(source.account, message) : undefined;
     if (trace !== undefined && this.#refusesTrace(trace)) return;
     if (trace?.only !== true) this.#connection.published(message);
     const taken =
@@ -261,7 +250,7 @@ export class ClientSession implements OperationHandler {
       this.subscriptions.add({ subject, queue, sid });
       this.#context.router.lateReplies?.interestChanged();
       // When thousands of clients come back from another node, Raft and other clients must get their turns.
-      if (this.#account.hasManyChanges) {
+      if (this.#source.account.hasManyChanges) {
         this.#connection.pause();
         this.#connection.resume();
       }
@@ -374,13 +363,19 @@ export class ClientSession implements OperationHandler {
     const { echo, noResponders: wantsNoResponders } = this.#options;
     const subjects: string[] = [];
     for (const { subject, queue } of this.subscriptions.all()) if (queue === undefined) subjects.push(subject);
-    return { connectionId: this.#connection.connectionId, account: this.#account, echo, wantsNoResponders, subjects };
+    return {
+      connectionId: this.#connection.connectionId,
+      account: this.#source.account,
+      echo,
+      wantsNoResponders,
+      subjects,
+    };
   }
 
   /** The queue groups of which the client is a member. */
   queueGroups(): QueueGroup[] {
     return [...this.subscriptions.all()].flatMap(({ subject, queue }) =>
-      queue === undefined ? [] : (this.#account.exact(subject)?.queues.get(queue) ?? []),
+      queue === undefined ? [] : (this.#source.account.exact(subject)?.queues.get(queue) ?? []),
     );
   }
 
@@ -431,7 +426,7 @@ export class ClientSession implements OperationHandler {
     this.#answers = identity.responses && new AllowedAnswers(this.#context.runtime, identity.responses);
     this.#source = new Source('client', this.#context.router.account(identity.account), this.#connection);
     // A second CONNECT may lead to another account. No state of the first account may remain.
-    this.subscriptions.moveTo(this.#account);
+    this.subscriptions.moveTo(this.#source.account);
     this.#subjectIsStale = true;
     this.#connected = true;
     this.#connection.termsChanged();
@@ -512,7 +507,7 @@ export class ClientSession implements OperationHandler {
 
   #traceRefusal(given: Message, error: string): void {
     const { traced } = this.#context.router;
-    const trace = given.payloadStart > given.headersStart ? traced.request(this.#account, given) : undefined;
+    const trace = given.payloadStart > given.headersStart ? traced.request(this.#source.account, given) : undefined;
     // A client may not fill the account's own traces with subjects that it can't publish to.
     if (trace?.isOwn !== true || trace.destination === '') return;
     if (mayPublish(this.#identity, Buffer.from(trace.destination, 'latin1')))

@@ -193,7 +193,7 @@ export class Block implements BlockHeader, CachedBlock {
     const capacity = Math.max(FIRST_SLOTS, this.slots + count, Math.min(this.#home.cache.blockSlots, this.slots * 2));
     const former = this.slots === 0 ? undefined : this.columns;
     this.#home.cache.left(this);
-    const columns = new BlockColumns(capacity, this.#grew);
+    const columns = new BlockColumns(capacity, this.#growthListener());
     if (former !== undefined) columns.copy(former, this.slots);
     this.#columns = columns;
     this.#room = capacity - this.slots;
@@ -274,11 +274,11 @@ export class Block implements BlockHeader, CachedBlock {
 
   #load(page: Buffer): BlockColumns {
     this.#home.cache.grew(this, page.length);
-    return (this.#columns = new BlockColumns(page, this.#grew));
+    return (this.#columns = new BlockColumns(page, this.#growthListener()));
   }
 
   /** Made for each load, so that an unloaded block keeps no function. */
-  get #grew(): (bytes: number) => void {
+  #growthListener(): (bytes: number) => void {
     return (bytes) => {
       this.#home.cache.grew(this, bytes);
     };

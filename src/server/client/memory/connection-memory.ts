@@ -55,7 +55,7 @@ export class ConnectionMemory implements InputRoom, LargeSender, MemoryHolder {
   }
 
   reserve(bytes: number): boolean {
-    return !this.#isReleased && this.#clients.largeMessages.reserve(this, bytes);
+    return !this.#isReleased() && this.#clients.largeMessages.reserve(this, bytes);
   }
 
   release(): void {
@@ -64,7 +64,7 @@ export class ConnectionMemory implements InputRoom, LargeSender, MemoryHolder {
 
   /** Call this after parsing. `heldBytes`: the input that the parser has kept. */
   parsed(heldBytes: number): void {
-    if (this.#isReleased) return;
+    if (this.#isReleased()) return;
     const { isEncrypted, isWebSocket } = this.#connection;
     const aheadBytes = (isEncrypted || isWebSocket) && this.isPaused ? READ_AHEAD_BYTES : 0;
     const bytes = Math.max(0, heldBytes - this.#clients.largeMessages.reservedBytes(this)) + aheadBytes;
@@ -98,7 +98,7 @@ export class ConnectionMemory implements InputRoom, LargeSender, MemoryHolder {
     this.#clients.remove(this);
   }
 
-  get #isReleased(): boolean {
+  #isReleased(): boolean {
     return this.#keptBytes === 0;
   }
 }

@@ -125,7 +125,7 @@ export class OpenPulls implements InboxWatcher {
 
   #inboxOf({ addressBuffer, addressStart, addressEnd }: Message): string {
     const last = this.#lastInbox;
-    let at = addressEnd - addressStart === last.length ? last.length : Infinity;
+    let at = addressEnd - addressStart === last.length ? last.length : -1;
     while (at > 0 && addressBuffer[addressStart + at - 1] === last.charCodeAt(at - 1)) at--;
     if (at !== 0) this.#lastInbox = addressBuffer.toString('latin1', addressStart, addressEnd);
     return this.#lastInbox;

@@ -189,7 +189,7 @@ export class Intake {
     this.forgetLastTopic();
     const { message, reason } = admitted({ topic, envelope, payload }, this.#device, this.#source, this.#context);
     if (qos === 0) {
-      if (message !== undefined) this.#account.dispatch.publish(message, this.#author);
+      if (message !== undefined) this.#account.dispatch.publish(message, this.#author());
       return;
     }
     if (qos === 2 && message !== undefined) this.#countHeld(id);
@@ -203,7 +203,7 @@ export class Intake {
     }
     const receipts = new Receipts(this.#settled);
     ack.outcome = receipts;
-    this.#account.dispatch.publish(message, this.#author, receipts);
+    this.#account.dispatch.publish(message, this.#author(), receipts);
   }
 
   /**
@@ -225,7 +225,7 @@ export class Intake {
     return true;
   }
 
-  get #author(): Author {
+  #author(): Author {
     return { user: this.#device.rights.user, publisher: this.#device };
   }
 
@@ -309,7 +309,7 @@ export class Intake {
         const outcomes = await Promise.allSettled(
           found.map(async (message) => {
             if (message === undefined) return REASON.idNotFound;
-            await dispatch.publishOnce(message, this.#author, message.messageId);
+            await dispatch.publishOnce(message, this.#author(), message.messageId);
             await held.remove(message);
             return REASON.success;
           }),
