@@ -1,7 +1,9 @@
 /** Strangers at the ports of a real server, and what its log tells about those that it refuses. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
 import { connect as connectTcp, createServer, type Socket } from 'node:net';
+import { json } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '@nats-io/transport-node';
@@ -141,7 +143,10 @@ test("a publish from the console meets the account's mappings, limits and permis
 test('probes are answered while more strangers wait at the monitoring port than it has places', async () => {
   const strangers = silentConnections(servers.first.monitorPort, 300);
   await logged(/connection.evicted listener=monitoring/);
-  assert.equal((await servers.first.document<{ status: string }>('/healthz')).status, 'ok');
+  // A probe has a connection of its own. `fetch` would reuse an idle one, which the strangers may just have evicted.
+  const probe = get(`http://127.0.0.1:${servers.first.monitorPort}/healthz`, { agent: false });
+  const [response] = (await once(probe, 'response')) as [IncomingMessage];
+  assert.deepEqual(await json(response), { status: 'ok' });
   for (const socket of strangers) socket.destroy();
 });
 
