@@ -12,6 +12,8 @@ const MIB = 2 ** 20;
 class Node {
   live = { process: 50, heap: 20 };
   garbage = { process: 0, heap: 0 };
+  /** Freed memory that the allocator keeps resident. */
+  retained = 0;
   collections = 0;
   stops = 0;
   readonly changes: string[] = [];
@@ -32,7 +34,11 @@ class Node {
       budget: this.budget,
       meter: {
         limits: { process: 256 * MIB, heap: 100 * MIB },
-        read: () => ({ process: amount('process'), heap: amount('heap') }),
+        read: () => ({
+          process: amount('process'),
+          heap: amount('heap'),
+          resident: amount('process') + this.retained * MIB,
+        }),
         ...(canStop && { collectNow }),
         collect: () => {
           if (!collectsInSteps) return new Promise(() => undefined);
@@ -48,8 +54,8 @@ class Node {
 
   /** Returns the pressure after `ms`. */
   async after(ms: number): Promise<string> {
-    for (let passed = 0; passed < ms; passed += 100) {
-      this.#runtime.advance(100);
+    for (let passed = 0; passed < ms; passed += 10) {
+      this.#runtime.advance(10);
       await Promise.resolve();
     }
     return this.guard.pressure;
@@ -132,4 +138,24 @@ test('memory streams that fill their part of the budget raise the pressure witho
   assert.equal(node.guard.pressure, 'normal');
   node.budget.kept.charge(MIB);
   assert.equal(node.guard.pressure, 'high');
+});
+
+test('memory that the allocator retains brings a stop for garbage forward, and raises no pressure', async () => {
+  const node = new Node({ canStop: true, collectsInSteps: false });
+  node.retained = 80;
+  node.garbage.process = 100;
+  assert.deepEqual([await node.after(2000), node.stops], ['normal', 1]);
+  node.retained = 170;
+  assert.deepEqual([await node.after(10_000), node.stops], ['normal', 2]);
+});
+
+test('near its limit, a node collects garbage that nothing reports before it has filled half of the reserve', async () => {
+  const node = new Node({ canStop: true, collectsInSteps: false });
+  node.live.process = 200;
+  await node.after(2000);
+  for (let step = 0; step < 100; step++) {
+    node.garbage.process += 4;
+    assert.ok(node.live.process + node.garbage.process < 224, `step ${step}`);
+    await node.after(10);
+  }
 });

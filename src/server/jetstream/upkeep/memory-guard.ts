@@ -12,14 +12,19 @@ import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { higherPressure, type MemoryPressure } from '../../../base/memory-pressure.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
-import type { MemoryAmounts, MemoryMeter } from './process-memory.ts';
+import type { MemoryAmounts, MemoryMeter, MemoryReading } from './process-memory.ts';
 
 const MIB = 2 ** 20;
 const KINDS = ['process', 'heap'] as const;
-/** Time between two readings, while less than `NEAR` reserves are free below the reserve, and otherwise. */
-const NEAR_POLL_MS = 100;
-const FAR_POLL_MS = 1000;
-const NEAR = 2;
+/**
+ * Time between two readings, by the share of a reserve that is in use. Work that the budget doesn't see, such as reading
+ * and compressing a backup, makes 30 MiB of garbage in 100 ms.
+ */
+const POLLS = [
+  { above: -0.5, ms: 10 },
+  { above: -2, ms: 100 },
+  { above: -Infinity, ms: 1000 },
+];
 /** Shares of the reserve in use. */
 const STOP_FOR_COLLECTION_AT = 0.25;
 const CRITICAL_AT = 0.5;
@@ -82,6 +87,11 @@ export class MemoryGuard {
   }
 
   used(): MemoryAmounts {
+    const { process, heap } = this.#read();
+    return { process, heap };
+  }
+
+  #read(): MemoryReading {
     return this.#options.meter.read(this.#options.budget.kept.heldBytes);
   }
 
@@ -105,8 +115,8 @@ export class MemoryGuard {
   };
 
   #lookRegularly(): void {
-    const isNear = this.#look() > -NEAR;
-    this.#timer = this.#options.runtime.after(isNear ? NEAR_POLL_MS : FAR_POLL_MS, () => {
+    const depth = this.#look();
+    this.#timer = this.#options.runtime.after(POLLS.find(({ above }) => depth >= above)!.ms, () => {
       this.#lookRegularly();
     });
   }
@@ -134,7 +144,7 @@ export class MemoryGuard {
 
   /** Takes a reading and returns its depth. */
   #look(): number {
-    const before = this.used();
+    const before = this.#read();
     const used = this.#stopForCollection(before) ?? before;
     const depth = this.#depth(used);
     if (this.#collection === 'done') {
@@ -162,19 +172,19 @@ export class MemoryGuard {
   }
 
   /** Returns the memory in use afterwards, or undefined if there was no need or no way to stop. */
-  #stopForCollection(before: MemoryAmounts): MemoryAmounts | undefined {
+  #stopForCollection(before: MemoryReading): MemoryReading | undefined {
     const { meter } = this.#options;
     const least = this.#leastDepths;
     let isDue = false;
     for (const kind of KINDS) {
-      const depth = this.#depthOf(kind, before);
+      const depth = this.#depthOf(kind, asKernelCounts(before));
       least[kind] = Math.min(least[kind], depth);
       isDue ||= depth >= Math.max(STOP_FOR_COLLECTION_AT, least[kind] + GROWTH_WORTH_STOPPING);
     }
     if (!isDue || before.heap > LARGEST_HEAP_TO_STOP_FOR || meter.collectNow === undefined) return undefined;
     meter.collectNow();
-    const after = this.used();
-    for (const kind of KINDS) least[kind] = this.#depthOf(kind, after);
+    const after = this.#read();
+    for (const kind of KINDS) least[kind] = this.#depthOf(kind, asKernelCounts(after));
     return after;
   }
 
@@ -223,4 +233,9 @@ export class MemoryGuard {
     else logger.warn(fields, pressure === 'high' ? 'memory.high' : 'memory.critical');
     this.#changed?.();
   }
+}
+
+/** Large buffers and V8's heap get new pages, so they add to whatever the allocator keeps resident. */
+function asKernelCounts({ process, heap, resident = process }: MemoryReading): MemoryAmounts {
+  return { process: resident, heap };
 }

@@ -18,10 +18,15 @@ export interface MemoryAmounts {
   readonly heap: number;
 }
 
+export interface MemoryReading extends MemoryAmounts {
+  /** The process as the kernel counts it, which may be more than `process`. Undefined: not known. */
+  readonly resident?: number | undefined;
+}
+
 export interface MemoryMeter {
   readonly limits: MemoryAmounts;
   /** The memory in use now, including garbage. `slabBytes`: at least the memory that memory streams have mapped. */
-  read(slabBytes: number): MemoryAmounts;
+  read(slabBytes: number): MemoryReading;
   /** Resolves after a full collection, most of which runs in small steps. */
   collect(): Promise<unknown>;
   /** Stops the process for a full collection, and frees the buffers that it finds unused. */
@@ -32,14 +37,15 @@ export class ProcessMemory implements MemoryMeter {
   readonly limits = { process: memoryLimitBytes(), heap: heapLimitBytes() };
   #gc: ((options?: { readonly type: 'minor' }) => void) | undefined;
 
-  read(slabBytes: number): MemoryAmounts {
+  read(slabBytes: number): MemoryReading {
     const { heapUsed, heapTotal, arrayBuffers, rss } = memoryUsage();
     // V8 doesn't count the slabs of memory streams as array buffers.
     const buffers = arrayBuffers + slabBytes;
     // Memory that was freed may stay resident in the allocator, which uses it again. Counting all of that could keep a node
     // refusing after a purge.
     const most = (heapTotal + buffers) * (1 + UNCOUNTED_SHARE) + UNCOUNTED_BYTES;
-    return { process: Math.min(anonymousBytes() ?? rss, most), heap: heapUsed };
+    const resident = anonymousBytes();
+    return { process: Math.min(resident ?? rss, most), heap: heapUsed, resident };
   }
 
   /** No other interface of Node.js starts an incremental collection. Its warning about being experimental is dropped. */
