@@ -18,7 +18,7 @@ const MIB = 2 ** 20;
 const KINDS = ['process', 'heap'] as const;
 /**
  * Time between two readings, by the share of a reserve that is in use. Work that the budget doesn't see, such as reading
- * and compressing a backup, makes 30 MiB of garbage in 100 ms.
+ * large records, can make 30 MiB of garbage in 100 ms.
  */
 const POLLS = [
   { above: -0.5, ms: 10 },

@@ -17,6 +17,8 @@ const INTEREST_TIMEOUT_MS = 2_000;
 const ACK_TIMEOUT_MS = 5_000;
 /** How many bytes are compressed at once. */
 const BLOCK_BYTES = 128 * 1024;
+/** A block is read from disk, collected, compressed, joined with the rest of the last one, and published. */
+const BLOCK_COPIES = 5;
 /** Further chunks wait while this much is on its way to the receiver, or to the receiver's node. */
 const MAX_BACKLOG_BYTES = 2 * 1024 * 1024;
 const NO_INTEREST = 'NATS/1.0 408 No Interest\r\n\r\n';
@@ -156,6 +158,7 @@ export class SnapshotSession {
   async #flushBlock(): Promise<void> {
     const { chunkBytes, windowBytes } = this.#options.request;
     await yieldToEventLoop(this.#options.runtime);
+    this.#options.budget.allocated(this.#writer.bytes * BLOCK_COPIES);
     this.#framed = Buffer.concat([this.#framed, await this.#encoder.encode(this.#writer.take())]);
     while (this.#framed.length >= chunkBytes) {
       const room = (): boolean => (this.#unacked + 1) * chunkBytes <= windowBytes;
