@@ -151,12 +151,17 @@ export class Api {
     return endpoint.place === 'anyReplica' ? INTERNAL_ERROR_STATUS : envelopeOf(endpoint, failure(INTERNAL_ERROR));
   }
 
-  /** Subjects with many tokens become large trees, so such a request is refused unless the node can spare their memory. */
+  /**
+   * Subjects with many tokens become large trees, so such a request is refused unless this node can spare their memory.
+   * No other node may be short of memory either: each keeps the subjects of all streams.
+   */
   #dispatchIfRoom(request: RoutedRequest): Promise<ApiResponse> | ApiResponse {
     const tokens = request.body.length > MANY_TOKENS ? countDots(request.body) : 0;
     if (tokens <= MANY_TOKENS) return this.#dispatch(request);
     const bytes = Math.min(tokens, MAX_TOKENS) * TREE_NODE_BYTES * TREES_PER_CALL;
-    const answer = this.#backend.memory.lend(bytes, () => this.#dispatch(request), bytes);
+    const { memory } = this.#backend;
+    const isShort = this.#backend.nodes().some(({ node }) => memory.pressureOf(node) !== 'normal');
+    const answer = isShort ? undefined : memory.lend(bytes, () => this.#dispatch(request), bytes);
     if (answer !== undefined) return answer;
     const { endpoint } = request;
     return endpoint.place === 'anyReplica' ? NO_RESPONDERS : envelopeOf(endpoint, failure(INSUFFICIENT_RESOURCES));

@@ -328,3 +328,13 @@ test('a call whose leader is deposed before the outcome is known goes to the nex
   assert.equal(await node.call('CONSUMER.CREATE.S', request), undefined);
   assert.equal(await node.call('CONSUMER.DELETE.S.old'), undefined);
 });
+
+test('a stream with very many tokens is refused while any node is short of memory, also one without a replica', async () => {
+  const cluster = new FakeCluster(['n1', 'n2', 'n3']);
+  const leader = cluster.node('n1');
+  const create = async (name: string, tokens: number): Promise<number | undefined> =>
+    errCode(await leader.call(`STREAM.CREATE.${name}`, { name, subjects: [name + '.a'.repeat(tokens)] }));
+  assert.equal(await create('A', 8000), undefined);
+  leader.memory = { ...leader.memory, pressureOf: (node) => (node === 'n3' ? 'high' : 'normal') };
+  assert.deepEqual([await create('B', 8000), await create('C', 10)], [10023, undefined]);
+});
