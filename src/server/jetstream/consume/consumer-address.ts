@@ -37,8 +37,6 @@ export class AddressReader {
   readonly #domain: string;
   /** Addresses of recent acks, by a hash of their subject up to the consumer's name. */
   readonly #recent = new Array<ReplyAddress | undefined>(RECENT_ADDRESSES).fill(undefined);
-  /** The slot of the last subject. Acks mostly come in runs for one consumer. */
-  #slot = 0;
 
   /** `domain`: the JetStream domain; empty if there is none. */
   constructor(domain: string) {
@@ -50,20 +48,18 @@ export class AddressReader {
     { buffer, subjectStart, subjectEnd }: Pick<ForwardedParts, 'buffer' | 'subjectStart' | 'subjectEnd'>,
     account: string,
   ): ConsumerAddress | undefined {
-    let known = this.#recent[this.#slot];
-    if (known === undefined || !startsWith(buffer, subjectStart, subjectEnd, known.prefix)) {
-      this.#slot = slotOf(buffer, subjectStart, subjectEnd);
-      known = this.#recent[this.#slot];
-      if (known !== undefined && !startsWith(buffer, subjectStart, subjectEnd, known.prefix)) known = undefined;
+    const slot = slotOf(buffer, subjectStart, subjectEnd);
+    const last = this.#recent[slot];
+    if (last !== undefined && startsWith(buffer, subjectStart, subjectEnd, last.prefix)) {
+      if (last.account === undefined || last.account === account) return last;
     }
-    if (known !== undefined && (known.account ?? account) === account) return known;
     const subject = buffer.toString('utf8', subjectStart, subjectEnd);
     if (subject.startsWith(NEXT_PREFIX)) {
       const [stream, consumer, ...rest] = subject.slice(NEXT_PREFIX.length).split('.');
       return stream && consumer && rest.length === 0 ? { kind: 'next', stream, consumer } : undefined;
     }
     const address = parseReplySubject(subject, account, this.#domain);
-    if (address !== undefined) this.#recent[this.#slot] = address;
+    if (address !== undefined) this.#recent[slot] = address;
     return address;
   }
 }
