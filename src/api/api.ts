@@ -38,6 +38,8 @@ const EXPIRY_WAIT_MS = 1000;
 /** A request with more tokens than this asks for memory first. Its subjects are checked, compared and kept in trees. */
 const MANY_TOKENS = 4096;
 const TREES_PER_CALL = 2;
+/** Most memory for the trees of one request, as a part of the limit. Every node builds them at once, in its reserve. */
+const MAX_TREES_SHARE = 1 / 16;
 const DOT = 0x2e;
 const NONE: ApiResponse = { kind: 'none' };
 const NO_RESPONDERS: ApiResponse = { kind: 'noResponders' };
@@ -161,7 +163,8 @@ export class Api {
     const bytes = Math.min(tokens, MAX_TOKENS) * TREE_NODE_BYTES * TREES_PER_CALL;
     const { memory } = this.#backend;
     const isShort = this.#backend.nodes().some(({ node }) => memory.pressureOf(node) !== 'normal');
-    const answer = isShort ? undefined : memory.lend(bytes, () => this.#dispatch(request), bytes);
+    const fits = !isShort && bytes <= memory.budget.limitBytes * MAX_TREES_SHARE;
+    const answer = fits ? memory.lend(bytes, () => this.#dispatch(request), bytes) : undefined;
     if (answer !== undefined) return answer;
     const { endpoint } = request;
     return endpoint.place === 'anyReplica' ? NO_RESPONDERS : envelopeOf(endpoint, failure(INSUFFICIENT_RESOURCES));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnavailableError } from '../../src/base/errors.ts';
 import { silentLogger } from '../../src/base/logger.ts';
+import { MemoryBudget } from '../../src/base/memory-budget.ts';
 import type { ConsumerInfo } from '../../src/consumer/index.ts';
 import { Api, findEndpoint, peerId } from '../../src/api/index.ts';
 import { callTo, FakeCluster, SEEN_INDEX, UNLIMITED } from './fake-node.ts';
@@ -337,4 +338,14 @@ test('a stream with very many tokens is refused while any node is short of memor
   assert.equal(await create('A', 8000), undefined);
   leader.memory = { ...leader.memory, pressureOf: (node) => (node === 'n3' ? 'high' : 'normal') };
   assert.deepEqual([await create('B', 8000), await create('C', 10)], [10023, undefined]);
+});
+
+test('a node with 256 MiB refuses subjects whose trees would fill its reserve', async () => {
+  const node = new FakeCluster(['n1']).node('n1');
+  node.memory = { ...node.memory, budget: new MemoryBudget(256 * 2 ** 20) };
+  const create = async (name: string, count: number): Promise<number | undefined> => {
+    const subjects = Array.from({ length: count }, (_, at) => `${name}${at}${'.a'.repeat(8000)}`);
+    return errCode(await node.call(`STREAM.CREATE.${name}`, { name, subjects }));
+  };
+  assert.deepEqual([await create('A', 2), await create('B', 8)], [undefined, 10023]);
 });
