@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { Fifo } from '../../src/base/fifo.ts';
+import { SmallMap } from '../../src/base/small-map.ts';
 import { SmallSet } from '../../src/base/small-set.ts';
 import { OpenRequests } from '../../src/server/mqtt/store/open-requests.ts';
 
@@ -17,6 +18,23 @@ test('a small set behaves like a set, also in its order', () => {
         if (adds) assert.deepEqual([...small.add(value)], [...plain.add(value)]);
         else assert.deepEqual([small.delete(value), ...small], [plain.delete(value), ...plain]);
         assert.equal(small.size, plain.size);
+      }
+    }),
+  );
+});
+
+test('a small map behaves like a map, also in its order and with an empty key', () => {
+  fc.assert(
+    fc.property(STEPS, (steps) => {
+      const [small, plain] = [new SmallMap<number>(), new Map<string, number>()];
+      for (const [at, { adds, value }] of steps.entries()) {
+        const key = 'k'.repeat(value);
+        assert.equal(small.get(key), plain.get(key));
+        for (const each of [small, plain]) {
+          if (adds) each.set(key, at);
+          else each.delete(key);
+        }
+        assert.deepEqual([small.size, ...small.values()], [plain.size, ...plain.values()]);
       }
     }),
   );

@@ -2,9 +2,11 @@
  * Owns finding which of many owners has a subject that collides with a new one, with wildcards on both sides. The
  * subjects form a tree of tokens, so that the search does not compare them one by one. They can be removed again.
  */
+import { NO_ITEMS } from '../collections.ts';
+import { SmallMap } from '../small-map.ts';
 
 interface Branch {
-  readonly next: Map<string, Branch>;
+  readonly next: SmallMap<Branch>;
   /** Owners of the subject that ends at this node. Mostly there is one. */
   owners: readonly string[];
 }
@@ -14,10 +16,9 @@ interface Branch {
  * many wildcards in the middle of subjects can't block the event loop.
  */
 const MAX_STEPS = 500_000;
-const NO_OWNERS: readonly string[] = [];
 
 function newBranch(): Branch {
-  return { next: new Map(), owners: NO_OWNERS };
+  return { next: new SmallMap(), owners: NO_ITEMS };
 }
 
 export class SubjectOwners {

@@ -1,10 +1,11 @@
 /** Owns a trie of subject filters with one node per token. `*` and `>` have separate places. */
+import { SmallMap } from '../../../base/small-map.ts';
 
 const DOT = 0x2e;
 
 class TrieNode<T> {
   value: T | undefined;
-  literals: Map<string, TrieNode<T>> | undefined;
+  literals: SmallMap<TrieNode<T>> | undefined;
   /** The child for `*`. */
   any: TrieNode<T> | undefined;
   /** The child for `>`, which never has children. */
@@ -22,7 +23,7 @@ class TrieNode<T> {
   obtainChild(token: string): TrieNode<T> {
     if (token === '*') return (this.any ??= new TrieNode());
     if (token === '>') return (this.rest ??= new TrieNode());
-    this.literals ??= new Map();
+    this.literals ??= new SmallMap();
     let child = this.literals.get(token);
     if (child === undefined) {
       child = new TrieNode();
