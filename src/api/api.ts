@@ -11,14 +11,12 @@ import {
   STREAM_OFFLINE,
   streamFailed,
 } from '../base/api-errors.ts';
-import { MAX_TOKENS } from '../base/api-decoder.ts';
 import { isSupportedLevel } from '../base/api-level.ts';
 import type { NodeId } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
 import { headerValue } from '../base/headers/header-block.ts';
 import { silentLogger, type Logger } from '../base/logger.ts';
 import { waitAtMost } from '../base/runtime.ts';
-import { TREE_NODE_BYTES } from '../base/subjects.ts';
 import type { StreamAssignment } from '../cluster/index.ts';
 import { statusReply } from '../kv/index.ts';
 import { META_GROUP, type GroupId, type LogIndex } from '../raft/index.ts';
@@ -30,17 +28,16 @@ import type { Answer, ApiTotals, Call, Endpoint } from './call.ts';
 import { mayRepeat, type RoutedRequest } from './routes.ts';
 import { STREAM_INFO } from './streams/stream-info.ts';
 import { assignedConfig } from './streams/stream-info-json.ts';
+import { treeBytesOf } from './tree-bytes.ts';
 
 /** Time limit for finding the leader and getting its answer. Clients wait 5 s by default. */
 const LEADER_TIMEOUT_MS = 4000;
 /** How long a call waits so as not to see messages that expired before their stream had this leader. */
 const EXPIRY_WAIT_MS = 1000;
-/** A request with more tokens than this asks for memory first. Its subjects are checked, compared and kept in trees. */
-const MANY_TOKENS = 4096;
-const TREES_PER_CALL = 2;
+/** A request whose subjects need more memory than this asks for it first. */
+const LARGE_TREES_BYTES = 4 * 2 ** 20;
 /** Most memory for the trees of one request, as a part of the limit. Every node builds them at once, in its reserve. */
 const MAX_TREES_SHARE = 1 / 16;
-const DOT = 0x2e;
 const NONE: ApiResponse = { kind: 'none' };
 const NO_RESPONDERS: ApiResponse = { kind: 'noResponders' };
 const LEADERLESS: ApiResponse = { kind: 'leaderless' };
@@ -154,13 +151,12 @@ export class Api {
   }
 
   /**
-   * Subjects with many tokens become large trees, so such a request is refused unless this node can spare their memory.
+   * Many subjects or tokens become large trees, so such a request is refused unless this node can spare their memory.
    * No other node may be short of memory either: each keeps the subjects of all streams.
    */
   #dispatchIfRoom(request: RoutedRequest): Promise<ApiResponse> | ApiResponse {
-    const tokens = request.body.length > MANY_TOKENS ? countDots(request.body) : 0;
-    if (tokens <= MANY_TOKENS) return this.#dispatch(request);
-    const bytes = Math.min(tokens, MAX_TOKENS) * TREE_NODE_BYTES * TREES_PER_CALL;
+    const bytes = treeBytesOf(request.body);
+    if (bytes <= LARGE_TREES_BYTES) return this.#dispatch(request);
     const { memory } = this.#backend;
     const isShort = this.#backend.nodes().some(({ node }) => memory.pressureOf(node) !== 'normal');
     const fits = !isShort && bytes <= memory.budget.limitBytes * MAX_TREES_SHARE;
@@ -305,12 +301,6 @@ export class Api {
     if (totals === undefined) this.#totals.set(account, (totals = { total: 0, errors: 0, inflight: 0 }));
     return totals;
   }
-}
-
-function countDots(body: Buffer): number {
-  let count = 0;
-  for (const byte of body) if (byte === DOT) count++;
-  return count;
 }
 
 function answersDirectGets(assignment: StreamAssignment): boolean {

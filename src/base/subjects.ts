@@ -10,8 +10,8 @@ const STAR = 0x2a;
 const ALL = 0x3e;
 /** Up to this many patterns are compared byte by byte, which is faster than creating a string of the subject. */
 const MANY_PATTERNS = 16;
-/** Memory of the node for one token in a tree of filters. */
-export const TREE_NODE_BYTES = 400;
+/** Memory for one token of a subject, and for the subject itself, in the trees that compare and match subjects. */
+export const TREE_BYTES = { token: 400, subject: 1000 };
 
 /** True if the subject consists of non-empty tokens without white space, with `>` only as the last one. */
 export function isValidSubject(subject: string): boolean {
@@ -28,7 +28,7 @@ export function hasWildcards(subject: string): boolean {
 
 /** About the memory that these subjects take as filters in a tree. */
 export function filterMemoryBytes(subjects: readonly string[]): number {
-  return subjects.reduce((sum, subject) => sum + subject.split('.').length * TREE_NODE_BYTES + 2 * subject.length, 0);
+  return subjects.reduce((sum, subject) => sum + subject.split('.').length * TREE_BYTES.token + 2 * subject.length, 0);
 }
 
 export function isLiteralSubject(subject: string): boolean {

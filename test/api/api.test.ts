@@ -333,8 +333,10 @@ test('a call whose leader is deposed before the outcome is known goes to the nex
 test('a stream with very many tokens is refused while any node is short of memory, also one without a replica', async () => {
   const cluster = new FakeCluster(['n1', 'n2', 'n3']);
   const leader = cluster.node('n1');
-  const create = async (name: string, tokens: number): Promise<number | undefined> =>
-    errCode(await leader.call(`STREAM.CREATE.${name}`, { name, subjects: [name + '.a'.repeat(tokens)] }));
+  const create = async (name: string, tokens: number): Promise<number | undefined> => {
+    const subjects = ['.a', '.b'].map((token) => name + token.repeat(tokens));
+    return errCode(await leader.call(`STREAM.CREATE.${name}`, { name, subjects }));
+  };
   assert.equal(await create('A', 8000), undefined);
   leader.memory = { ...leader.memory, pressureOf: (node) => (node === 'n3' ? 'high' : 'normal') };
   assert.deepEqual([await create('B', 8000), await create('C', 10)], [10023, undefined]);
@@ -343,9 +345,10 @@ test('a stream with very many tokens is refused while any node is short of memor
 test('a node with 256 MiB refuses subjects whose trees would fill its reserve', async () => {
   const node = new FakeCluster(['n1']).node('n1');
   node.memory = { ...node.memory, budget: new MemoryBudget(256 * 2 ** 20) };
-  const create = async (name: string, count: number): Promise<number | undefined> => {
-    const subjects = Array.from({ length: count }, (_, at) => `${name}${at}${'.a'.repeat(8000)}`);
+  const create = async (name: string, count: number, tokens: number): Promise<number | undefined> => {
+    const subjects = Array.from({ length: count }, (_, at) => `${name}${at}${'.a'.repeat(tokens - 1)}`);
     return errCode(await node.call(`STREAM.CREATE.${name}`, { name, subjects }));
   };
-  assert.deepEqual([await create('A', 2), await create('B', 8)], [undefined, 10023]);
+  assert.deepEqual([await create('A', 5, 8000), await create('B', 8, 8000)], [undefined, 10023]);
+  assert.deepEqual([await create('C', 10_000, 1), await create('D', 20_000, 1)], [undefined, 10023]);
 });

@@ -207,6 +207,8 @@ export const LOADS: Readonly<Record<string, (stage: Stage) => void>> = {
       [1, 250_000],
       [8, 8000],
       [60, 8000],
+      [10_000, 0],
+      [60_000, 0],
     ] as const);
     clients(stage, { count: 2 }, (inbox, sent) => {
       if (sent >= 8) return undefined;
