@@ -4,7 +4,7 @@
  */
 import type { Sliced } from '../base/slices.ts';
 
-const ITEMS_PER_SLICE = 4096;
+const SLICE = { items: 4096, characters: 128 * 1024 };
 /** Half a surrogate pair, which can't occur in a client's text. */
 const MARK = '\ud801';
 
@@ -32,6 +32,16 @@ export class LongJson {
   }
 }
 
+/** The size of the text that `writeLongJson` would write. */
+export function* measureLongJson(items: Iterable<string>): Sliced<number> {
+  let bytes = 0;
+  for (const text of joinedSlices(items)) {
+    bytes += Buffer.byteLength(text) + 1;
+    yield;
+  }
+  return bytes;
+}
+
 /**
  * Writes an array or object from the texts of its items. An item that is undefined counts as work, but is left out.
  * Returns undefined if there are no items.
@@ -42,18 +52,24 @@ export function* writeLongJson(
   items: Iterable<string | undefined>,
 ): Sliced<LongJson | undefined> {
   const pieces: Buffer[] = [];
-  let texts: string[] = [];
-  const flush = (): void => {
-    if (texts.length > 0) pieces.push(Buffer.from((pieces.length === 0 ? brackets.charAt(0) : ',') + texts.join(',')));
-    texts = [];
-  };
-  let count = 0;
-  for (const item of items) {
-    if (item !== undefined) texts.push(item);
-    if (++count % ITEMS_PER_SLICE !== 0) continue;
-    flush();
+  for (const text of joinedSlices(items)) {
+    if (text !== '') pieces.push(Buffer.from((pieces.length === 0 ? brackets.charAt(0) : ',') + text));
     yield;
   }
-  flush();
   return pieces.length === 0 ? undefined : new LongJson(name, [...pieces, Buffer.from(brackets.charAt(1))]);
+}
+
+/** The items of each slice, with commas between them. */
+function* joinedSlices(items: Iterable<string | undefined>): Iterable<string> {
+  let texts: string[] = [];
+  let count = 0;
+  let characters = 0;
+  for (const item of items) {
+    if (item !== undefined) texts.push(item);
+    characters += item?.length ?? 0;
+    if (++count < SLICE.items && characters < SLICE.characters) continue;
+    yield texts.join(',');
+    [texts, count, characters] = [[], 0, 0];
+  }
+  yield texts.join(',');
 }

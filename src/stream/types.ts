@@ -174,7 +174,7 @@ export interface StreamReader {
 export interface SubjectCounts {
   /** Number of matching subjects on all pages. */
   readonly total: number;
-  /** Each subject with its number of live messages. They are looked up while the caller iterates. */
+  /** Each subject with its number of live messages. They are looked up each time that the caller iterates. */
   readonly page: Iterable<[subject: string, count: number]>;
 }
 

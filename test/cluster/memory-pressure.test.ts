@@ -1,4 +1,4 @@
-/** A real cluster in which one follower runs short of memory. A buffer in its process stands for other streams. */
+/** Real servers that run short of memory. In the cluster, a buffer in one follower stands for other streams. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -84,3 +84,23 @@ test(
     assert.match(await follower.log(), /\[WRN\] memory\.high .*\[INF\] memory\.normal /s);
   },
 );
+
+test('a list of few subjects is refused if their text would not fit into memory', async (t) => {
+  const servers = await startServers({ nodes: 1, env: { MILLRACE_MEMORY_LIMIT: String(256 * 2 ** 20) } });
+  const connection = await connect({ servers: servers.urls, reconnect: false });
+  t.after(async () => {
+    await connection.close();
+    await servers.stop('SIGKILL');
+  });
+  const jsm = await connection.jetstreamManager({ timeout: 60_000 });
+  await jsm.streams.add({ name: 'KEYS', subjects: ['keys.>'] });
+  // In JSON, each of these bytes takes six.
+  const padding = '\x01'.repeat(3500);
+  const jetstream = connection.jetstream({ timeout: 60_000 });
+  await Promise.all(Array.from({ length: 3000 }, (_, key) => jetstream.publish(`keys.${key % 100}.${key}${padding}`)));
+
+  const refusal = { api_error: { code: 503, err_code: 10023, description: 'insufficient resources' } };
+  await assert.rejects(jsm.streams.info('KEYS', { subjects_filter: '>' }), refusal);
+  const { state } = await jsm.streams.info('KEYS', { subjects_filter: 'keys.7.*' });
+  assert.deepEqual([Object.keys(state.subjects!).length, state.subjects![`keys.7.107${padding}`]], [30, 1]);
+});

@@ -6,7 +6,7 @@ import { INSUFFICIENT_RESOURCES, JETSTREAM_UNAVAILABLE } from '../../base/api-er
 import { runInSlices } from '../../base/slices.ts';
 import { decodeOptionalBody, failure, flawOf, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
-import { writeLongJson, type LongJson } from '../long-json.ts';
+import { measureLongJson, writeLongJson } from '../long-json.ts';
 import { alternatesJson, streamInfoJson } from './stream-info-json.ts';
 import type { StateDetails } from './stream-wire.ts';
 
@@ -15,9 +15,10 @@ const MAX_SUBJECTS_PER_PAGE = 100_000;
 const MAX_DELETED = 5_000_000;
 /** Live sequences skipped in about the time that writing one deleted sequence takes. */
 const LIVE_PER_ITEM = 16;
-/** Estimates of the memory for an item of an answer, whose text is copied twice on its way to the client. */
-const BYTES_PER_SUBJECT = 120;
-const BYTES_PER_DELETED = 30;
+const BYTES_PER_DELETED = 10;
+/** The text of an answer is copied twice on its way to the client. */
+const TEXT_COPIES = 3;
+const NO_SUBJECTS = { total: 0, page: [] };
 const NO_PAGE = { total: 0, offset: 0, limit: 0 };
 
 const REQUEST = {
@@ -44,8 +45,8 @@ export const STREAM_INFO: Endpoint = {
     if (filter === undefined && deleted === 0) return success({ ...NO_PAGE, ...infoJson(call, {}) });
     if (deleted > MAX_DELETED) return failure(INSUFFICIENT_RESOURCES);
     await stream.prepareFilter(filter);
-    const bytes = listingBytes(filter === undefined ? 0 : stream.mostSubjects(filter)) + deleted * BYTES_PER_DELETED;
-    const answer = backend.memory.lend(bytes, () => withDetails(call, { filter, offset, wantsDeleted: deleted > 0 }));
+    const idBytes = filter === undefined ? 0 : stream.mostSubjects(filter) * Uint32Array.BYTES_PER_ELEMENT;
+    const answer = backend.memory.lend(idBytes, () => withDetails(call, { filter, offset, deleted }));
     return answer ?? failure(INSUFFICIENT_RESOURCES);
   },
 
@@ -62,35 +63,35 @@ function infoJson(call: StreamCall, details: StateDetails): object {
   return { ...streamInfoJson(backend, assignment, call, details), alternates: alternatesJson(backend, assignment) };
 }
 
-/** Memory for the ids of all matching subjects, and for the text of one page. */
-function listingBytes(subjects: number): number {
-  return subjects * Uint32Array.BYTES_PER_ELEMENT + Math.min(subjects, MAX_SUBJECTS_PER_PAGE) * BYTES_PER_SUBJECT;
-}
-
+/** Subjects can have any length, so the text of their page is measured before memory is asked for it. */
 async function withDetails(
   call: StreamCall,
-  wanted: { readonly filter: SubjectFilter | undefined; readonly offset: number; readonly wantsDeleted: boolean },
+  {
+    filter,
+    offset,
+    deleted,
+  }: { readonly filter: SubjectFilter | undefined; readonly offset: number; readonly deleted: number },
 ): Promise<Answer> {
-  const { stream } = call;
-  const { page, subjects } = await subjectPage(stream, wanted.filter, wanted.offset);
-  const deleted = wanted.wantsDeleted
-    ? await runInSlices(writeLongJson('deleted', '[]', deletedSequences(stream)), stream.runtime)
-    : undefined;
-  const long = [subjects, deleted].filter((member) => member !== undefined);
-  return { kind: 'success', body: { ...page, ...infoJson(call, { subjects, deleted }) }, long };
-}
-
-async function subjectPage(
-  stream: StreamReader,
-  filter: SubjectFilter | undefined,
-  requestedOffset: number,
-): Promise<{ readonly page: object; readonly subjects: LongJson | undefined }> {
-  if (filter === undefined) return { page: NO_PAGE, subjects: undefined };
-  const wanted = { offset: Math.max(requestedOffset, 0), limit: MAX_SUBJECTS_PER_PAGE };
-  const { total, page } = await stream.subjectCounts(filter, wanted);
-  if (total === 0) return { page: NO_PAGE, subjects: undefined };
-  const subjects = await runInSlices(writeLongJson('subjects', '{}', members(page)), stream.runtime);
-  return { page: { total, ...wanted }, subjects };
+  const { stream, backend } = call;
+  const wanted = { offset: Math.max(offset, 0), limit: MAX_SUBJECTS_PER_PAGE };
+  const { total, page } = filter === undefined ? NO_SUBJECTS : await stream.subjectCounts(filter, wanted);
+  const textBytes = (await runInSlices(measureLongJson(members(page)), stream.runtime)) + deleted * BYTES_PER_DELETED;
+  const write = async (): Promise<Answer> => {
+    const details = {
+      subjects: await runInSlices(writeLongJson('subjects', '{}', members(page)), stream.runtime),
+      deleted: await runInSlices(
+        writeLongJson('deleted', '[]', deleted > 0 ? deletedSequences(stream) : []),
+        stream.runtime,
+      ),
+    };
+    const long = Object.values(details).filter((member) => member !== undefined);
+    return {
+      kind: 'success',
+      body: { ...(total === 0 ? NO_PAGE : { total, ...wanted }), ...infoJson(call, details) },
+      long,
+    };
+  };
+  return backend.memory.lend(textBytes * TEXT_COPIES, write) ?? failure(INSUFFICIENT_RESOURCES);
 }
 
 function* members(counts: Iterable<[subject: string, count: number]>): Iterable<string> {

@@ -17,10 +17,11 @@ export function* subjectCounts(
   yield* subjects.visit(filter, (id) => (room[total++] = id));
   const ids = room.subarray(0, total);
   yield* sortPart(ids, { from: offset, to: offset + limit }, orderOfBytes(subjects));
-  return { total, page: countsOf(subjects, filter, ids.slice(offset, offset + limit)) };
+  const page = ids.slice(offset, offset + limit);
+  return { total, page: { [Symbol.iterator]: () => countsOf(subjects, filter, page) } };
 }
 
-function* countsOf(subjects: SubjectIndex, filter: SubjectFilter, ids: Uint32Array): Iterable<[string, number]> {
+function* countsOf(subjects: SubjectIndex, filter: SubjectFilter, ids: Uint32Array): Iterator<[string, number]> {
   // The id of a removed subject may have been given to another one.
   for (const id of ids) {
     if (subjects.isLive(id) && subjects.matches(id, filter)) yield [subjects.toString(id), subjects.countOf(id)];
