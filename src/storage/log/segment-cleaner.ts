@@ -129,25 +129,43 @@ export class SegmentCleaner {
     return this.#move(candidates, how);
   }
 
-  /** Writes the values that their keys still refer to again. Returns false if one of them is unreadable. */
-  async #move(candidates: readonly Candidate[], { recode, mustGo = false }: Moving): Promise<boolean> {
+  /**
+   * Writes the values that their keys still refer to again, and reads each batch while the one before is being synced.
+   * Returns false if one of them is unreadable.
+   */
+  async #move(candidates: readonly Candidate[], how: Moving): Promise<boolean> {
     const places = await this.#index.places(candidates.map(([key]) => key));
-    let changes: Change[] = [];
-    let bytes = 0;
-    for (const [at, [key, place]] of candidates.entries()) {
-      const found = places[at];
-      if (found === undefined || !isSamePlace(found, place)) continue;
+    const living = candidates.filter(([, place], at) => places[at] !== undefined && isSamePlace(places[at], place));
+    let writing: Promise<void> | undefined;
+    for (const batch of inBatches(living)) {
+      const [changes] = await Promise.all([this.#changesFor(batch, how), writing]);
+      if (changes === undefined) return false;
+      writing = this.#write(changes);
+    }
+    await writing;
+    return true;
+  }
+
+  /** Undefined if a value is unreadable. */
+  async #changesFor(living: readonly Candidate[], { recode, mustGo = false }: Moving): Promise<Change[] | undefined> {
+    const changes: Change[] = [];
+    for (const [key, place] of living) {
       const value = (await this.#log.read(place)) ?? (mustGo ? Buffer.alloc(place.bytes) : undefined);
-      if (value === undefined) return false;
+      if (value === undefined) return undefined;
       if (recode === undefined) changes.push({ kind: 'move', key, value, from: place });
       else changes.push({ kind: 'bulk', key, value: recode(key, value) ?? value });
-      bytes += value.length;
-      if (bytes < BYTES_PER_BATCH) continue;
-      await this.#write(changes);
-      changes = [];
-      bytes = 0;
     }
-    if (changes.length > 0) await this.#write(changes);
-    return true;
+    return changes;
+  }
+}
+
+function* inBatches(candidates: readonly Candidate[]): Iterable<readonly Candidate[]> {
+  let start = 0;
+  let bytes = 0;
+  for (const [at, [, place]] of candidates.entries()) {
+    bytes += place.bytes;
+    if (bytes < BYTES_PER_BATCH && at < candidates.length - 1) continue;
+    yield candidates.slice(start, at + 1);
+    [start, bytes] = [at + 1, 0];
   }
 }
