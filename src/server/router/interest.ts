@@ -1,4 +1,5 @@
 /** Owns the subscriptions to one subject filter of an account, and what other servers are told about them. */
+import { NO_ITEMS } from '../../base/collections.ts';
 import { type Origin, ORIGINS } from './origins.ts';
 import type { Handler, LinkPeer, NodePeer, Peer, Receiver, Subscription } from './subscription.ts';
 
@@ -18,7 +19,6 @@ export function mayReach(to: Subscription<Peer>, origin: Origin, spokeCluster: s
   return imported !== undefined || peer.spokeCluster !== spokeCluster;
 }
 
-const NONE: readonly never[] = [];
 const NO_MEMBERS: ToldMembers = { members: 0 };
 
 /**
@@ -34,11 +34,11 @@ export class Members {
   #far: Subscription<Peer>[] | undefined;
 
   get handlers(): readonly Subscription<Handler>[] {
-    return this.#handlers ?? NONE;
+    return this.#handlers ?? NO_ITEMS;
   }
 
   get far(): readonly Subscription<Peer>[] {
-    return this.#far ?? NONE;
+    return this.#far ?? NO_ITEMS;
   }
 
   get empty(): boolean {

@@ -61,6 +61,7 @@ export class MessagePath {
     return isHandled || isDelivered || isShared;
   }
 
+  /** Most lists have one item, for which a loop with an index takes fewer instructions than `for…of`. */
   #toHandlers(handlers: MatchResult['handlers'], message: Message, source: Source, origin: Origin): boolean {
     let taken = false;
     for (let at = 0; at < handlers.length; at++)

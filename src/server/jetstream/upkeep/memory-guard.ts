@@ -175,16 +175,18 @@ export class MemoryGuard {
   #stopForCollection(before: MemoryReading): MemoryReading | undefined {
     const { meter } = this.#options;
     const least = this.#leastDepths;
+    const counted = asKernelCounts(before);
     let isDue = false;
     for (const kind of KINDS) {
-      const depth = this.#depthOf(kind, asKernelCounts(before));
+      const depth = this.#depthOf(kind, counted);
       least[kind] = Math.min(least[kind], depth);
       isDue ||= depth >= Math.max(STOP_FOR_COLLECTION_AT, least[kind] + GROWTH_WORTH_STOPPING);
     }
     if (!isDue || before.heap > LARGEST_HEAP_TO_STOP_FOR || meter.collectNow === undefined) return undefined;
     meter.collectNow();
     const after = this.#read();
-    for (const kind of KINDS) least[kind] = this.#depthOf(kind, asKernelCounts(after));
+    const left = asKernelCounts(after);
+    for (const kind of KINDS) least[kind] = this.#depthOf(kind, left);
     return after;
   }
 

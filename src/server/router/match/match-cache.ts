@@ -26,6 +26,7 @@ const LONG_KEY_BYTES = 256;
 /** Slots checked for each new entry. A result that is no longer valid may keep closed connections in memory. */
 const SWEPT_PER_STORE = 16;
 const DOT = 0x2e;
+/** As a signed 32-bit number, so that V8 keeps the hash in an integer register. */
 const FNV_OFFSET = 0x811c9dc5 | 0;
 const FNV_PRIME = 0x01000193;
 

@@ -1,4 +1,5 @@
 /** Owns the receivers of messages on a subject. Calculated once, and reused until interest changes. */
+import { NO_ITEMS } from '../../../base/collections.ts';
 import { type Interest, isInCluster, type QueueGroup } from '../interest.ts';
 import {
   type Handler,
@@ -12,7 +13,6 @@ import {
 } from '../subscription.ts';
 
 const STALE = -1;
-const NONE: readonly never[] = [];
 
 /** Members of a queue group on another server. */
 export interface FarMember {
@@ -52,9 +52,9 @@ export class MatchResult {
     for (const { far } of interests) {
       for (const subscription of far) if (isLinked(subscription)) hops.to(subscription).plain.push(subscription);
     }
-    this.handlers = interests.some(({ handlers }) => handlers.length > 0) ? handlersOf(interests) : NONE;
+    this.handlers = interests.some(({ handlers }) => handlers.length > 0) ? handlersOf(interests) : NO_ITEMS;
     this.plain = interests.length === 1 ? interests[0]!.local.slice() : interests.flatMap(({ local }) => local);
-    this.queues = interests.some(({ queues }) => queues.size > 0) ? mergedGroups(interests, hops) : NONE;
+    this.queues = interests.some(({ queues }) => queues.size > 0) ? mergedGroups(interests, hops) : NO_ITEMS;
     this.hops = hops.all;
     const copied = this.queues.reduce((sum, group) => sum + group.local.length, 0);
     this.targets = this.handlers.length + this.plain.length + copied + this.hops.length;
