@@ -55,6 +55,8 @@ export class RemoteGets {
   readonly #gathered = new Map<StreamAssignment, WaitingGet[]>();
   readonly #answer = new SimpleAnswer();
   #open = 0;
+  /** Bytes of the answers of this turn. One packet can bring many questions, whose answers reach the link only later. */
+  #answeredBytes = 0;
 
   /** Connects to the cluster, which must not have been started yet. */
   constructor(options: RemoteGetsOptions) {
@@ -118,7 +120,7 @@ export class RemoteGets {
   }
 
   async #answerPeer(from: NodeId, question: Buffer): Promise<Buffer> {
-    const { cluster, replicas, memoryBudget } = this.#options;
+    const { cluster, replicas, memoryBudget, runtime } = this.#options;
     if (question.length < QUESTION_HEADER_BYTES) return NO_ANSWERS;
     const assignment = cluster.catalogue.streamOfGroup(readUint32(question, 0) as GroupId);
     if (assignment?.members.includes(cluster.node) !== true) return NO_ANSWERS;
@@ -126,11 +128,16 @@ export class RemoteGets {
     const index = question.readDoubleBE(4) as LogIndex;
     await replicas.caughtUp(account, name, index);
     // The normal path waits for the link, and for memory.
-    if (cluster.pendingTraffic(from) > memoryBudget.shares.peerAnswers.limitBytes) return NO_ANSWERS;
+    const unsentBytes = cluster.pendingTraffic(from) + this.#answeredBytes;
+    if (unsentBytes > memoryBudget.shares.peerAnswers.limitBytes) return NO_ANSWERS;
     const stream = replicas.currentReplica(account, name);
     // The stream may have left this node meanwhile, or have been created again. A mirror's indexes are its own.
     const isSame = stream?.config.name === name && cluster.catalogue.stream(account, name)?.group === group;
-    return isSame && stream.hasApplied(index) ? this.#answersOf(stream, question) : NO_ANSWERS;
+    if (!isSame || !stream.hasApplied(index)) return NO_ANSWERS;
+    const answers = this.#answersOf(stream, question);
+    if (this.#answeredBytes === 0) runtime.defer(() => (this.#answeredBytes = 0));
+    this.#answeredBytes += answers.length;
+    return answers;
   }
 
   #answersOf(stream: StreamReader, question: Buffer): Buffer {

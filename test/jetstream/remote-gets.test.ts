@@ -1,0 +1,57 @@
+/** Tests how much a replica prepares for the direct gets of other nodes. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeId } from '../../src/base/brand.ts';
+import { MemoryBudget } from '../../src/base/memory-budget.ts';
+import { RemoteGets, type RemoteGetsOptions } from '../../src/server/jetstream/requests/remote-gets.ts';
+import type { StoredMessage } from '../../src/stream/index.ts';
+import { Random } from '../sim/random.ts';
+import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
+
+const MIB = 2 ** 20;
+const ASSIGNMENT = { account: '$G', name: 'S', group: 7, members: ['n1'] };
+const MESSAGE = { buffer: Buffer.alloc(MIB, 'm'), headersStart: 1, payloadStart: 1, end: MIB, seq: 1 };
+
+/** A question with one get. */
+function question(subject: string, body: string): Buffer {
+  const header = Buffer.alloc(20);
+  header.writeUInt32BE(ASSIGNMENT.group);
+  header.writeUInt32BE(subject.length, 12);
+  header.writeUInt32BE(body.length, 16);
+  return Buffer.concat([header, Buffer.from(subject + body)]);
+}
+
+/** Returns the function with which a replica of large messages, whose links are idle, answers questions. */
+function replica(time: VirtualTime): (from: NodeId, question: Buffer) => Promise<Buffer> {
+  const handlers: ReturnType<typeof replica>[] = [];
+  const read = (_seq: number, into: StoredMessage): string => {
+    Object.assign(into, MESSAGE);
+    return 'message';
+  };
+  const options = {
+    cluster: {
+      node: 'n1',
+      catalogue: { streamOfGroup: () => ASSIGNMENT, stream: () => ASSIGNMENT },
+      serve: (_service: string, handler: ReturnType<typeof replica>) => handlers.push(handler),
+      pendingTraffic: () => 0,
+    },
+    replicas: { caughtUp: () => true, currentReplica: () => ({ config: ASSIGNMENT, hasApplied: () => true, read }) },
+    runtime: new SimulatedRuntime(time, new Random(1)),
+    memoryBudget: new MemoryBudget(256 * MIB),
+  };
+  new RemoteGets(options as unknown as RemoteGetsOptions);
+  return handlers[0]!;
+}
+
+test('questions that arrive together get no more answers than the share for other nodes holds', async () => {
+  const time = new VirtualTime();
+  const answer = replica(time);
+  const answered = async (count: number): Promise<number> => {
+    const asked = Array.from({ length: count }, () => question('$JS.API.DIRECT.GET.S', '{"seq":1}'));
+    const answers = await Promise.all(asked.map((each) => answer('n2' as NodeId, each)));
+    return answers.filter(({ length }) => length > MIB).length;
+  };
+  assert.equal(await answered(60), 8);
+  await time.run(1);
+  assert.equal(await answered(3), 3);
+});
