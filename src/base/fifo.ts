@@ -9,9 +9,21 @@ export class Fifo<T> {
     return this.#items?.[this.#head];
   }
 
+  get last(): T | undefined {
+    return this.#items?.at(-1);
+  }
+
   push(item: T): void {
     if (this.#items === undefined) this.#items = [item];
     else this.#items.push(item);
+  }
+
+  /** Adds `item` before the first one that `isLater`, of which there must be one. This takes linear time. */
+  insert(item: T, isLater: (other: T) => boolean): void {
+    const items = this.#items!;
+    let at = this.#head;
+    while (!isLater(items[at]!)) at++;
+    items.splice(at, 0, item);
   }
 
   /** Removes and returns the first item. */

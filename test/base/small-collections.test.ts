@@ -47,10 +47,18 @@ test('a queue behaves like an array that is pushed to and shifted', () => {
       for (const [at, { adds }] of steps.entries()) {
         if (adds) for (const each of [fifo, plain]) each.push(at);
         else assert.equal(fifo.shift(), plain.shift());
-        assert.deepEqual([fifo.first, fifo.toArray()], [plain[0], plain]);
+        assert.deepEqual([fifo.first, fifo.last, fifo.toArray()], [plain[0], plain.at(-1), plain]);
       }
     }),
   );
+});
+
+test('a queue inserts an item in order, also after some have left', () => {
+  const fifo = new Fifo<number>();
+  for (const item of [1, 3, 5, 7]) fifo.push(item);
+  fifo.shift();
+  for (const item of [6, 0]) fifo.insert(item, (other) => other > item);
+  assert.deepEqual(fifo.toArray(), [0, 3, 5, 6, 7]);
 });
 
 test('open requests keep their numbers, whichever is answered first, also during an iteration', () => {

@@ -133,11 +133,10 @@ export class PullQueue {
     let ineligible = false;
     for (let at = 0; at < this.#requests.length;) {
       const request = this.#requests[at]!;
-      if (request.expiresAtMs <= nowMs) {
-        this.#end(request, timeoutStatus(request));
+      if (isOver(request, nowMs, messageWaits)) {
+        this.#endRun(at, nowMs, messageWaits);
       } else if (!request.target.interested) {
-        if (isNoWait(request) || messageWaits()) this.#end(request, undefined);
-        else at++;
+        at++;
       } else {
         const verdict = this.#judge(request);
         if (verdict === 'wait') return 'nobody';
@@ -157,6 +156,16 @@ export class PullQueue {
     }
     if (congested) return 'congested';
     return ineligible ? 'ineligible' : 'nobody';
+  }
+
+  /** Ends the request at `at` and all after it that are over as well. One by one, each would move the whole queue. */
+  #endRun(at: number, nowMs: number, messageWaits: () => boolean): void {
+    const requests = this.#requests;
+    let end = at + 1;
+    while (end < requests.length && isOver(requests[end]!, nowMs, messageWaits)) end++;
+    for (const request of requests.splice(at, end - at)) {
+      this.#finish(request, request.expiresAtMs <= nowMs ? timeoutStatus(request) : undefined);
+    }
   }
 
   #judge(request: WaitingPull): PriorityVerdict | WorkerVerdict {
@@ -343,4 +352,8 @@ export class PullQueue {
     else this.#requests.splice(this.#requests.indexOf(request), 1);
     this.#insert(request);
   }
+}
+
+function isOver(request: WaitingPull, nowMs: number, messageWaits: () => boolean): boolean {
+  return request.expiresAtMs <= nowMs || (!request.target.interested && (isNoWait(request) || messageWaits()));
 }

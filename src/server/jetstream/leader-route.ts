@@ -21,6 +21,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { renewedIfEmpty } from '../../base/collections.ts';
+import { Fifo } from '../../base/fifo.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
@@ -210,7 +211,7 @@ export class Lane {
   readonly #route: LeaderRoute;
   readonly #findLeader: () => NodeId | undefined;
   /** Waiting tasks, ordered by `place`. */
-  readonly #waiting: LeaderTask[] = [];
+  readonly #waiting = new Fifo<LeaderTask>();
   #lastPlace = 0;
   /** Tasks that were started and not settled, in that order. */
   readonly #underWay: LeaderTask[] = [];
@@ -245,7 +246,7 @@ export class Lane {
 
   /** True if no task waits. */
   get isEmpty(): boolean {
-    return this.#waiting.length === 0;
+    return this.#waiting.first === undefined;
   }
 
   /** `maxWaitMs`: how long the task may wait for a leader. */
@@ -307,7 +308,7 @@ export class Lane {
       this.#startWaiting();
     }
     const nowMs = this.#route.nowMs();
-    while (!this.isEmpty && this.#waiting[0]!.deadlineMs <= nowMs) this.#takeFirst().refuse();
+    while (!this.isEmpty && this.#waiting.first!.deadlineMs <= nowMs) this.#takeFirst().refuse();
   }
 
   /** Refuses all waiting tasks, and later tasks that would have to wait. */
@@ -371,14 +372,9 @@ export class Lane {
   }
 
   #wait(task: LeaderTask): void {
-    const last = this.#waiting.at(-1);
+    const { last } = this.#waiting;
     if (last === undefined || last.place < task.place) this.#waiting.push(task);
-    else
-      this.#waiting.splice(
-        this.#waiting.findIndex(({ place }) => place > task.place),
-        0,
-        task,
-      );
+    else this.#waiting.insert(task, ({ place }) => place > task.place);
     this.#route.waitingBegan(task, this);
   }
 

@@ -3,6 +3,7 @@
  * reserves the size that its answer may have. If the share has no room, requests wait, and their receivers take turns. A
  * receiver that has not read its earlier answers is passed over.
  */
+import { Fifo } from '../../../base/fifo.ts';
 import type { MemoryBudget, MemoryShare } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { maxBatchBytes } from '../../../kv/index.ts';
@@ -32,7 +33,7 @@ export interface AnswerReceiver {
 
 interface Queue {
   readonly receiver: AnswerReceiver;
-  readonly waiting: { readonly bytes: number; readonly start: () => void }[];
+  readonly waiting: Fifo<{ readonly bytes: number; readonly start: () => void }>;
 }
 
 export class AnswerTurns {
@@ -65,10 +66,12 @@ export class AnswerTurns {
   }
 
   #wait(receiver: AnswerReceiver, bytes: number): Promise<void> {
-    const queue = this.#queues.get(receiver.key) ?? { receiver, waiting: [] };
+    const queue: Queue = this.#queues.get(receiver.key) ?? { receiver, waiting: new Fifo() };
     this.#queues.set(receiver.key, queue);
     this.#pollLater();
-    return new Promise((start) => queue.waiting.push({ bytes, start }));
+    return new Promise((start) => {
+      queue.waiting.push({ bytes, start });
+    });
   }
 
   /** Deferred, so that the answer that was just prepared counts as its receiver's output. */
@@ -96,13 +99,13 @@ export class AnswerTurns {
     this.#lacksRoom = false;
     for (const [key, queue] of this.#queues) {
       if (queue.receiver.mustWait()) continue;
-      this.#lacksRoom = !this.#share.hasRoomFor(queue.waiting[0]!.bytes);
+      this.#lacksRoom = !this.#share.hasRoomFor(queue.waiting.first!.bytes);
       if (this.#lacksRoom) return;
       const { bytes, start } = queue.waiting.shift()!;
       this.#share.reserve(bytes);
       start();
       this.#queues.delete(key);
-      if (queue.waiting.length > 0) this.#queues.set(key, queue);
+      if (queue.waiting.first !== undefined) this.#queues.set(key, queue);
     }
   }
 }
