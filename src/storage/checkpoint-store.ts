@@ -55,7 +55,7 @@ interface LivePage {
   readonly checksum: number;
 }
 
-export class CheckpointStore implements PageSink {
+export class CheckpointStore {
   readonly #group: GroupId;
   readonly #disk: KeyValueDisk;
   #root: CheckpointRoot | undefined;
@@ -69,7 +69,6 @@ export class CheckpointStore implements PageSink {
   #sequence = 0;
   #base = 0;
   #replacesState = false;
-  #batch: DiskBatch | undefined;
   #writtenBytes = 0;
   /** Old versions, which can be deleted later: in this order, or a deleted page could reappear. */
   #garbage: PageVersion[] = [];
@@ -226,9 +225,9 @@ export class CheckpointStore implements PageSink {
     this.#replacesState = replaceAll;
   }
 
-  /** Sets the batch to which `put` and `delete` write until the next call. */
-  writeInto(batch: DiskBatch): void {
-    this.#batch = batch;
+  /** The sink must not outlive the turn: its batch also holds the messages of other groups. */
+  writeInto(batch: DiskBatch): PageSink {
+    return { put: this.#put.bind(this, batch), delete: this.#delete.bind(this, batch) };
   }
 
   /** Size of the pages written since `begin`. */
@@ -236,15 +235,15 @@ export class CheckpointStore implements PageSink {
     return this.#writtenBytes;
   }
 
-  put(page: Buffer, value: Buffer): void {
+  #put(batch: DiskBatch, page: Buffer, value: Buffer): void {
     this.#writtenBytes += value.length;
-    this.#changed.set(page.toString('latin1'), this.#putVersion(page, PAGE, value));
+    this.#changed.set(page.toString('latin1'), this.#putVersion(batch, page, PAGE, value));
   }
 
-  delete(page: Buffer): void {
+  #delete(batch: DiskBatch, page: Buffer): void {
     const name = page.toString('latin1');
     if (!this.#live.has(name) && !this.#changed.has(name)) return;
-    this.#putVersion(page, TOMBSTONE, Buffer.alloc(0));
+    this.#putVersion(batch, page, TOMBSTONE, Buffer.alloc(0));
     this.#changed.set(name, undefined);
   }
 
@@ -304,13 +303,13 @@ export class CheckpointStore implements PageSink {
     return this.#garbage.length > 0;
   }
 
-  #putVersion(page: Buffer, kind: number, value: Buffer): LivePage {
+  #putVersion(batch: DiskBatch, page: Buffer, kind: number, value: Buffer): LivePage {
     const key = pageKey(this.#group, page, this.#sequence);
     const content = Buffer.allocUnsafe(1 + value.length);
     content[0] = kind;
     value.copy(content, 1);
     const sealed = sealValue(key, content);
-    this.#batch!.put(key, sealed);
+    batch.put(key, sealed);
     return { version: this.#sequence, checksum: checksumOfValue(sealed) };
   }
 

@@ -92,8 +92,8 @@ export class GroupStorage {
     if (this.#memory === undefined || point.index === 0) return undefined;
     const pages = await persistent.read();
     checkpoints.begin(true);
-    checkpoints.writeInto(this.#memory);
-    for (const [page, value] of pages) checkpoints.put(page, value);
+    const sink = checkpoints.writeInto(this.#memory);
+    for (const [page, value] of pages) sink.put(page, value);
     checkpoints.complete(this.#memory, { ...point, membership, digest: 0 });
     return point;
   }

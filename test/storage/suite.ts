@@ -104,10 +104,10 @@ async function checkpoint(
   const { checkpoints } = group;
   checkpoints.begin(false);
   const batch = storage.begin();
-  checkpoints.writeInto(batch);
+  const sink = checkpoints.writeInto(batch);
   for (const [key, value] of Object.entries(pages)) {
-    if (value === undefined) checkpoints.delete(Buffer.from(key));
-    else checkpoints.put(Buffer.from(key), Buffer.from(value));
+    if (value === undefined) sink.delete(Buffer.from(key));
+    else sink.put(Buffer.from(key), Buffer.from(value));
   }
   if (options.complete) {
     const index = (options.index ?? 1) as LogIndex;

@@ -160,8 +160,7 @@ export class Checkpointer {
     if (this.hasGarbage) checkpoints.collectGarbage(data);
     if (!this.isWriting) return false;
     const startMs = this.#runtime.monotonicMs();
-    checkpoints.writeInto(data);
-    const isLast = this.#machine.writePages(checkpoints, SLICE_BYTES);
+    const isLast = this.#machine.writePages(checkpoints.writeInto(data), SLICE_BYTES);
     if (isLast) checkpoints.complete(data, { ...this.#point!, digest: this.#digest });
     this.#composeMs += this.#runtime.monotonicMs() - startMs;
     if (!isLast) return false;

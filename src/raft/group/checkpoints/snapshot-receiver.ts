@@ -112,8 +112,7 @@ export class SnapshotReceiver {
 
   #store(batch: WriteBatch, items: readonly SnapshotItem[], entries: readonly Entry[], reception: Reception): void {
     const storage = this.#storage;
-    const data = storage.dataBatch(batch);
-    storage.checkpoints.writeInto(data);
+    const pages = storage.checkpoints.writeInto(storage.dataBatch(batch));
     const staged = this.#stagedFor(reception.point);
     const [start = 1] = reception.missing.first ?? [];
     staged.addRange(start, entries.at(-1)?.index ?? 0);
@@ -121,7 +120,7 @@ export class SnapshotReceiver {
     reception.isStaged = true;
     for (const item of items) {
       if (item.kind !== 'page') continue;
-      storage.checkpoints.put(item.key, item.value);
+      pages.put(item.key, item.value);
       reception.bytes += item.value.length;
     }
     for (const entry of entries) {
