@@ -14,6 +14,8 @@ class Node {
   garbage = { process: 0, heap: 0 };
   /** Freed memory that the allocator keeps resident. */
   retained = 0;
+  /** Free room in the heap's pages. */
+  gaps = 0;
   collections = 0;
   stops = 0;
   readonly changes: string[] = [];
@@ -27,6 +29,12 @@ class Node {
       this.stops++;
       this.garbage = { process: 0, heap: 0 };
     };
+    const collect = (): Promise<void> => {
+      if (!collectsInSteps) return new Promise(() => undefined);
+      this.collections++;
+      this.garbage = { process: 0, heap: 0 };
+      return Promise.resolve();
+    };
     const amount = (kind: 'process' | 'heap'): number => (this.live[kind] + this.garbage[kind]) * MIB;
     this.guard = new MemoryGuard({
       runtime: this.#runtime,
@@ -35,16 +43,15 @@ class Node {
       meter: {
         limits: { process: 256 * MIB, heap: 100 * MIB },
         read: () => ({
-          process: amount('process'),
+          process: amount('process') + this.gaps * MIB,
           heap: amount('heap'),
-          resident: amount('process') + this.retained * MIB,
+          resident: amount('process') + (this.gaps + this.retained) * MIB,
         }),
         ...(canStop && { collectNow }),
-        collect: () => {
-          if (!collectsInSteps) return new Promise(() => undefined);
-          this.collections++;
-          this.garbage = { process: 0, heap: 0 };
-          return Promise.resolve();
+        collect,
+        compact: () => {
+          this.gaps = 0;
+          return collect();
         },
       },
     });
@@ -78,6 +85,14 @@ test('the pressure follows live memory up, and falls only well below where it ro
   }
   assert.deepEqual(pressures, ['normal', 'high', 'critical', 'critical', 'high', 'high', 'normal']);
   assert.deepEqual(node.changes, ['high', 'critical', 'high', 'normal']);
+});
+
+test('gaps that a flood has left in the heap do not keep the pressure high', async () => {
+  const node = new Node();
+  node.live.process = 200;
+  assert.equal(await node.after(1500), 'high');
+  [node.live.process, node.gaps] = [170, 25];
+  assert.equal(await node.after(2500), 'normal');
 });
 
 test('a full heap counts by itself, and an idle node notices when its content has become garbage', async () => {

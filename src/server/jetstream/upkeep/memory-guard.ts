@@ -210,7 +210,8 @@ export class MemoryGuard {
     const dueMs = this.#collected.atMs + Math.max(pause.ms, pause.times * this.#collected.tookMs);
     if (this.#collection !== 'none' || beginMs < dueMs) return;
     this.#collection = 'running';
-    void meter.collect().then(() => {
+    // After a flood, the gaps in the heap alone can keep the pressure from falling.
+    void (this.#pressure === 'normal' ? meter.collect() : meter.compact()).then(() => {
       const atMs = runtime.monotonicMs();
       this.#collected = { atMs, tookMs: atMs - beginMs, depth: this.#depth(this.used()) };
       this.#collection = 'done';

@@ -29,6 +29,8 @@ export interface MemoryMeter {
   read(slabBytes: number): MemoryReading;
   /** Resolves after a full collection, most of which runs in small steps. */
   collect(): Promise<unknown>;
+  /** Like `collect`, but also moves objects together, so that some half empty pages of the heap are returned. */
+  compact(): Promise<unknown>;
   /** Stops the process for a full collection, and frees the buffers that it finds unused. */
   collectNow?(): void;
 }
@@ -57,6 +59,13 @@ export class ProcessMemory implements MemoryMeter {
     } finally {
       process.emitWarning = emitWarning;
     }
+  }
+
+  compact(): Promise<unknown> {
+    setFlagsFromString('--optimize-for-size');
+    return this.collect().finally(() => {
+      setFlagsFromString('--no-optimize-for-size');
+    });
   }
 
   collectNow(): void {

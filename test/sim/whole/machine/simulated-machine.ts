@@ -44,6 +44,7 @@ const STEADY_MEMORY: MemoryMeter = {
   limits: { process: 1024 * MIB, heap: 512 * MIB },
   read: () => ({ process: 64 * MIB, heap: 32 * MIB }),
   collect: () => Promise.resolve(),
+  compact: () => Promise.resolve(),
 };
 
 /** Only auth callouts use the private keys, and no simulated server has one. */
