@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { connect } from 'nats';
+import { test, type TestContext } from 'node:test';
+import { AckPolicy, connect, type NatsConnection } from 'nats';
 import { needsProc } from '../harness/needs-proc.ts';
 import { startServers, type ServerProcess } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -85,13 +85,18 @@ test(
   },
 );
 
-test('a list of few subjects is refused if their text would not fit into memory', async (t) => {
+async function connectToSmallNode(t: TestContext): Promise<NatsConnection> {
   const servers = await startServers({ nodes: 1, env: { MILLRACE_MEMORY_LIMIT: String(256 * 2 ** 20) } });
   const connection = await connect({ servers: servers.urls, reconnect: false });
   t.after(async () => {
     await connection.close();
     await servers.stop('SIGKILL');
   });
+  return connection;
+}
+
+test('a list of few subjects is refused if their text would not fit into memory', async (t) => {
+  const connection = await connectToSmallNode(t);
   const jsm = await connection.jetstreamManager({ timeout: 60_000 });
   await jsm.streams.add({ name: 'KEYS', subjects: ['keys.>'] });
   // In JSON, each of these bytes takes six.
@@ -103,4 +108,20 @@ test('a list of few subjects is refused if their text would not fit into memory'
   await assert.rejects(jsm.streams.info('KEYS', { subjects_filter: '>' }), refusal);
   const { state } = await jsm.streams.info('KEYS', { subjects_filter: 'keys.7.*' });
   assert.deepEqual([Object.keys(state.subjects!).length, state.subjects![`keys.7.107${padding}`]], [30, 1]);
+});
+
+test('a small node lets only so many pulls wait, and has room again when they are gone', async (t) => {
+  const connection = await connectToSmallNode(t);
+  const jsm = await connection.jetstreamManager({ timeout: 60_000 });
+  await jsm.streams.add({ name: 'JOBS' });
+  const waitingAfter = async (name: string, pulls: number): Promise<number> => {
+    await jsm.consumers.add('JOBS', { durable_name: name, ack_policy: AckPolicy.Explicit, max_waiting: 1e6 });
+    connection.subscribe(name);
+    for (let sent = 0; sent < pulls; sent++)
+      connection.publish(`$JS.API.CONSUMER.MSG.NEXT.JOBS.${name}`, '1', { reply: name });
+    return (await jsm.consumers.info('JOBS', name)).num_waiting;
+  };
+  assert.deepEqual([await waitingAfter('first', 33_000), await waitingAfter('second', 1000)], [32_768, 512]);
+  await jsm.consumers.delete('JOBS', 'first');
+  assert.equal(await waitingAfter('third', 1000), 1000);
 });

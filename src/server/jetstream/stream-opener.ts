@@ -20,7 +20,7 @@ import { StreamSourcing } from '../../sourcing/index.ts';
 import { assignedConfig, replicasJson, replicasOf, type ReplicaJson } from '../../api/index.ts';
 import type { Router } from '../router/types.ts';
 import { newestRulesAreKnown } from './apply-rules.ts';
-import { RouterOutlet } from './consume/consumer-outlet.ts';
+import { RouterOutlet, type TargetCount } from './consume/consumer-outlet.ts';
 import type { LocalStreams } from './local-streams.ts';
 import { Republisher } from './publish/republisher.ts';
 import type { Advisories } from './upkeep/advisories.ts';
@@ -55,6 +55,7 @@ export class StreamOpener {
   readonly #groups: HeldGroups;
   readonly #batches: BatchBudget;
   readonly #reads = new ReadBudget();
+  readonly #targets: TargetCount = { open: 0 };
 
   constructor(options: Options) {
     this.#options = options;
@@ -98,7 +99,7 @@ export class StreamOpener {
   #createStream(assignment: StreamAssignment, group: Parameters<typeof createStream>[0]['group']): StateMachine {
     const { cluster, advisories, runtime, router, domain, replyLayout } = this.#options;
     const logger = this.#options.logger.child({ account: assignment.account, stream: assignment.name });
-    const outlet = new RouterOutlet(router, assignment.account, this.#options.memoryBudget);
+    const outlet = new RouterOutlet(router, assignment.account, this.#options.memoryBudget, this.#targets);
     const deadLetters = this.#options.deadLetters(assignment.account);
     let consumers: ConsumerSet | undefined;
     let sourcing: StreamSourcing | undefined = undefined;

@@ -14,6 +14,14 @@ import type { RouteHandle, Router } from '../../router/types.ts';
  */
 const CONGESTED_BYTES = 4 * 1024 * 1024;
 
+/** Part of the memory limit for each open target. A waiting pull request takes about 1 KiB of the heap. */
+const LIMIT_BYTES_PER_TARGET = 8 * 1024;
+
+/** Counts the targets of all outlets of a node. One frame can bring 100,000 pull requests, too fast for any measuring. */
+export interface TargetCount {
+  open: number;
+}
+
 interface TargetOptions {
   readonly queue: string | undefined;
   readonly wildcards: boolean;
@@ -23,8 +31,12 @@ class RoutedTarget implements DeliveryTarget {
   readonly subject: string;
   readonly route: RouteHandle;
   readonly #options: TargetOptions;
+  /** Undefined once the target is closed. */
+  #count: TargetCount | undefined;
 
-  constructor(route: RouteHandle, options: TargetOptions) {
+  constructor(route: RouteHandle, options: TargetOptions, count: TargetCount) {
+    count.open++;
+    this.#count = count;
     this.subject = route.subject;
     this.route = route;
     this.#options = options;
@@ -36,6 +48,8 @@ class RoutedTarget implements DeliveryTarget {
   }
 
   close(): void {
+    if (this.#count !== undefined) this.#count.open--;
+    this.#count = undefined;
     this.route.close();
   }
 }
@@ -44,19 +58,22 @@ export class RouterOutlet implements Outlet {
   readonly #router: Router;
   readonly #account: string;
   readonly #budget: MemoryBudget;
+  readonly #targets: TargetCount;
 
-  constructor(router: Router, account: string, budget: MemoryBudget) {
+  constructor(router: Router, account: string, budget: MemoryBudget, targets: TargetCount) {
+    this.#targets = targets;
     this.#budget = budget;
     this.#router = router;
     this.#account = account;
   }
 
   get isShortOfMemory(): boolean {
-    return this.#budget.pressure !== 'normal';
+    const { pressure, limitBytes } = this.#budget;
+    return pressure !== 'normal' || this.#targets.open * LIMIT_BYTES_PER_TARGET > limitBytes;
   }
 
   openTarget(subject: string, options: TargetOptions & { readonly onChange: () => void }): DeliveryTarget {
-    return new RoutedTarget(this.#router.openRoute(this.#account, subject, options.onChange), options);
+    return new RoutedTarget(this.#router.openRoute(this.#account, subject, options.onChange), options, this.#targets);
   }
 
   watchWorker(worker: string, onChange: () => void): DeliveryTarget {
