@@ -87,12 +87,13 @@ test('the pressure follows live memory up, and falls only well below where it ro
   assert.deepEqual(node.changes, ['high', 'critical', 'high', 'normal']);
 });
 
-test('gaps that a flood has left in the heap do not keep the pressure high', async () => {
+test('gaps that a flood has left in the heap are closed once it is over, and the pressure falls', async () => {
   const node = new Node();
   node.live.process = 200;
   assert.equal(await node.after(1500), 'high');
   [node.live.process, node.gaps] = [170, 25];
-  assert.equal(await node.after(2500), 'normal');
+  node.budget.allocated(8 * MIB);
+  assert.deepEqual([await node.after(2000), await node.after(2500)], ['high', 'normal']);
 });
 
 test('a full heap counts by itself, and an idle node notices when its content has become garbage', async () => {

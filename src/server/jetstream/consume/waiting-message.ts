@@ -4,7 +4,7 @@ import { LeaderTask, type Lane } from '../leader-route.ts';
 import { type ConsumerMessage, copyParts } from './consumer-frames.ts';
 
 /** The memory that a message needs in addition to its bytes. */
-const OVERHEAD_BYTES = 200;
+const OVERHEAD_BYTES = 420;
 
 /** Handlers for the possible outcomes of a waiting message. `ConsumerGateway` implements it. */
 export interface MessageOutcomes {

@@ -69,6 +69,8 @@ export class MemoryGuard {
   /** The pressure that `#changed` was last told. */
   #announced: MemoryPressure = 'normal';
   #isLookDue = false;
+  /** True if little was allocated since the last collection in steps began. */
+  #isCalm = false;
   #changed: (() => void) | undefined;
   #timer: Timer | undefined;
 
@@ -106,6 +108,7 @@ export class MemoryGuard {
   }
 
   readonly #lookSoon = (): void => {
+    this.#isCalm = false;
     if (this.#isLookDue) return;
     this.#isLookDue = true;
     this.#options.runtime.soon(() => {
@@ -210,8 +213,10 @@ export class MemoryGuard {
     const dueMs = this.#collected.atMs + Math.max(pause.ms, pause.times * this.#collected.tookMs);
     if (this.#collection !== 'none' || beginMs < dueMs) return;
     this.#collection = 'running';
-    // After a flood, the gaps in the heap alone can keep the pressure from falling.
-    void (this.#pressure === 'normal' ? meter.collect() : meter.compact()).then(() => {
+    // The gaps that a flood leaves in the heap can keep the pressure high. Closing them takes memory, so it must be over.
+    const mayCompact = this.#pressure !== 'normal' && this.#isCalm;
+    this.#isCalm = true;
+    void (mayCompact ? meter.compact() : meter.collect()).then(() => {
       const atMs = runtime.monotonicMs();
       this.#collected = { atMs, tookMs: atMs - beginMs, depth: this.#depth(this.used()) };
       this.#collection = 'done';
