@@ -262,11 +262,23 @@ test('the next leader learns which message the client has received last', async 
   assert.deepEqual(bench.received, { seq: 345, consumerSeq: 12, timeUs: 1798301234567891 });
 });
 
-test("a former leader's late message is withheld only if the client has had its consumer sequence", async () => {
+test('what a silent leader delivers after it was replaced is withheld, unless it is of another consumer', async () => {
+  const bench = new Bench();
+  const other = ACK.replace('.C.', '.D.');
+  await bench.pull(10);
+  await bench.failOver();
+  for (const ack of [ACK, other]) bench.deliver(1, { ack });
+  await bench.pass(0);
+  assert.deepEqual(bench.acks, [other]);
+});
+
+test('after a handover, a late message is withheld only if the client has had its consumer sequence', async () => {
   const bench = new Bench();
   const ack = (number: number): string => `$JS.ACK.S.C.1.${number}.${number}.1000.0`;
   await bench.pull(10);
-  await bench.failOver();
+  await bench.elect(NEW);
+  bench.echoes.shift()!();
+  await bench.pass(0);
   for (const number of [5, 6]) bench.deliver(1, { ack: ack(number), from: NEW });
   for (const number of [5, 4]) bench.deliver(1, { ack: ack(number) });
   await bench.pass(0);

@@ -28,7 +28,9 @@ export class InboxPulls extends PullCounts {
   /** The leader that has the sent requests, and its term. */
   leader: NodeId | undefined;
   term = 0;
-  /** True if that leader may have lost requests, although it still leads. */
+  /** The last leader that was silent when the requests were taken back from it. */
+  silentLeader: NodeId | undefined;
+  /** True if `leader` may have lost requests, although it still leads. */
   isInDoubt = false;
   /** True if the requests were taken back, and the next leader may have a copy of some. */
   isRecalled = false;

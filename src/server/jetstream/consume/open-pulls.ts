@@ -1,7 +1,7 @@
 /**
  * Owns the list of the pull requests that clients of this node have open, by inbox. It sees every message and status
  * for these inboxes, counts them, and withholds the statuses that only say that the leader has changed, and
- * the duplicates that a former leader sends when it wakes up.
+ * the messages that a former leader sends when it wakes up.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { headerValue } from '../../../base/headers/header-block.ts';
@@ -93,6 +93,9 @@ export class OpenPulls implements InboxWatcher {
     if (pulls?.address.account !== account) return true;
     const { replyBuffer, replyStart, replyEnd } = message;
     const isLate = sender !== undefined && sender !== pulls.leader;
+    // The next leader has treated these messages as lost in a crash, and may since have confirmed their acks.
+    const isWrittenOff = isLate && sender === pulls.silentLeader && pulls.leader !== undefined;
+    if (isWrittenOff && deliveredBy([pulls], account, message) !== undefined) return false;
     if (!pulls.noteReceived(replyBuffer, replyStart, replyEnd, isLate)) return false;
     if (pulls.mayBePinned) pulls.pinId = headerValue(headersOf(message), 'Nats-Pin-Id') ?? '';
     const before = pulls.size;

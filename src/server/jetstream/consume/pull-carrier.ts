@@ -138,7 +138,9 @@ export class PullCarrier {
 
   async #recall(pulls: InboxPulls): Promise<void> {
     pulls.isMoving = true;
-    await this.#lastMessagesOf(pulls.leader!);
+    const leader = pulls.leader!;
+    await this.#lastMessagesOf(leader);
+    if (!this.#options.route.isResponsive(leader)) pulls.silentLeader = leader;
     pulls.isMoving = false;
     pulls.recall();
     this.#move(pulls);
