@@ -262,7 +262,7 @@ test('the next leader learns which message the client has received last', async 
   assert.deepEqual(bench.received, { seq: 345, consumerSeq: 12, timeUs: 1798301234567891 });
 });
 
-test('what a silent leader delivers after it was replaced is withheld, unless it is of another consumer', async () => {
+test('the node withholds what a replaced silent leader delivers, except for another consumer', async () => {
   const bench = new Bench();
   const other = ACK.replace('.C.', '.D.');
   await bench.pull(10);
