@@ -27,6 +27,9 @@ const REPLICATED = [
   ['MEMORY', StorageType.Memory],
 ] as const;
 
+/** The brackets matter: the log also has random ids, which may contain any three letters. */
+const SIGN_OF_DAMAGE = /digestDoubt|digestMismatch|Damaged|\[FTL\]/;
+
 const obstacle = await missingRelease();
 
 /** Checks that clients can continue with the new server where they stopped with the old one. */
@@ -222,7 +225,7 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
         await assertReplicas(servers, name, await clients[at]!.finish());
       }
       for (const stream of DECIDED_STREAMS) await assertReplicas(servers, stream, new Map());
-      for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /digestDoubt|FTL/, node.name);
+      for (const node of servers.nodes) assert.doesNotMatch(await node.log(), SIGN_OF_DAMAGE, node.name);
     } finally {
       for (const each of clients) each.abandon();
       await connection.close();
@@ -267,7 +270,7 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
       first.binary = MILLRACE;
       await start();
       await assertLimitWaits(connection, 'FILES');
-      for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /digestDoubt|Damaged|FTL/, node.name);
+      for (const node of servers.nodes) assert.doesNotMatch(await node.log(), SIGN_OF_DAMAGE, node.name);
     } finally {
       await connection.close();
       await servers.stop('SIGKILL');

@@ -68,7 +68,7 @@ test('the auth callout service accepts clients with the rights that it chooses, 
     await assert.rejects(other.request('$SYS.REQ.USER.AUTH', 'forged'), /Permissions Violation/i);
     await other.close();
     assert.match(await servers.first.log(), /no way/);
-    assert.doesNotMatch(await servers.first.log(), /eyJ/);
+    assert.doesNotMatch(await servers.first.log(), /eyJ[\w-]{30}/);
   }));
 
 test('requests and answers may be encrypted', () =>

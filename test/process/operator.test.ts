@@ -260,7 +260,7 @@ test('a client is disconnected when its claims expire', async () => {
   await push(await operator.account('SHORT', account));
   const client = await login(await createTestUser(account, {}, { exp: seconds() + 2 }));
   assert.match(await end(client), /User Authentication Expired/i);
-  assert.doesNotMatch(await servers.first.log(), /eyJ/);
+  assert.doesNotMatch(await servers.first.log(), /eyJ[\w-]{30}/);
 });
 
 test('an account may delegate logins to a service, which can place clients in other accounts', async () => {

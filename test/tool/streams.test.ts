@@ -62,7 +62,7 @@ describe('streams', () => {
       try {
         const text = await millrace.output(['stream', 'info', mirror]);
         assert.match(text, / Consumers: +unlimited\n/);
-        assert.doesNotMatch(text, /NaN|undefined|Duplicate window/);
+        assert.doesNotMatch(text, /\bNaN|undefined|Duplicate window/);
       } finally {
         await millrace.output(['stream', 'rm', mirror, '--force']);
       }
