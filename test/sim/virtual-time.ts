@@ -6,26 +6,27 @@ import type { TimestampUs } from '../../src/base/brand.ts';
 import type { Runtime, Timer } from '../../src/base/runtime.ts';
 import type { Random } from './random.ts';
 
-interface Event {
+class Event implements Timer {
   readonly atMs: number;
   readonly order: number;
+  /** Undefined once the event is cancelled. */
   task: (() => void) | undefined;
+
+  constructor(atMs: number, order: number, task: () => void) {
+    this.atMs = atMs;
+    this.order = order;
+    this.task = task;
+  }
+
+  cancel(): void {
+    this.task = undefined;
+  }
 }
 
 const EPOCH_US = 1_700_000_000_000_000;
 /** A turn of the real event loop costs more than most events. Only native code needs one, to free its memory. */
 const STEPS_PER_TURN = 1024;
-
-function afterTurn(task: () => void): void {
-  setImmediate(task);
-}
-
-/** Runs `task` when all settled promises are handled: a tick that a promise's handler schedules waits for the others. */
-function afterPromises(task: () => void): void {
-  void Promise.resolve().then(() => {
-    process.nextTick(task);
-  });
-}
+const SETTLED = Promise.resolve();
 
 export class VirtualTime {
   readonly #heap: Event[] = [];
@@ -42,46 +43,56 @@ export class VirtualTime {
     return EPOCH_US + this.#nowMs * 1000;
   }
 
-  schedule(delayMs: number, task: () => void): Timer {
-    const event: Event = { atMs: this.#nowMs + Math.max(0, delayMs), order: ++this.#lastOrder, task };
+  schedule(delayMs: number, task: () => void): Event {
+    const event = new Event(this.#nowMs + Math.max(0, delayMs), ++this.#lastOrder, task);
     this.#push(event);
-    return {
-      cancel: () => {
-        event.task = undefined;
-      },
-    };
-  }
-
-  /** Runs the next event, including the promises that it settles. Returns false if no event is scheduled. */
-  async step(): Promise<boolean> {
-    for (;;) {
-      const event = this.#pop();
-      if (event === undefined) return false;
-      if (event.task === undefined) continue;
-      this.#nowMs = event.atMs;
-      event.task();
-      await new Promise<void>(++this.#steps % STEPS_PER_TURN === 0 ? afterTurn : afterPromises);
-      return true;
-    }
+    return event;
   }
 
   /** Runs for `durationMs` of virtual time. `afterEach` is called after each event, to check invariants. */
   async run(durationMs: number, afterEach?: () => void): Promise<void> {
     const end = this.#nowMs + durationMs;
-    while (this.#heap.length > 0 && this.#heap[0]!.atMs <= end) {
-      await this.step();
-      afterEach?.();
-    }
+    await this.runUntil(() => false, durationMs, afterEach);
     this.#nowMs = Math.max(this.#nowMs, end);
   }
 
-  /** Runs until `condition` is true. Returns false after `limitMs` of virtual time. */
-  async runUntil(condition: () => boolean, limitMs: number, afterEach?: () => void): Promise<boolean> {
+  /**
+   * Runs until `condition` is true. Returns false after `limitMs` of virtual time. Each event is followed by the promises
+   * that it settles. The loop consists of callbacks, because an `await` for each event would cost more than most events.
+   */
+  runUntil(condition: () => boolean, limitMs: number, afterEach?: () => void): Promise<boolean> {
     const end = this.#nowMs + limitMs;
-    while (!condition()) {
-      if (this.#heap.length === 0 || this.#heap[0]!.atMs > end) return false;
-      await this.step();
-      afterEach?.();
+    return new Promise((resolve, reject) => {
+      let hasBegun = false;
+      const step = (): void => {
+        try {
+          if (hasBegun) afterEach?.();
+          hasBegun = true;
+          if (condition()) resolve(true);
+          else if (!this.#runNext(end)) resolve(false);
+          else if (++this.#steps % STEPS_PER_TURN === 0) setImmediate(resume);
+          else void SETTLED.then(afterPromises);
+        } catch (error) {
+          reject(error);
+        }
+      };
+      // A tick that a promise's handler schedules waits for all other promises.
+      const afterPromises = (): void => {
+        process.nextTick(resume);
+      };
+      const resume = (): void => void SETTLED.then(step);
+      step();
+    });
+  }
+
+  /** Runs the next event that was not cancelled. Returns false if nothing is scheduled until `endMs`. */
+  #runNext(endMs: number): boolean {
+    if (this.#heap.length === 0 || this.#heap[0]!.atMs > endMs) return false;
+    for (let event = this.#pop(); event !== undefined; event = this.#pop()) {
+      if (event.task === undefined) continue;
+      this.#nowMs = event.atMs;
+      event.task();
+      break;
     }
     return true;
   }
@@ -177,24 +188,20 @@ export class SimulatedRuntime implements Runtime {
 
   soon(task: () => void): void {
     // Cheaper than queueMicrotask, and runs at the same moment.
-    void Promise.resolve().then(() => {
+    void SETTLED.then(() => {
       if (this.#alive) task();
     });
   }
 
   after(delayMs: number, task: () => void): Timer {
-    let isCancelled = false;
     const timer = this.#time.schedule(delayMs / this.#rate, () => {
-      this.whenAwake(() => {
-        if (!isCancelled) task();
-      });
+      if (this.#alive && this.#stalledUntilMs <= this.#time.nowMs) task();
+      else
+        this.whenAwake(() => {
+          if (timer.task !== undefined) task();
+        });
     });
-    return {
-      cancel: () => {
-        isCancelled = true;
-        timer.cancel();
-      },
-    };
+    return timer;
   }
 
   random(): number {

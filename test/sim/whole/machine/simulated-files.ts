@@ -134,11 +134,11 @@ export class SimulatedFiles implements FileSystem {
     };
     const writeNow = (buffers: readonly Buffer[], offset: number): number => {
       check(mode !== 'read');
-      const all = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers);
-      const grows = offset + all.length > file.length;
-      const bytes = grows ? Math.min(all.length, file.length + this.#volume.freeBytes - offset) : all.length;
-      if (bytes <= 0 && all.length > 0) throw failure('ENOSPC', path);
-      if (this.#process.isAlive) file.write(all.subarray(0, bytes), offset);
+      const wanted = buffers.reduce((sum, { length }) => sum + length, 0);
+      const grows = offset + wanted > file.length;
+      const bytes = grows ? Math.min(wanted, file.length + this.#volume.freeBytes - offset) : wanted;
+      if (bytes <= 0 && wanted > 0) throw failure('ENOSPC', path);
+      if (this.#process.isAlive) file.write(buffers, offset, bytes);
       return bytes;
     };
     const sync = async (): Promise<void> => {

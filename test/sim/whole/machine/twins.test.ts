@@ -156,9 +156,9 @@ test('a power cut keeps what was synced, and any pages of the rest', () => {
   const outcomes = new Set<string>();
   for (let seed = 1; seed <= 50; seed++) {
     const file = new File();
-    file.write(Buffer.alloc(3 * 4096, 'a'), 0);
+    file.write([Buffer.alloc(3 * 4096, 'a')], 0, 3 * 4096);
     const synced = file.beginSync();
-    file.write(Buffer.alloc(2 * 4096, 'b'), 4096);
+    file.write([Buffer.alloc(2 * 4096, 'b')], 4096, 2 * 4096);
     synced();
     file.losePower(new Random(seed));
     outcomes.add([0, 1, 2].map((page) => file.content().toString('latin1', page * 4096, page * 4096 + 1)).join(''));

@@ -18,10 +18,10 @@ export class File {
   readonly #durablePages: Pages = [];
   readonly #dirty = new Set<number>();
 
-  write(given: Buffer, offset: number): void {
-    const zeros = ZEROS.subarray(0, given.length);
-    const isZeros = given.equals(zeros);
-    const bytes = isZeros ? zeros : Buffer.from(given);
+  /** Writes the first `length` bytes of `parts`. */
+  write(parts: readonly Buffer[], offset: number, length: number): void {
+    const isZeros = parts.length === 1 && parts[0]!.equals(ZEROS.subarray(0, length));
+    const bytes = isZeros ? ZEROS.subarray(0, length) : Buffer.concat(parts, length);
     const end = offset + bytes.length;
     for (let page = Math.floor(offset / PAGE); page * PAGE < end; page++) {
       const [start, former] = [page * PAGE, this.#pages[page]];
@@ -62,7 +62,8 @@ export class File {
   truncate(length: number): void {
     if (length < this.length) {
       const pages = Math.ceil(length / PAGE);
-      this.write(ZEROS.subarray(0, pages * PAGE - length), length);
+      const rest = ZEROS.subarray(0, pages * PAGE - length);
+      this.write([rest], length, rest.length);
       for (let page = pages; page < this.#pages.length; page++) this.#dirty.add(page);
       this.#pages.length = Math.min(this.#pages.length, pages);
     }
