@@ -5,7 +5,6 @@
  */
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import { atMoment, nextMoment } from '../../base/shared-moments.ts';
 import { RECORD_LAZILY_MS, RECORD_MS } from '../core/effects.ts';
 import { ByteWriter } from '../state/compact-bytes.ts';
 import { PROGRESS_VERSION, SWEEP_ID, type ProgressLog } from '../state/progress-log.ts';
@@ -15,7 +14,7 @@ import { PROGRESS_VERSION, SWEEP_ID, type ProgressLog } from '../state/progress-
  * both.
  */
 const RIDE_ALONG_MS = 2;
-/** Progress that no client waits for, and that no heartbeat took along, is recorded at multiples of this. */
+/** Progress that no client waits for, and that no heartbeat took along, is recorded at multiples of this, to share a sync. */
 const MOMENT_MS = 50;
 /** Progress beyond this size goes into the next entry. */
 const MAX_ENTRY_BYTES = 512 * 1024;
@@ -206,13 +205,13 @@ export class ProgressRecorder implements ProgressSink {
 
   #flushAfter(delayMs: number): void {
     if (this.#urgent || this.#closed) return;
-    const runtime = this.#runtime;
-    const isLazy = delayMs >= RECORD_LAZILY_MS;
-    const atMs = isLazy ? nextMoment(runtime, MOMENT_MS, delayMs) : runtime.monotonicMs() + delayMs;
+    const nowMs = this.#runtime.monotonicMs();
+    const dueMs = nowMs + delayMs;
+    const atMs = delayMs < RECORD_LAZILY_MS ? dueMs : (Math.floor(dueMs / MOMENT_MS) + 1) * MOMENT_MS;
     if (atMs >= this.#timerAtMs) return;
     this.#timer?.cancel();
     this.#timerAtMs = atMs;
-    this.#timer = isLazy ? atMoment(runtime, atMs, this.#flush) : runtime.after(delayMs, this.#flush);
+    this.#timer = this.#runtime.after(delayMs + Math.ceil(atMs - dueMs), this.#flush);
   }
 
   /** Proposes an entry at the end of this turn of the event loop, so that it contains all acks of the turn. */
