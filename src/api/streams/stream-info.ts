@@ -26,6 +26,13 @@ const REQUEST = {
   fields: { offset: int, deleted_details: flag, subjects_filter: subjectText },
 } as const;
 
+interface WantedDetails {
+  readonly filter: SubjectFilter | undefined;
+  readonly offset: number;
+  /** Number of deleted sequences to list. */
+  readonly deleted: number;
+}
+
 export const STREAM_INFO: Endpoint = {
   subject: 'STREAM.INFO.*',
   responseType: 'stream_info_response',
@@ -64,34 +71,27 @@ function infoJson(call: StreamCall, details: StateDetails): object {
 }
 
 /** Subjects can have any length, so the text of their page is measured before memory is asked for it. */
-async function withDetails(
-  call: StreamCall,
-  {
-    filter,
-    offset,
-    deleted,
-  }: { readonly filter: SubjectFilter | undefined; readonly offset: number; readonly deleted: number },
-): Promise<Answer> {
+async function withDetails(call: StreamCall, { filter, offset, deleted }: WantedDetails): Promise<Answer> {
   const { stream, backend } = call;
   const wanted = { offset: Math.max(offset, 0), limit: MAX_SUBJECTS_PER_PAGE };
   const { total, page } = filter === undefined ? NO_SUBJECTS : await stream.subjectCounts(filter, wanted);
   const textBytes = (await runInSlices(measureLongJson(members(page)), stream.runtime)) + deleted * BYTES_PER_DELETED;
-  const write = async (): Promise<Answer> => {
-    const details = {
-      subjects: await runInSlices(writeLongJson('subjects', '{}', members(page)), stream.runtime),
-      deleted: await runInSlices(
-        writeLongJson('deleted', '[]', deleted > 0 ? deletedSequences(stream) : []),
-        stream.runtime,
-      ),
-    };
-    const long = Object.values(details).filter((member) => member !== undefined);
-    return {
-      kind: 'success',
-      body: { ...(total === 0 ? NO_PAGE : { total, ...wanted }), ...infoJson(call, details) },
-      long,
-    };
-  };
-  return backend.memory.lend(textBytes * TEXT_COPIES, write) ?? failure(INSUFFICIENT_RESOURCES);
+  const paging = total === 0 ? NO_PAGE : { total, ...wanted };
+  const lists = { subjects: members(page), deleted: deleted > 0 ? deletedSequences(stream) : [] };
+  const answer = backend.memory.lend(textBytes * TEXT_COPIES, () => writeAnswer(call, paging, lists));
+  return answer ?? failure(INSUFFICIENT_RESOURCES);
+}
+
+async function writeAnswer(
+  call: StreamCall,
+  paging: typeof NO_PAGE,
+  lists: Record<keyof StateDetails, Iterable<string | undefined>>,
+): Promise<Answer> {
+  const { runtime } = call.stream;
+  const subjects = await runInSlices(writeLongJson('subjects', '{}', lists.subjects), runtime);
+  const deleted = await runInSlices(writeLongJson('deleted', '[]', lists.deleted), runtime);
+  const long = [subjects, deleted].filter((member) => member !== undefined);
+  return { kind: 'success', body: { ...paging, ...infoJson(call, { subjects, deleted }) }, long };
 }
 
 function* members(counts: Iterable<[subject: string, count: number]>): Iterable<string> {
