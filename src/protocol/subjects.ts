@@ -15,7 +15,7 @@ export function classifySubject(subject: string): SubjectKind {
   let tokenStart = 0;
   for (let at = 0; at <= subject.length; at++) {
     const byte = at === subject.length ? DOT : subject.charCodeAt(at);
-    if (NOT_IN_SUBJECTS.has(byte)) return 'invalid';
+    if (byte <= SPACE && NOT_IN_SUBJECTS.has(byte)) return 'invalid';
     if (byte !== DOT) continue;
     const length = at - tokenStart;
     if (length === 0) return 'invalid';

@@ -146,9 +146,10 @@ export function decodeFrame(
   for (let read = 0; read < count; read++) {
     if (at + MESSAGE_HEADER_BYTES > frame.length) return 'length';
     const bytes = frame.readUInt32BE(at);
-    const kind = KINDS.get(frame[at + 8]!);
+    const code = frame[at + 8]!;
+    const kind = KINDS.get(code);
     if (kind === undefined) return 'kind';
-    const least = MESSAGE_HEADER_BYTES + FIXED_BYTES[KIND_CODES[kind]]!;
+    const least = MESSAGE_HEADER_BYTES + FIXED_BYTES[code]!;
     if (bytes < least || at + bytes > frame.length) return 'length';
     if (bytes > least && !OPEN_ENDED.has(kind)) return 'length';
     const message = readMessage(frame, kind, at, link);
@@ -170,10 +171,10 @@ function readMessage(
   const flag = (messageFlags & 1) !== 0;
   const secondFlag = (messageFlags & 2) !== 0;
   const fields = start + FIELDS_AT;
-  const behind = fields + FIXED_BYTES[KIND_CODES[kind]]!;
-  for (let at = start + 12; at < fields + NUMBER_BYTES[KIND_CODES[kind]]!; at += 8) {
-    if (readSafeInteger(frame, at) < 0) return 'number';
-  }
+  const code = frame[start + 8]!;
+  const behind = fields + FIXED_BYTES[code]!;
+  const numbersEnd = fields + NUMBER_BYTES[code]!;
+  for (let at = start + 12; at < numbersEnd; at += 8) if (readSafeInteger(frame, at) < 0) return 'number';
   const term = readSafeInteger(frame, start + 12) as Term;
   switch (kind) {
     case 'requestVote': {
