@@ -6,7 +6,7 @@ import { messages } from './simulated-loads.ts';
 
 const [WARM, COUNTED] = [200, 1000];
 /** About 5 % above today's counts, which move a little whenever the timing of the simulated servers changes. */
-const CEILINGS: Counts = { buffers: 80, promises: 191, timers: 9.1, packets: 8, fileCalls: 1, syncs: 2.2 };
+const CEILINGS: Counts = { buffers: 73, promises: 96, timers: 9.1, packets: 8, fileCalls: 1, syncs: 2.2 };
 
 test('a message that is published, replicated, delivered and acknowledged costs no more than its ceilings', async () => {
   let counts = CEILINGS;

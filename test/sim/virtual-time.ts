@@ -73,7 +73,7 @@ export class VirtualTime {
           else if (++this.#steps % STEPS_PER_TURN === 0) setImmediate(resume);
           else void SETTLED.then(afterPromises);
         } catch (error) {
-          reject(error);
+          reject(error instanceof Error ? error : new Error(String(error)));
         }
       };
       // A tick that a promise's handler schedules waits for all other promises.
