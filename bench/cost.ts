@@ -14,6 +14,7 @@ import type { Figures } from './cost/measure.ts';
 
 const SIZES: Record<string, { readonly unit: string; readonly warm: number; readonly units: number }> = {
   messages: { unit: 'a message on three simulated nodes', warm: 8000, units: 4000 },
+  packing: { unit: 'the same, while earlier messages are packed', warm: 16_000, units: 8000 },
   watchers: { unit: 'a new watcher on three simulated nodes', warm: 100, units: 900 },
   frames: { unit: 'a frame on a gRPC link, at both ends', warm: 8000, units: 2000 },
   writes: { unit: 'a synced write to the log, with its index', warm: 8000, units: 2000 },

@@ -26,7 +26,8 @@ export async function measureAllocations(samplingInterval: number, run: () => Pr
     const owners = new Map<number, string>();
     findOwners(profile.head, '', owners);
     for (const { nodeId, size } of (profile as Sampled).samples) {
-      const site = owners.get(nodeId)!;
+      // V8 may keep a sample after it has dropped the sample's node.
+      const site = owners.get(nodeId) ?? '';
       if (site.startsWith('test/') || site.startsWith('bench/')) continue;
       result.bytes += size;
       result.samples++;

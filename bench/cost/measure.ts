@@ -9,10 +9,10 @@ import { type Load, messages, watchers, type Work } from '../../test/cost/simula
 import { measureAllocations } from './allocations.ts';
 import { frames, writes } from './real-loads.ts';
 
-const LOADS: Record<string, Load> = { messages, watchers, frames, writes };
+const LOADS: Record<string, Load> = { messages, packing: messages, watchers, frames, writes };
 const SAMPLING_BYTES = 512;
-/** Sampling every object is slow, so only this part of the work is done for it. */
-const OBJECTS_SHARE = 1 / 10;
+/** A sample of every object takes much memory, so objects are counted in this many parts of the work. */
+const PARTS = 10;
 
 export interface Figures {
   readonly counts: Record<string, number>;
@@ -21,12 +21,13 @@ export interface Figures {
 
 async function count(work: Work, units: number): Promise<Figures> {
   const { bytes, sites } = await measureAllocations(SAMPLING_BYTES, () => work(units));
-  const { samples } = await measureAllocations(1, () => work(units * OBJECTS_SHARE));
+  let objects = 0;
+  for (let part = 0; part < PARTS; part++) objects += (await measureAllocations(1, () => work(units / PARTS))).samples;
   const before = readsAndWrites();
   const calls = await countCalls(units, () => work(units));
   const systemCalls = (readsAndWrites() - before) / units;
   return {
-    counts: { bytes: bytes / units, objects: samples / (units * OBJECTS_SHARE), ...calls, systemCalls },
+    counts: { bytes: bytes / units, objects: objects / units, ...calls, systemCalls },
     sites: Array.from(sites, ([site, siteBytes]) => [site, siteBytes / units]),
   };
 }
