@@ -21,8 +21,8 @@ export interface KeptRecords {
 export interface NeededEntries {
   /** The answer covers the entries up to this index, which may be Infinity. */
   readonly through: number;
-  /** Ascending. It may begin before the index that was asked for. Other entries are not needed. */
-  readonly entries: readonly NeededEntry[];
+  /** Ascending, and to be read once. It may begin before the index that was asked for. Other entries are not needed. */
+  readonly entries: Iterable<NeededEntry>;
   /** Returns a body that means the same to the state machine, without the parts that it no longer needs. */
   trim(entry: Entry): Buffer;
 }

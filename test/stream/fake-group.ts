@@ -163,7 +163,8 @@ export class FakeGroup implements GroupHandle {
     const { records } = this.#machine!;
     for (const [index, entry] of this.entries) {
       const answer = records!.needed(index);
-      if (!answer.entries.some((needed) => needed.index === index)) {
+      const [first] = answer.entries;
+      if (first?.index !== index) {
         this.entries.delete(index);
         continue;
       }

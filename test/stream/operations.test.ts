@@ -262,7 +262,7 @@ test('a node that does not lead refuses operations', async () => {
 test('log entries without live messages are released once, and only after a durable checkpoint', async () => {
   const fixture = six();
   const records = fixture.machine.records!;
-  const needed = (): number[] => records.needed(1 as LogIndex).entries.map(({ index }) => index);
+  const needed = (): number[] => Array.from(records.needed(1 as LogIndex).entries, ({ index }) => index);
   checkpoint(fixture.machine, new Map());
   await purge(fixture, { seq: 3 });
   assert.ok(records.releasedBytes > 0);

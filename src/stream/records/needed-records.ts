@@ -24,18 +24,24 @@ export interface CheckpointedBlock {
 
 export class NeededRecords implements NeededEntries {
   readonly through: number;
-  readonly entries: NeededEntry[] = [];
+  readonly entries: Iterable<NeededEntry>;
   readonly #block: CheckpointedBlock;
   readonly #columns: BlockColumns;
 
-  constructor(block: CheckpointedBlock) {
+  constructor(block: CheckpointedBlock, from: LogIndex) {
     this.through = block.through;
     this.#block = block;
     this.#columns = new BlockColumns(block.page);
+    this.entries = this.#entriesFrom(from);
+  }
+
+  /** A step of compaction often asks for only a tenth of a block. */
+  *#entriesFrom(from: LogIndex): Iterable<NeededEntry> {
     const { entries } = this.#columns;
-    for (let first = 0, end = 1; first < entries.length; end++) {
+    for (let first = firstAtLeast(entries, entries.length, from), end = first + 1; first < entries.length; end++) {
       if (end < entries.length && entries[end] === entries[first]) continue;
-      this.#measure(first, end);
+      const needed = this.#measure(first, end);
+      if (needed !== undefined) yield needed;
       first = end;
     }
   }
@@ -67,8 +73,8 @@ export class NeededRecords implements NeededEntries {
     return to === body.length && trimmed.equals(body) ? body : trimmed.subarray(0, to);
   }
 
-  /** Adds the entry with the slots [first, end) to `entries`, if it has a live message. */
-  #measure(first: number, end: number): void {
+  /** Measures the entry with the slots [first, end). Undefined if it has no live message. */
+  #measure(first: number, end: number): NeededEntry | undefined {
     const { entries, sizes, positions } = this.#columns;
     let live = 0;
     let kept = 0;
@@ -79,11 +85,11 @@ export class NeededRecords implements NeededEntries {
       kept = positions[slot]! + 1;
       bytes += sizes[slot]! - this.#block.countedExtraBytes;
     }
-    if (live === 0) return;
+    if (live === 0) return undefined;
     bytes += kept * MESSAGE_PREFIX_BYTES;
     const stubs = kept - live;
     const isHollow = stubs >= MANY_STUBS && stubs * MESSAGE_PREFIX_BYTES > bytes * MOST_STUBS;
-    this.entries.push({ index: entries[first] as LogIndex, bytes, shouldCompress: this.#block.compresses || isHollow });
+    return { index: entries[first] as LogIndex, bytes, shouldCompress: this.#block.compresses || isHollow };
   }
 
   #isLive(slot: number): boolean {

@@ -54,13 +54,14 @@ export class StreamRecords implements KeptRecords {
     const through = (ids[next] ?? Infinity) - 1;
     const id = ids[next - 1];
     if (id === undefined) return nothingNeeded(through);
-    return new NeededRecords({
+    const block = {
       page: this.#readPage(pageKey(BLOCK_PAGES, id))!,
       removals: this.#readPage(pageKey(REMOVAL_PAGES, id)),
       through,
       countedExtraBytes: this.#state.messageBytes(0, 0, 0),
       compresses: this.#compressed,
-    });
+    };
+    return new NeededRecords(block, from);
   }
 
   takeReleased(): IndexRanges {

@@ -81,24 +81,24 @@ class WindowNeeds {
 
   constructor({ cold: { packs }, records, from, through, packBytes }: StepRequest) {
     this.from = packs.at(from)?.first ?? from;
+    const outsidePacks = (index: number): number => packs.at(index)?.last ?? index;
     let end = through;
-    let count = 0;
     // Listing tiny records takes time, so the window has few more of them than one plan joins.
-    let tinyBytesLeft = (JOINED_PACKS_PER_PLAN + 1) * packBytes;
-    for (let known = this.from - 1; known < (packs.at(end)?.last ?? end);) {
+    let tinyBytesLeft = (JOINED_PACKS_PER_PLAN + 1 / 4) * packBytes;
+    for (let known = this.from - 1; known < outsidePacks(end);) {
       const answer = records?.needed((known + 1) as LogIndex) ?? nothingNeeded(Infinity);
       for (const entry of answer.entries) {
         if (entry.index <= known) continue;
+        if (entry.index > outsidePacks(end)) break;
         this.entries.push(entry);
         if (isTiny(entry.bytes, packBytes) && packs.at(entry.index) === undefined) tinyBytesLeft -= entry.bytes;
         if (tinyBytesLeft < 0) end = Math.min(end, entry.index);
       }
       this.#answers.push(answer);
       known = answer.through;
-      count += answer.entries.length;
-      if (this.#answers.length >= MAX_ANSWERS || count >= MAX_NEEDED) end = Math.min(end, known);
+      if (this.#answers.length >= MAX_ANSWERS || this.entries.length >= MAX_NEEDED) end = Math.min(end, known);
     }
-    this.through = packs.at(end)?.last ?? end;
+    this.through = outsidePacks(end);
   }
 
   answerFor(index: LogIndex): NeededEntries {
