@@ -14,6 +14,7 @@ import { MqttConnection } from './client/connection.ts';
 import type { BrokerContext } from './context.ts';
 import { MqttCounters } from './counters.ts';
 import { Services } from './services.ts';
+import { Departures } from './sessions/departures.ts';
 import { asStoreError } from './store/store-error.ts';
 import { MESSAGES, SESSIONS } from './store/streams.ts';
 
@@ -23,7 +24,7 @@ const STOP_MS = 3000;
 /** `default_js_domain` is a mapping of the API's subjects. */
 const MAPPED_API = /^\$JS\.([^.]+)\.API\.>$/;
 
-export interface BrokerParts extends Omit<BrokerContext, 'counters' | 'options'> {
+export interface BrokerParts extends Omit<BrokerContext, 'counters' | 'departures' | 'options'> {
   readonly serverOptions: () => ServerOptions;
   readonly accounts: AccountRegistry;
   /** Undefined: the server has neither streams nor other nodes. */
@@ -40,7 +41,12 @@ export class Broker {
 
   constructor(parts: BrokerParts) {
     this.#parts = parts;
-    this.#context = { ...parts, counters: this.counters, options: () => parts.serverOptions().mqtt! };
+    this.#context = {
+      ...parts,
+      counters: this.counters,
+      departures: new Departures(parts.memoryBudget),
+      options: () => parts.serverOptions().mqtt!,
+    };
     parts.accounts.follow({
       accountChanged: (options) => {
         this.#accountChanged(options);

@@ -4,6 +4,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import type { Routing } from '../client/routing.ts';
 import type { MqttOptions } from '../config/index.ts';
 import type { MqttCounters } from './counters.ts';
+import type { Departures } from './sessions/departures.ts';
 
 export interface BrokerContext extends Routing {
   readonly runtime: Runtime;
@@ -12,6 +13,7 @@ export interface BrokerContext extends Routing {
   readonly serverId: string;
   readonly serverName: string;
   readonly counters: MqttCounters;
+  readonly departures: Departures;
   /** Returns the settings in force, which a reload may change. */
   options(): MqttOptions;
 }

@@ -301,6 +301,14 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
       this.close(outcome.reason, undefined, refusalText(outcome));
       return;
     }
+    if (this.#broker.context.departures.areTooMany) {
+      this.close(
+        'Memory Limit Exceeded',
+        undefined,
+        'connection refused: too many sessions of closed connections are still being stored',
+      );
+      return;
+    }
     const { account, maxConnections = Infinity } = outcome.identity;
     if (!this.#context.accountClients.enter(account, this.connectionId, maxConnections)) {
       this.close('Maximum Account Connections Exceeded');

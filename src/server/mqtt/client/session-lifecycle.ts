@@ -119,6 +119,7 @@ export class SessionLifecycle implements SessionHolder {
     this.session?.deliveries?.stop();
     this.intake?.forgetLastTopic();
     this.#isClosed = true;
+    this.#context.departures.add();
     if (this.#hasBegun) void this.#end();
   }
 
@@ -135,6 +136,7 @@ export class SessionLifecycle implements SessionHolder {
       this.#failed(error);
     }
     await this.#account.sessions.holdings.leave(this.#holding!);
+    this.#context.departures.remove();
   }
 
   async #storeEnd(session: LiveSession): Promise<void> {
