@@ -17,6 +17,7 @@ import { UnavailableError } from '../base/errors.ts';
 import { headerValue } from '../base/headers/header-block.ts';
 import { silentLogger, type Logger } from '../base/logger.ts';
 import { waitAtMost } from '../base/runtime.ts';
+import { Turns } from '../base/turns.ts';
 import type { StreamAssignment } from '../cluster/index.ts';
 import { statusReply } from '../kv/index.ts';
 import { META_GROUP, type GroupId, type LogIndex } from '../raft/index.ts';
@@ -38,6 +39,11 @@ const EXPIRY_WAIT_MS = 1000;
 const LARGE_TREES_BYTES = 4 * 2 ** 20;
 /** Most memory for the trees of one request, as a part of the limit. Every node builds them at once, in its reserve. */
 const MAX_TREES_SHARE = 1 / 16;
+/**
+ * Part of the memory limit that calls in progress may add. Pressure is measured only after they have taken effect, so
+ * without this bound a burst would be admitted as a whole.
+ */
+const GROWTH_AT_ONCE = 1 / 64;
 const NONE: ApiResponse = { kind: 'none' };
 const NO_RESPONDERS: ApiResponse = { kind: 'noResponders' };
 const LEADERLESS: ApiResponse = { kind: 'leaderless' };
@@ -51,12 +57,14 @@ export class Api {
   readonly #backend: ApiBackend;
   readonly #logger: Logger;
   readonly #turns: AccountTurns;
+  readonly #growth: Turns;
   readonly #totals = new Map<string, ApiTotals>();
 
   constructor(backend: ApiBackend, logger: Logger = silentLogger) {
     this.#backend = backend;
     this.#logger = logger;
     this.#turns = new AccountTurns(backend.runtime);
+    this.#growth = new Turns(backend.memory.budget.limitBytes * GROWTH_AT_ONCE);
   }
 
   /**
@@ -241,17 +249,41 @@ export class Api {
     const settling =
       endpoint.sees && this.#backend.replicas.localStream(call.account, name)?.consumers.settled(endpoint.sees);
     if (settling !== undefined) await settling;
-    const local = this.#backend.replicas.localStream(call.account, name);
-    if (local !== undefined && local.stream.status.role === 'leader' && local.stream.status.ready) {
-      const answer = await endpoint.handle(Object.assign({}, call, local, { assignment }));
-      if (answer.kind === 'raw') return answer;
-      return { progress: { group: assignment.group, appliedIndex: local.stream.appliedIndex }, ...answer };
-    }
+    const answer = await this.#inGrowthTurn(endpoint.keptBytes?.(call), () =>
+      this.#answerAsLeader(endpoint, call, assignment),
+    );
+    if (answer !== undefined) return answer;
     if (call.request.forwarded !== true) {
       const response = await this.#backend.askStreamLeader(assignment, call.request, LEADER_TIMEOUT_MS);
       if (response !== undefined) return { kind: 'raw', response };
     }
     return endpoint.leaderless?.(call, assignment) ?? failure(JETSTREAM_UNAVAILABLE);
+  }
+
+  /** A call that has waited for longer than its client is refused: it could undo what the client has done since. */
+  #inGrowthTurn(bytes: number | undefined, answer: () => Promise<Answer | undefined>): Promise<Answer | undefined> {
+    if (bytes === undefined) return answer();
+    const { runtime, memory } = this.#backend;
+    const latestMs = runtime.monotonicMs() + LEADER_TIMEOUT_MS;
+    return this.#growth.run(async () => {
+      if (runtime.monotonicMs() > latestMs) return failure(INSUFFICIENT_RESOURCES);
+      const outcome = await answer();
+      memory.budget.allocated(bytes);
+      return outcome;
+    }, bytes);
+  }
+
+  /** Undefined: this node doesn't lead the stream, or is not ready. */
+  async #answerAsLeader(
+    endpoint: StreamEndpoint,
+    call: Call,
+    assignment: StreamAssignment,
+  ): Promise<Answer | undefined> {
+    const local = this.#backend.replicas.localStream(call.account, call.args[0]!);
+    if (local?.stream.status.role !== 'leader' || !local.stream.status.ready) return undefined;
+    const answer = await endpoint.handle(Object.assign({}, call, local, { assignment }));
+    if (answer.kind === 'raw') return answer;
+    return { progress: { group: assignment.group, appliedIndex: local.stream.appliedIndex }, ...answer };
   }
 
   async #findStream(account: string, name: string): Promise<StreamAssignment | undefined> {

@@ -63,6 +63,8 @@ export type Endpoint =
       precheck?(call: Call): ApiError | undefined;
       /** The error of a malformed body. As in the reference server, it replaces "stream not found" on a standalone one. */
       malformed?(call: Call): ApiError | undefined;
+      /** About the memory that the call may leave taken on each replica. */
+      keptBytes?(call: Call): number;
       handle(call: StreamCall): Promise<Answer> | Answer;
     });
 

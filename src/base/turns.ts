@@ -2,7 +2,8 @@
 import { Fifo } from './fifo.ts';
 
 export class Turns {
-  readonly #waiting = new Fifo<() => void>();
+  readonly #waiting = new Fifo<{ readonly weight: number; readonly start: () => void }>();
+  /** The weights of the running tasks. */
   #running = 0;
   /** A change takes effect when the next task ends. */
   atOnce: number;
@@ -11,27 +12,35 @@ export class Turns {
     this.atOnce = atOnce;
   }
 
-  /** Starts `task` within this call if there is room and no other task waits. */
-  async run<T>(task: () => Promise<T>): Promise<T> {
-    if (this.#running < this.atOnce && this.#waiting.first === undefined) {
-      this.#running++;
+  /**
+   * Starts `task` within this call if there is room and no other task waits. It counts as `weight` tasks, and runs alone
+   * if that is more than `atOnce`.
+   */
+  async run<T>(task: () => Promise<T>, weight = 1): Promise<T> {
+    if (this.#hasRoomFor(weight) && this.#waiting.first === undefined) {
+      this.#running += weight;
     } else {
       await new Promise<void>((start) => {
-        this.#waiting.push(start);
+        this.#waiting.push({ weight, start });
       });
     }
     try {
       return await task();
     } finally {
-      this.#running--;
+      this.#running -= weight;
       this.#startWaiting();
     }
   }
 
+  #hasRoomFor(weight: number): boolean {
+    return this.#running === 0 || this.#running + weight <= this.atOnce;
+  }
+
   #startWaiting(): void {
-    while (this.#running < this.atOnce && this.#waiting.first !== undefined) {
-      this.#running++;
-      this.#waiting.shift()!();
+    while (this.#waiting.first !== undefined && this.#hasRoomFor(this.#waiting.first.weight)) {
+      const { weight, start } = this.#waiting.shift()!;
+      this.#running += weight;
+      start();
     }
   }
 }

@@ -23,3 +23,18 @@ test('tasks start in order, and their number follows a limit that changes', asyn
   turns.atOnce = 3;
   assert.deepEqual(await afterEnding(5), [6, 7, 8]);
 });
+
+test('a task counts with its weight, runs alone if it is too heavy, and is not overtaken', async () => {
+  const turns = new Turns(10);
+  const running = new Map<number, () => void>();
+  for (const weight of [4, 5, 30, 1, 2])
+    void turns.run(() => new Promise<void>((end) => running.set(weight, end)), weight);
+  const seen: number[][] = [];
+  while (running.size > 0) {
+    seen.push([...running.keys()]);
+    for (const end of running.values()) end();
+    running.clear();
+    await nextTurn();
+  }
+  assert.deepEqual(seen, [[4, 5], [30], [1, 2]]);
+});

@@ -7,6 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /** A slow client reads one chunk in this time, which makes about 5 Mbit/s. */
 const SLOW_READ_MS = 100;
+const VISIT_MS = 10;
 export const CONNECT = 'CONNECT {"verbose":false,"headers":true,"no_responders":true}\r\n';
 
 export type Pace = 'fast' | 'slow' | 'never';
@@ -24,6 +25,7 @@ export interface ClientPlan {
 
 export class Crowd {
   readonly #sockets: Socket[] = [];
+  #isDispersed = false;
 
   add({ port, reads = 'fast', greeting = CONNECT, first = '', next }: ClientPlan): void {
     const socket = connect({ host: '127.0.0.1', port, onread: { buffer: SCRATCH, callback: () => received() } });
@@ -43,7 +45,21 @@ export class Crowd {
     this.#sockets.push(socket);
   }
 
+  /** Connects, writes and hangs up, again and again. */
+  visit(port: () => number, output: () => Buffer): void {
+    if (this.#isDispersed) return;
+    const socket = connect({ host: '127.0.0.1', port: port() }, () => {
+      socket.write(output());
+      setTimeout(() => socket.resetAndDestroy(), VISIT_MS);
+    });
+    socket.on('error', () => undefined);
+    socket.on('close', () => {
+      this.visit(port, output);
+    });
+  }
+
   disperse(): void {
+    this.#isDispersed = true;
     for (const socket of this.#sockets) socket.destroy();
   }
 }

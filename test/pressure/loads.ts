@@ -149,6 +149,18 @@ export const LOADS: Readonly<Record<string, (stage: Stage) => void>> = {
     });
   },
 
+  /** Each consumer is created small, and then given its filters. */
+  growingConsumers(stage) {
+    const filters = stage.random.pick([1, 900]);
+    clients(stage, { count: 50 }, (inbox, sent) => {
+      if (sent >= 200) return undefined;
+      const name = `${inbox}_${sent % 100}`;
+      const subjects = times(sent < 100 ? 1 : filters, (at) => `keys.${name}.${at}.a.*`);
+      const config = { name, filter_subjects: subjects, inactive_threshold: 5e9 };
+      return call(`CONSUMER.CREATE.KEYS.${name}`, inbox, { stream_name: 'KEYS', config });
+    });
+  },
+
   waitingPulls(stage) {
     const name = stage.name();
     const config = { name, deliver_policy: 'new', ack_policy: 'explicit', max_waiting: 1e8, inactive_threshold: 1e9 };
@@ -264,6 +276,13 @@ export const LOADS: Readonly<Record<string, (stage: Stage) => void>> = {
           1,
         ),
       });
+    });
+  },
+
+  /** The devices leave without waiting for CONNACK, and their sessions remain to be ended. */
+  mqttVisits({ crowd, mqttPort, name }) {
+    times(30, () => {
+      crowd.visit(mqttPort, () => generate({ cmd: 'connect', clientId: name(), keepalive: 20 }));
     });
   },
 

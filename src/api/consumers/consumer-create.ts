@@ -40,10 +40,10 @@ import type {
   ConsumerContext,
 } from '../../consumer/index.ts';
 import { limitsFor } from '../account-tiers.ts';
-import { subjectFilter } from '../../stream/index.ts';
 import { decodeBody, failure, flawOf, success } from '../call.ts';
 import type { Answer, Call, Endpoint, StreamCall } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';
+import { ifMemoryAllows, requestedBytes } from './consumer-memory.ts';
 import { CONSUMER_CREATE_REQUEST, sentTimesOf, toConsumerConfigRequest } from './consumer-wire.ts';
 import type { ConsumerConfigJson } from './consumer-wire.ts';
 
@@ -65,6 +65,7 @@ function endpoint(subject: string, form: Form): Endpoint {
     sees: 'removals',
     bodyFlaw: (call) => flawOf(decodeBody(call, CONSUMER_CREATE_REQUEST)),
     precheck: (call) => checkRequest(call, form),
+    keptBytes: requestedBytes,
     handle: create,
   };
 }
@@ -166,26 +167,12 @@ async function create(call: StreamCall): Promise<Answer> {
   const crowded = checkSharing(normalised.config, surroundings);
   if (crowded !== undefined) return failure(crowded);
   const change = (): Promise<ConsumerResult<ConsumerInfo>> => consumers.create(normalised.config, action, sentTimes);
-  const result = await (existing === undefined ? ifMemoryAllows(call, normalised.config, change) : change());
+  const result = await ifMemoryAllows(call, { before: existing?.config, after: normalised.config }, change);
   if (result === undefined) return failure(INSUFFICIENT_RESOURCES);
   if (!result.ok) return failure(result.error);
   if (!sourcing) return success(describeConsumer(call, result.value));
   const headers = Buffer.from(`NATS/1.0\r\n${IDENTITY_HEADER}: ${identity}\r\n\r\n`);
   return success(describeConsumer(call, (await restarted(call, existing)) ?? result.value), headers);
-}
-
-/** Runs `add`, unless a replica is short of memory, or this node has no room for the list that the consumer starts with. */
-function ifMemoryAllows<T>(
-  { backend, assignment, stream }: StreamCall,
-  config: ConsumerConfig,
-  add: () => Promise<T>,
-): Promise<T> | undefined {
-  if (assignment.members.some((member) => backend.memory.pressureOf(member) !== 'normal')) return undefined;
-  if (config.deliverPolicy !== 'last_per_subject') return add();
-  return backend.memory.lend(
-    stream.mostSubjects(subjectFilter(config.filterSubjects)) * Float64Array.BYTES_PER_ELEMENT,
-    add,
-  );
 }
 
 /**

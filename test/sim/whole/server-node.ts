@@ -32,6 +32,7 @@ export class ServerNode {
   readonly name: string;
   readonly host: string;
   volume = new Volume();
+  isShortOfMemory = false;
   /** The events that its processes have logged. */
   readonly logged = new Set<string>();
   readonly #around: NodeSurroundings;
@@ -70,7 +71,13 @@ export class ServerNode {
       options: this.#loaded.options,
       program: 'millrace',
       log: this.#log(process),
-      machine: simulatedMachine({ process, network, volume: this.volume, writesCanSync: random.chance(0.8) }),
+      machine: simulatedMachine({
+        process,
+        network,
+        volume: this.volume,
+        writesCanSync: random.chance(0.8),
+        isShortOfMemory: () => this.isShortOfMemory,
+      }),
       readOptions: () => this.#loaded,
       drained: this.#exit.bind(this, process),
       fatal: this.#fail.bind(this, process),

@@ -20,9 +20,10 @@ export interface MachineParts {
   readonly volume: Volume;
   /** See `FileSystem.writesCanSync`. */
   readonly writesCanSync: boolean;
+  readonly isShortOfMemory?: () => boolean;
 }
 
-export function simulatedMachine({ process, network, volume, writesCanSync }: MachineParts): Machine {
+export function simulatedMachine({ process, network, volume, writesCanSync, isShortOfMemory }: MachineParts): Machine {
   const files = new SimulatedFiles(volume, process, writesCanSync);
   return {
     runtime: process,
@@ -34,18 +35,20 @@ export function simulatedMachine({ process, network, volume, writesCanSync }: Ma
     createClientDoor: (accept) => simulatedDoor(network, process, accept),
     createMqttDoor: (accept) => simulatedDoor(network, process, accept),
     leafLinks: { createDoor: (admit) => simulatedDoor(network, process, admit), dial: simulatedDial(network, process) },
-    memory: STEADY_MEMORY,
+    memory: memoryMeter(isShortOfMemory),
     createIdentity: () => identityOf(process),
   };
 }
 
-/** The real process holds all nodes, so its size says nothing about one of them. */
-const STEADY_MEMORY: MemoryMeter = {
-  limits: { process: 1024 * MIB, heap: 512 * MIB },
-  read: () => ({ process: 64 * MIB, heap: 32 * MIB }),
-  collect: () => Promise.resolve(),
-  compact: () => Promise.resolve(),
-};
+/** The real process holds all nodes, so its size says nothing about one of them. A shortage makes the pressure high. */
+function memoryMeter(isShort = () => false): MemoryMeter {
+  return {
+    limits: { process: 1024 * MIB, heap: 512 * MIB },
+    read: () => ({ process: isShort() ? 880 * MIB : 64 * MIB, heap: 32 * MIB }),
+    collect: () => Promise.resolve(),
+    compact: () => Promise.resolve(),
+  };
+}
 
 /** Only auth callouts use the private keys, and no simulated server has one. */
 function identityOf(process: Process): ServerIdentity {
