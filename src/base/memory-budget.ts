@@ -209,6 +209,11 @@ export class MemoryBudget {
     this.#account.pressureScale = SCALES[pressure];
   }
 
+  /** True if clients should get no more than they need, by what is charged or by what was measured. */
+  get isShort(): boolean {
+    return this.kept.isLow || this.#pressure !== 'normal';
+  }
+
   /** True if the server should send nothing more to a receiver for which `pendingBytes` wait. */
   outputMustWait(pendingBytes: number): boolean {
     const { output } = this.shares;

@@ -53,8 +53,8 @@ export class ConnectionSubscriptions {
 
   /** False if the node is too short of memory for this subscription. */
   hasRoomFor(terms: SubscriptionTerms): boolean {
-    const { kept, pressure } = this.#budget;
-    if (!kept.isLow && pressure === 'normal') return true;
+    const { kept, pressure, isShort } = this.#budget;
+    if (!isShort) return true;
     return (
       this.#bytes + bytesOf(terms) <=
       (kept.isUsedUp || pressure === 'critical' ? INBOXES_BYTES : FEW_SUBSCRIPTIONS_BYTES)

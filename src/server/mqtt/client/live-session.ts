@@ -321,12 +321,11 @@ export class LiveSession implements IntakeSession {
 
   /** Counts further filters against the limits. `take` returns false if there is no room for one. */
   #roomBeside(filters: readonly Filter[]): { take(filter: Filter): boolean } {
-    const { kept, pressure } = this.#context.memoryBudget;
+    const { kept, isShort } = this.#context.memoryBudget;
     const limit = this.#device.rights.maxSubscriptions ?? (this.#device.limits.maxSubscriptions || Infinity);
     let count = Math.min(limit, MAX_FILTERS) - filters.length;
     let textBytes = MAX_FILTER_TEXT_BYTES - filters.reduce((sum, { filter }) => sum + filter.length, 0);
-    let memoryBytes =
-      kept.isLow || pressure !== 'normal' ? FEW_FILTERS_BYTES - this.#keptBytes : kept.limitBytes - kept.heldBytes;
+    let memoryBytes = isShort ? FEW_FILTERS_BYTES - this.#keptBytes : kept.limitBytes - kept.heldBytes;
     return {
       take: ({ filter, subjects }) => {
         const bytes = filterMemoryBytes(subjects);

@@ -19,7 +19,7 @@ export class Departures {
 
   /** True if no further device should be let in until some of these sessions have ended. */
   get areTooMany(): boolean {
-    return this.#count > FEW && (this.#budget.kept.isLow || this.#budget.pressure !== 'normal');
+    return this.#count > FEW && this.#budget.isShort;
   }
 
   add(): void {

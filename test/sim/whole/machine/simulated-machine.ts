@@ -20,7 +20,7 @@ export interface MachineParts {
   readonly volume: Volume;
   /** See `FileSystem.writesCanSync`. */
   readonly writesCanSync: boolean;
-  readonly isShortOfMemory?: () => boolean;
+  readonly isShortOfMemory: () => boolean;
 }
 
 export function simulatedMachine({ process, network, volume, writesCanSync, isShortOfMemory }: MachineParts): Machine {
@@ -41,7 +41,7 @@ export function simulatedMachine({ process, network, volume, writesCanSync, isSh
 }
 
 /** The real process holds all nodes, so its size says nothing about one of them. A shortage makes the pressure high. */
-function memoryMeter(isShort = () => false): MemoryMeter {
+function memoryMeter(isShort: () => boolean): MemoryMeter {
   return {
     limits: { process: 1024 * MIB, heap: 512 * MIB },
     read: () => ({ process: isShort() ? 880 * MIB : 64 * MIB, heap: 32 * MIB }),
