@@ -74,3 +74,17 @@ test('an ack from before a reset does not skip its message', async () => {
   group.ack(second!.reply);
   assert.deepEqual(attempts(await pulled(group, 2)), ['1#1', '2#1']);
 });
+
+test('a replica does not build the filter of a consumer again when it becomes the leader', async (t) => {
+  const filterSubjects = Array.from({ length: 100 }, (_, at) => `orders.${at}.*`);
+  const group = await groupWith({ filterSubjects }, 1, THREE);
+  const openCursor = t.mock.method(group.replicas[1]!.stream, 'openCursor');
+  for (const to of [1, 2, 1]) {
+    group.failOver({ lose: false, to });
+    await pulled(group, 1);
+  }
+  const filters = openCursor.mock.calls.map(({ arguments: [{ filter }] }) => filter);
+  assert.ok(filters.length >= 2);
+  assert.deepEqual(filters[0]?.subjects, filterSubjects);
+  assert.equal(new Set(filters).size, 1);
+});

@@ -5,9 +5,19 @@ import type { SubjectFilter } from '../types.ts';
 const STAR = 0x2a;
 const GREATER = 0x3e;
 
+/**
+ * The filter of a long list takes megabytes. Everything that works with a consumer's list shares one, so a replica needs
+ * no second filter when it becomes the leader. An entry goes with the configuration that holds its list.
+ */
+const filtersOfLists = new WeakMap<readonly string[], SubjectFilter>();
+
 /** Undefined if every message matches: the list is empty or contains `>`. */
 export function subjectFilter(subjects: readonly string[]): SubjectFilter | undefined {
-  return subjects.length === 0 || subjects.includes('>') ? undefined : new SubjectMatcher(subjects);
+  if (subjects.length === 0 || subjects.includes('>')) return undefined;
+  if (subjects.length === 1) return new SubjectMatcher(subjects);
+  const filter = filtersOfLists.get(subjects) ?? new SubjectMatcher(subjects);
+  filtersOfLists.set(subjects, filter);
+  return filter;
 }
 
 /**
