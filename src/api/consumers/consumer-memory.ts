@@ -3,12 +3,11 @@ import { filterMemoryBytes } from '../../base/subjects.ts';
 import type { ConsumerConfig } from '../../consumer/index.ts';
 import { subjectFilter } from '../../stream/index.ts';
 import type { Call, StreamCall } from '../call.ts';
+import { isEnlarged } from '../config-growth.ts';
 import { treeBytesOf } from '../tree-bytes.ts';
 
 /** An idle consumer on its leader, without its filters. */
 const CONSUMER_BYTES = 12 * 1024;
-/** A configuration may grow to this size even under pressure, so that an MQTT session can have a few subscriptions. */
-const SMALL_CONFIG_BYTES = 32 * 1024;
 
 /** About the memory of the consumer that the call describes. The body is not decoded for this. */
 export function requestedBytes({ request: { body } }: Call): number {
@@ -25,8 +24,7 @@ export function ifMemoryAllows<T>(
   change: () => Promise<T>,
 ): Promise<T> | undefined {
   const isShort = assignment.members.some((member) => backend.memory.pressureOf(member) !== 'normal');
-  if (isShort && (before === undefined || configBytes(after) > Math.max(configBytes(before), SMALL_CONFIG_BYTES)))
-    return undefined;
+  if (isShort && (before === undefined || isEnlarged(before, after, configBytes))) return undefined;
   if (before !== undefined || after.deliverPolicy !== 'last_per_subject') return change();
   return backend.memory.lend(
     stream.mostSubjects(subjectFilter(after.filterSubjects)) * Float64Array.BYTES_PER_ELEMENT,
@@ -34,7 +32,6 @@ export function ifMemoryAllows<T>(
   );
 }
 
-/** Only the parts that can be large, so that a consumer of any size can be tuned under pressure. */
 function configBytes({ filterSubjects, metadata }: ConsumerConfig): number {
   return filterMemoryBytes(filterSubjects) + JSON.stringify(metadata).length;
 }

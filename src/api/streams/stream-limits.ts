@@ -13,10 +13,8 @@ import type { StreamAssignment } from '../../cluster/index.ts';
 import type { StreamConfig, StreamConfigLimits } from '../../stream/index.ts';
 import { limitsFor } from '../account-tiers.ts';
 import type { AccountLimits, ApiBackend } from '../backend.ts';
+import { isEnlarged } from '../config-growth.ts';
 import { assignedConfig } from './stream-info-json.ts';
-
-/** Even under memory pressure, an update may make a configuration larger by this much. */
-const TRIFLING_GROWTH_BYTES = 16 * 1024;
 
 /** The part of a configuration that counts against an account's limits. */
 type Reservation = Pick<StreamConfig, 'name' | 'storage' | 'maxBytes' | 'numReplicas'>;
@@ -58,11 +56,7 @@ export function checkRoom(
   const before = previous && assignedConfig(previous);
   const refusal = checkAccount(backend, account, config, before);
   if (refusal !== undefined) return refusal;
-  if (
-    (before === undefined || memoryBytesOf(config) > memoryBytesOf(before) + TRIFLING_GROWTH_BYTES) &&
-    !haveMemory(backend, config)
-  )
-    return INSUFFICIENT_MEMORY;
+  if (!haveMemory(backend, config, before)) return INSUFFICIENT_MEMORY;
   if (before !== undefined && claim(config) * config.numReplicas <= claim(before) * before.numReplicas)
     return undefined;
   if (haveRoom(backend, config, previous)) return undefined;
@@ -130,16 +124,22 @@ function haveRoom(backend: ApiBackend, config: StreamConfig, previous: StreamAss
   return previous.members.every((member) => fitting.some(({ node }) => node === member));
 }
 
-/** About the memory that every node needs for a stream's configuration. */
-function memoryBytesOf(config: StreamConfig): number {
-  return filterMemoryBytes(config.subjects) + JSON.stringify(config).length;
+/**
+ * Whether the nodes can spare the memory. Each keeps the configurations of all streams, so a large one needs every node
+ * to be free of pressure. Any other new stream needs only enough such nodes for its replicas.
+ */
+function haveMemory(backend: ApiBackend, config: StreamConfig, before: StreamConfig | undefined): boolean {
+  const isRelaxed = ({ node }: { readonly node: NodeId }): boolean => backend.memory.pressureOf(node) === 'normal';
+  const nodes = backend.nodes();
+  if (isEnlarged(before, config, configBytes)) return nodes.every(isRelaxed);
+  const storing = nodes.filter(({ jetstream }) => jetstream);
+  return before !== undefined || storing.filter(isRelaxed).length >= Math.min(config.numReplicas, storing.length);
 }
 
-/** Whether enough nodes for a new stream are free of memory pressure. */
-function haveMemory(backend: ApiBackend, { numReplicas }: StreamConfig): boolean {
-  const storing = backend.nodes().filter(({ jetstream }) => jetstream);
-  const relaxed = storing.filter(({ node }) => backend.memory.pressureOf(node) === 'normal');
-  return relaxed.length >= Math.min(numReplicas, storing.length);
+function configBytes(config: StreamConfig): number {
+  const { subjects, metadata, sources, mirror, placement, subjectTransform, republish } = config;
+  const others = JSON.stringify([metadata, sources, mirror, placement, subjectTransform, republish]);
+  return filterMemoryBytes(subjects) + others.length;
 }
 
 /** A stream without a limit reserves nothing. */

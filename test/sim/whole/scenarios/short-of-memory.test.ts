@@ -6,18 +6,30 @@ import { createStream, scenario } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
 
 const INSUFFICIENT_RESOURCES = 10_023;
+const INSUFFICIENT_MEMORY = 10_028;
 const SERVER_BUSY = 0x89;
 /** Longer than the nodes need to measure their memory, and to tell each other. */
 const NOTICE_MS = 3000;
 
-/** Creates or updates a consumer of the stream S. Returns 0, or the code of the error. */
-async function put(stage: Stage, name: string, filters: number, more = {}): Promise<number | undefined> {
-  const filter_subjects = Array.from({ length: filters }, (_, at) => `s.${at}.a.b.c.*`);
-  const body = JSON.stringify({ stream_name: 'S', config: { durable_name: name, filter_subjects, ...more } });
+/** Returns 0, or the code of the error. */
+async function call({ operator }: Stage, subject: string, body: object): Promise<number | undefined> {
   const outcome = outcomeOf(
-    await stage.operator.admin.request(`$JS.API.CONSUMER.CREATE.S.${name}`, body, { timeoutMs: 5000 }),
+    await operator.admin.request(`$JS.API.${subject}`, JSON.stringify(body), { timeoutMs: 5000 }),
   );
   return outcome.kind === 'done' ? 0 : outcome.kind === 'refused' ? outcome.error?.err_code : undefined;
+}
+
+/** Creates or updates a consumer of the stream S. */
+function put(stage: Stage, name: string, filters: number, more = {}): Promise<number | undefined> {
+  const filter_subjects = Array.from({ length: filters }, (_, at) => `s.${at}.a.b.c.*`);
+  const config = { durable_name: name, filter_subjects, ...more };
+  return call(stage, `CONSUMER.CREATE.S.${name}`, { stream_name: 'S', config });
+}
+
+/** Creates or updates a stream with one replica. */
+function putStream(stage: Stage, verb: 'CREATE' | 'UPDATE', name: string, count: number, more = {}) {
+  const subjects = Array.from({ length: count }, (_, at) => `${name}.${at}.a.b.*`);
+  return call(stage, `STREAM.${verb}.${name}`, { name, subjects, ...more });
 }
 
 function slowDisks({ world }: Stage, syncMs: number): void {
@@ -62,6 +74,34 @@ scenario(
       await put(stage, 'small', 5),
       await put(stage, 'large', 100, { max_deliver: 10 }),
       await put(stage, 'large', 99),
+    ];
+    assert.deepEqual(allowed, [0, 0, 0]);
+  },
+);
+
+scenario(
+  'while any node is short of memory, no series of small updates makes a stream large',
+  { nodes: 3 },
+  async (stage) => {
+    assert.deepEqual(
+      [await putStream(stage, 'CREATE', 'small', 1), await putStream(stage, 'CREATE', 'large', 100)],
+      [0, 0],
+    );
+    stage.world.node('n2').isShortOfMemory = true;
+    await stage.world.sleep(NOTICE_MS);
+    const steps = [];
+    for (const count of [5, 10, 15, 20]) steps.push(await putStream(stage, 'UPDATE', 'small', count));
+    assert.deepEqual(steps, [0, 0, 0, INSUFFICIENT_MEMORY]);
+    const enlarged = [
+      await putStream(stage, 'UPDATE', 'large', 101),
+      await putStream(stage, 'UPDATE', 'small', 1, { metadata: { text: 'x'.repeat(50_000) } }),
+      await putStream(stage, 'CREATE', 'other', 100),
+    ];
+    assert.deepEqual(enlarged, Array(3).fill(INSUFFICIENT_MEMORY));
+    const allowed = [
+      await putStream(stage, 'UPDATE', 'large', 100, { max_msgs: 1_000_000, allow_direct: true }),
+      await putStream(stage, 'UPDATE', 'large', 99),
+      await putStream(stage, 'CREATE', 'other', 1),
     ];
     assert.deepEqual(allowed, [0, 0, 0]);
   },
