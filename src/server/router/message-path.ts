@@ -46,7 +46,7 @@ export class MessagePath {
   }
 
   /** Second half of `publish`. */
-  deliver(source: Source, match: MatchResult, message: Message): boolean {
+  deliver(source: Source, match: MatchResult, given: Message): boolean {
     source.account.statistics.matches++;
     if (match.empty) return false;
     let { origin } = source;
@@ -55,7 +55,9 @@ export class MessagePath {
       if (origin.mapped !== 'never') origin = ORIGINS[origin.mapped];
     }
     const { handlers, plain, queues, hops } = match;
-    const isHandled = handlers.length > 0 && origin.handlers && this.#toHandlers(handlers, message, source, origin);
+    const isHandled = handlers.length > 0 && origin.handlers && this.#toHandlers(handlers, given, source, origin);
+    const receivers = plain.length + queues.length;
+    const message = receivers > 1 && isWorthSharing(given, receivers) ? given.shareable() : given;
     const isDelivered = plain.length > 0 && source.choice.plain && this.#toPlain(plain, message, source, origin);
     const isShared = queues.length + hops.length > 0 && this.#toGroupsAndHops(match, message, source, origin);
     return isHandled || isDelivered || isShared;
@@ -69,8 +71,7 @@ export class MessagePath {
     return taken;
   }
 
-  #toPlain(plain: MatchResult['plain'], given: Message, source: Source, origin: Origin): boolean {
-    const message = plain.length > 1 && isWorthSharing(given, plain.length) ? given.shareable() : given;
+  #toPlain(plain: MatchResult['plain'], message: Message, source: Source, origin: Origin): boolean {
     let taken = false;
     for (let at = 0; at < plain.length; at++) taken = this.#toLocal(plain[at]!, message, source, origin) || taken;
     return taken;
