@@ -14,7 +14,7 @@ export {
   publishBytes,
   publishFirstByte,
   writeAck,
-  writePublish,
+  writePublishHead,
   writePublishStart,
 } from './codec/encoder.ts';
 export { isText } from './codec/field-reader.ts';

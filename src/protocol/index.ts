@@ -22,4 +22,4 @@ export {
   subscriptionViolation,
 } from './refusals.ts';
 export { classifySubject, isServerReply, isServerSubject, subjectMatches } from './subjects.ts';
-export { ProtocolWriter, SHARED_PAYLOAD_BYTES } from './writer.ts';
+export { canSharePayload, ProtocolWriter, SHARED_PAYLOAD_BYTES } from './writer.ts';

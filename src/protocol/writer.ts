@@ -107,7 +107,7 @@ export class ProtocolWriter {
     const headerBytes = withHeaders ? headersEnd - headersStart : 0;
     const payloadBytes = payloadEnd - payloadStart;
     const needed = FRAMING_BYTES + subjectEnd - subjectStart + sid.length + replyEnd - replyStart;
-    const isShared = payloadBytes >= SHARED_PAYLOAD_BYTES && canShare(message);
+    const isShared = canSharePayload(message);
     let chunk = this.#reserve(needed + headerBytes + (isShared ? 0 : payloadBytes));
     let at = this.#used;
     if (headerBytes > 0) chunk[at++] = UPPER_H;
@@ -133,7 +133,7 @@ export class ProtocolWriter {
     at += 2;
     if (isShared) {
       this.#advance(copyBytes(chunk, at, message.buffer, headersStart, headersStart + headerBytes));
-      this.#share(message.buffer.subarray(payloadStart, payloadEnd));
+      this.share(message.buffer.subarray(payloadStart, payloadEnd));
       chunk = this.#reserve(FRAMING_BYTES);
       at = this.#used;
     } else if (headerBytes > 0 && headersEnd === payloadStart) {
@@ -148,7 +148,8 @@ export class ProtocolWriter {
     return headerBytes + payloadBytes;
   }
 
-  #share(payload: Buffer): void {
+  /** Adds a payload that never changes, without a copy. */
+  share(payload: Buffer): void {
     this.#closeChunk();
     this.#pool.holdShared(payload);
     this.#filled.push({ chunk: payload, bytes: payload.length, isPooled: false });
@@ -258,6 +259,7 @@ export class ProtocolWriter {
 }
 
 /** A shared payload keeps its whole buffer alive. It must be most of that, or `pendingBytes` would not bound memory. */
-function canShare({ buffer, immutableBuffer, payloadStart, payloadEnd }: Message): boolean {
-  return buffer === immutableBuffer && (payloadEnd - payloadStart) * 2 > buffer.length;
+export function canSharePayload({ buffer, immutableBuffer, payloadStart, payloadEnd }: Message): boolean {
+  const bytes = payloadEnd - payloadStart;
+  return bytes >= SHARED_PAYLOAD_BYTES && buffer === immutableBuffer && bytes * 2 > buffer.length;
 }

@@ -22,6 +22,7 @@ const UPGRADE =
   'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Extensions: permessage-deflate\r\n\r\n';
 /** The first reserved bit marks a WebSocket message as compressed. */
 const COMPRESSED = 0x40;
+const NO_FLAGS = { dup: false, retain: false };
 
 export interface Stage {
   readonly crowd: Crowd;
@@ -189,8 +190,10 @@ export const LOADS: Readonly<Record<string, (stage: Stage) => void>> = {
   subscribers(stage) {
     const { crowd, port, random } = stage;
     const [subject, reads] = [stage.name(), random.pick(PACES)];
+    const hasGroups = random.chance(0.3);
     times(random.pick([3, 300]), (at) => {
-      crowd.add({ port: port(), reads, first: `SUB ${subject}.${random.chance(0.5) ? '*' : at % 3} 1\r\n` });
+      const group = hasGroups ? ` group${at}` : '';
+      crowd.add({ port: port(), reads, first: `SUB ${subject}.${random.chance(0.5) ? '*' : at % 3}${group} 1\r\n` });
     });
     const payload = random.chance(0.3) ? NOISE.subarray(0, 900) : payloadOf(random);
     clients(stage, { count: random.pick([1, 20]) }, (_, sent) => publish(`${subject}.${sent % 3}`, '', payload));
@@ -256,11 +259,57 @@ export const LOADS: Readonly<Record<string, (stage: Stage) => void>> = {
     const terms = { topic, payload: payloadOf(random), qos, messageId: 1, dup: false, retain: random.chance(0.3) };
     const packet = generate({ cmd: 'publish', ...terms });
     const first = subscribeTo([random.pick([topic, `$share/all/${topic}`])], 1);
-    times(random.pick([1, 100]), () => {
+    times(random.pick([1, 100, 600]), () => {
       device(stage, { reads, first });
     });
     times(random.pick([1, 20, 200]), () => {
       device(stage, { next: () => packet });
+    });
+  },
+
+  /** Each device has its messages of QoS 2 held one by one, and releases them together. */
+  mqttReleases(stage) {
+    const [topic, payload] = [stage.name(), payloadOf(stage.random)];
+    const ids = times(stage.random.pick([1, 10]), (at) => at + 1);
+    const packets = [
+      ...ids.map((messageId) => generate({ cmd: 'publish', topic, payload, qos: 2, messageId, ...NO_FLAGS })),
+      Buffer.concat(ids.map((messageId) => generate({ cmd: 'pubrel', messageId }))),
+    ];
+    times(stage.random.pick([20, 200]), () => {
+      device(stage, { next: (sent) => packets[sent % packets.length] });
+    });
+  },
+
+  /** The devices subscribe to the retained messages again and again, and acknowledge none. */
+  mqttRetained(stage) {
+    const { random } = stage;
+    const [payload, reads, qos] = [payloadOf(random), random.pick(PACES), random.pick([0, 1] as const)];
+    const first = times(20, (at) => {
+      return generate({ cmd: 'publish', topic: `kept/${at}`, payload, qos: 0, dup: false, retain: true });
+    });
+    const subscribe = subscribeTo([random.pick(['kept/0', 'kept/#'])], qos);
+    device(stage, { first });
+    times(random.pick([30, 600]), () => {
+      device(stage, { reads, next: (sent) => (sent < 10 ? subscribe : undefined) });
+    });
+  },
+
+  mqttWills({ crowd, mqttPort, name, random }) {
+    const [payload, qos] = [NOISE.subarray(0, random.pick([12, 60]) * KIB), random.pick([0, 1] as const)];
+    times(2500, () => {
+      const greeting = generate({ cmd: 'connect', clientId: name(), will: { topic: 'will', payload, qos } });
+      crowd.add({ port: mqttPort(), greeting });
+    });
+  },
+
+  mqttAliases({ crowd, mqttPort, name }) {
+    const version = { protocolVersion: 5 } as const;
+    const first = times(64, (at) => {
+      const terms = { topic: `${at}${'a'.repeat(4000)}`, payload: '', properties: { topicAlias: at + 1 } };
+      return generate({ cmd: 'publish', qos: 0, ...terms, ...NO_FLAGS }, version);
+    });
+    times(1000, () => {
+      crowd.add({ port: mqttPort(), greeting: generate({ cmd: 'connect', clientId: name(), ...version }), first });
     });
   },
 
@@ -276,6 +325,19 @@ export const LOADS: Readonly<Record<string, (stage: Stage) => void>> = {
           1,
         ),
       });
+    });
+  },
+
+  /** Each time, the devices resume their sessions, and subscribe with 900 further filters of QoS 0. */
+  mqttResumptions({ crowd, mqttPort, name, random }) {
+    const fleet = random.below(3);
+    times(60, (at) => {
+      const greeting = generate({ cmd: 'connect', clientId: `resuming${fleet}-${at}`, clean: false });
+      const first = subscribeTo(
+        times(900, () => `${name()}/a/b/+`),
+        0,
+      );
+      crowd.add({ port: mqttPort(), greeting, first });
     });
   },
 

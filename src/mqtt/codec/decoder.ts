@@ -79,7 +79,7 @@ export class PacketDecoder {
       case PUBCOMP:
         return this.#ack(type);
       case CONNECT:
-        this.#handler.onConnect(this.#connect());
+        this.#handler.onConnect(this.#connect(), end - start);
         return true;
       case SUBSCRIBE:
         this.#subscribe();

@@ -113,15 +113,15 @@ export function publishBytes(parts: PublishParts): number {
   return 1 + varintBytes(length) + length;
 }
 
-/** Returns where the packet ends. */
-export function writePublish(target: Buffer, start: number, parts: PublishParts): number {
-  const { first, topic, id, properties, payload } = parts;
+/** Writes a PUBLISH up to its payload, and returns where that begins. */
+export function writePublishHead(target: Buffer, start: number, parts: PublishParts): number {
+  const { first, topic, id, properties } = parts;
   let at = writePublishStart(target, start, first, Buffer.byteLength(topic), bytesAfterTopic(parts));
   at += target.write(topic, at);
   if (id !== 0) at = target.writeUInt16BE(id, at);
   if (properties !== undefined)
     at = copyBytes(target, writeVarint(target, at, properties.length), properties, 0, properties.length);
-  return copyBytes(target, at, payload, 0, payload.length);
+  return at;
 }
 
 function bytesAfterTopic({ id, properties, payload }: PublishParts): number {

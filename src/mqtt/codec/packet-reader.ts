@@ -70,13 +70,22 @@ export class PacketReader {
   stop(): void {
     this.#state = 'stopped';
     this.#forget();
+    this.#releaseRoom();
   }
 
   #read(input: Buffer): void {
     this.#forget();
     try {
       const end = this.#readPackets(input);
-      if (this.#state === 'stopped' || end === input.length) return;
+      if (this.#state === 'stopped') return;
+      if (end === 0 && this.#hasRoom) {
+        // A large packet that has to wait keeps its room. `input` was joined from its pieces, so it stays valid.
+        this.#held = [input];
+        this.#heldBytes = input.length;
+        return;
+      }
+      this.#releaseRoom();
+      if (end === input.length) return;
       this.#hold(input.subarray(end));
       if (this.#neededBytes <= LARGE_PACKET_BYTES) return;
       this.#hasRoom = true;
@@ -133,6 +142,9 @@ export class PacketReader {
   #forget(): void {
     if (this.#heldBytes > 0) this.#held = [];
     this.#heldBytes = this.#neededBytes = 0;
+  }
+
+  #releaseRoom(): void {
     if (!this.#hasRoom) return;
     this.#hasRoom = false;
     this.#room?.release();

@@ -141,7 +141,7 @@ export interface FilterRequest {
 
 /** Takes the packets of one client. A method may throw `PacketError`. */
 export interface PacketHandler {
-  onConnect(packet: Connect): void;
+  onConnect(packet: Connect, packetBytes: number): void;
   /** Both return false to leave the packet unread. They must then have paused the reader. */
   onPublish(packet: PublishView): boolean;
   onAck(type: AckType, id: number, reason: number): boolean;

@@ -30,6 +30,8 @@ export interface TopicMessage {
 export interface Outgoing {
   readonly topic: string;
   readonly payload: Buffer;
+  /** True if the payload never changes, so that many clients can have it without a copy. */
+  readonly isShared?: boolean;
   readonly qos: Qos;
   readonly retain: boolean;
   /** Whether its publisher has set the retain flag. */

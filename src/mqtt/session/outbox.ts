@@ -66,6 +66,8 @@ class Flight {
   /** Subject for the ack to its consumer. */
   reply = '';
   sentAtMs = 0;
+  /** Its part of `unacknowledgedRetainedBytes`. */
+  retainedBytes = 0;
 
   constructor(source: Flight['source'], seq: number) {
     this.source = source;
@@ -81,6 +83,8 @@ class Flight {
 export class Outbox {
   /** Bytes of the messages that wait. */
   queuedBytes = 0;
+  /** Payload of the retained messages that a next connection would have to send again. */
+  unacknowledgedRetainedBytes = 0;
   readonly #effects: OutboxEffects;
   readonly #window: number;
   /** False if the session ends with its connection, so that nothing needs saving. */
@@ -216,6 +220,13 @@ export class Outbox {
     this.#pump(nowMs);
   }
 
+  /** The connection has closed. Frees the waiting messages, which its next one gets from their streams, if at all. */
+  dropQueued(): void {
+    for (const queue of [this.#retained, this.#live, this.#queue])
+      for (let flight = queue.shift(); flight !== undefined; flight = queue.shift()) flight.message = undefined;
+    this.queuedBytes = 0;
+  }
+
   /** The stream's sequences have started again. Handshakes that have begun are still completed. */
   forgetStored(): void {
     this.#takeExpected(Infinity);
@@ -288,7 +299,8 @@ export class Outbox {
     }
     // Most messages leave within this call, so their payload is only copied if they have to wait.
     const leavesNow = queue.first === undefined && this.#mayLeave(queue) && this.#hasRoomFor(flight, message);
-    flight.message = leavesNow ? message : { ...message, payload: Buffer.from(message.payload) };
+    flight.message =
+      leavesNow || message.isShared === true ? message : { ...message, payload: Buffer.from(message.payload) };
     this.queuedBytes += bytesOf(message);
     queue.push(flight);
     if (message.wasRetained && queue !== this.#retained)
@@ -362,12 +374,20 @@ export class Outbox {
     this.#byId.set(id, flight);
     this.#inFlight++;
     if (isStored) this.#sentSeq = Math.max(this.#sentSeq, flight.seq);
-    if (flight.source === 'retained' && this.#isDurable) this.#effects.save();
+    if (flight.source !== 'retained' || !this.#isDurable) return;
+    this.#countRetained(flight, message.payload.length);
+    this.#effects.save();
+  }
+
+  #countRetained(flight: Flight, bytes: number): void {
+    this.unacknowledgedRetainedBytes += bytes - flight.retainedBytes;
+    flight.retainedBytes = bytes;
   }
 
   #receive(flight: Flight, nowMs: number): void {
     if (flight.step === 'queued') this.#inFlight++;
     flight.step = 'received';
+    this.#countRetained(flight, 0);
     this.#save(flight, nowMs);
   }
 
@@ -386,6 +406,7 @@ export class Outbox {
   #finish(flight: Flight): void {
     if (flight.step !== 'queued') this.#inFlight--;
     flight.step = 'done';
+    this.#countRetained(flight, 0);
     if (flight.source === 'shared') this.#effects.ackShared(flight.reply);
     if (flight.id === 0) return;
     if (flight.qos === 2 || flight.source === 'retained') this.#save(flight, 0);

@@ -1,6 +1,7 @@
 /** Owns the broker's parts for one account on this node. Creating them touches no stream. */
 import type { BrokerContext } from './context.ts';
 import { Dispatch } from './publish/dispatch.ts';
+import { Releases } from './publish/releases.ts';
 import { Directory } from './sessions/directory.ts';
 import { Janitor } from './sessions/janitor.ts';
 import { Sessions, type SessionStores } from './sessions/sessions.ts';
@@ -27,6 +28,7 @@ export class MqttAccount implements SessionStores {
   readonly retained: RetainedMessages;
   readonly held: HeldMessages;
   readonly dispatch: Dispatch;
+  readonly releases: Releases;
   readonly directory: Directory;
   readonly sessions: Sessions;
   readonly janitor: Janitor;
@@ -40,6 +42,7 @@ export class MqttAccount implements SessionStores {
     this.retained = new RetainedMessages(context, this.streams);
     this.held = new HeldMessages(this.streams);
     this.dispatch = new Dispatch(context, { link: this.link, retained: this.retained, linkOf: place.linkOf });
+    this.releases = new Releases(context, this.held, this.dispatch);
     this.directory = new Directory(context, this.streams);
     this.sessions = new Sessions(context, this);
     this.janitor = new Janitor(context, this, this.sessions, place);

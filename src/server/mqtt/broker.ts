@@ -160,7 +160,7 @@ export class Broker {
     }
     const retained = this.#accounts.get(name)?.retained;
     if (changed.size === 0 || retained === undefined) return;
-    for await (const page of retained.matching({ subjects: ['>'] }, await retained.lastSeq())) {
+    for await (const page of retained.all()) {
       const forbidden = page.filter(
         ({ user, subject }) => changed.has(user) && !changed.get(user)?.mayPublish(byteString(subject)),
       );

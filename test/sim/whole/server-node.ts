@@ -53,9 +53,14 @@ export class ServerNode {
     return this.#running !== undefined;
   }
 
+  /** The bytes that each share of the memory budget holds. */
+  heldMemory(): Readonly<Record<string, number>> {
+    return this.#running?.server.heldMemory() ?? {};
+  }
+
   /** The shares of the memory budget that hold bytes on their way through the node, with their sizes. */
   bytesInTransit(): string[] {
-    const held = Object.entries(this.#running?.server.heldMemory() ?? {});
+    const held = Object.entries(this.heldMemory());
     return held.filter(([share, bytes]) => share !== 'kept' && bytes !== 0).map((entry) => entry.join(' '));
   }
 

@@ -35,6 +35,7 @@ import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
 import { Superseded } from '../sessions/claim.ts';
 import type { StoreError } from '../store/store-error.ts';
+import { DeviceData } from './device-data.ts';
 import type { Device, Ending } from './device.ts';
 import { connackReason, endingOf, failureEnding, isOrdinary, refusalKind, storeEnding } from './endings.ts';
 import { PacketOutput } from './packet-output.ts';
@@ -60,6 +61,7 @@ export interface BrokerAccess {
 export class MqttConnection implements ForeignClient, Device, TransportOwner {
   readonly connectionId: number;
   readonly transport: PacketTransport;
+  readonly data: DeviceData;
   readonly traffic: TrafficCounters = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
   identity: Identity | undefined;
   answers: AllowedAnswers | undefined;
@@ -84,6 +86,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     this.#origin = origin;
     this.#context = context;
     this.#broker = broker;
+    this.data = new DeviceData(context.memory.budget);
     this.transport = new PacketTransport(stream, context, this, origin.security !== undefined);
     const { reader } = this.transport;
     reader.maxPacketBytes = Math.min(reader.maxPacketBytes, Math.max(this.maxPayload, SMALL_CONNECT_BYTES));
@@ -219,7 +222,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
 
   // ---- packets ---------------------------------------------------------------------------------------------------
 
-  onConnect(connect: Connect): void {
+  onConnect(connect: Connect, packetBytes: number): void {
     const { context } = this.#broker;
     const clientId = connect.clientId || randomToken(context.runtime, ASSIGNED_ID_LENGTH);
     this.#output = new PacketOutput(connect, {
@@ -235,6 +238,10 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
       throw new PacketError(REASON.invalidClientId, 'an empty client id needs a clean session');
     if (connect.properties.authenticationMethod !== undefined)
       throw new PacketError(REASON.badAuthenticationMethod, 'no method of enhanced authentication is supported');
+    if (!this.data.keepConnect(connect, packetBytes)) {
+      this.close('Memory Limit Exceeded', undefined, 'connection refused: no memory for so large a CONNECT');
+      return;
+    }
     this.hold();
     const state = { isSettled: false };
     const withdraw = this.#context.authenticator.authenticate(this.#attempt, (outcome) => {
@@ -435,7 +442,8 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     this.#withdrawLogin?.();
     this.#context.onClosed(this.connectionId);
     if (this.identity !== undefined) accountClients.leave(this.identity.account, this.connectionId);
-    this.#lifecycle?.closed();
+    if (this.#lifecycle === undefined) this.data.release();
+    else this.#lifecycle.closed();
     this.transport.finish();
   }
 

@@ -27,7 +27,7 @@ import {
   type TopicMessage,
   topicOfSubject,
 } from '../../../mqtt/index.ts';
-import type { Message } from '../../../protocol/index.ts';
+import { canSharePayload, type Message } from '../../../protocol/index.ts';
 import { type Subscriber, Subscription } from '../../router/index.ts';
 import type { Publisher } from '../../router/types.ts';
 import type { MqttAccount } from '../account.ts';
@@ -153,7 +153,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
 
   get isCongested(): boolean {
     const { pendingBytes } = this;
-    if (pendingBytes === 0) return false;
+    if (pendingBytes === 0) return !this.outbox.isOpen && this.#context.memoryBudget.shares.output.isUsedUp;
     const mostBytes = Math.min(MAX_BACKLOG_BYTES, this.#device.limits.maxPending / 2);
     return pendingBytes > mostBytes || this.#context.memoryBudget.outputMustWait(pendingBytes);
   }
@@ -228,6 +228,15 @@ export class Deliveries implements Subscriber, OutboxEffects {
     this.#device.transport.flushSoon();
   }
 
+  /**
+   * Call it after giving messages to the outbox. Their charge can't wait for the end of the turn, in which one message
+   * may be copied for thousands of sessions.
+   */
+  outboxChanged(): void {
+    this.#chargeQueue();
+    this.#device.transport.flushSoon();
+  }
+
   /** Call it at the end of a turn in which anything has happened, and when the client has read its output. */
   flush(): void {
     const { link } = this.#account;
@@ -235,8 +244,8 @@ export class Deliveries implements Subscriber, OutboxEffects {
     for (const reply of this.#sharedAcks ?? []) link.tell(reply);
     this.#floorReply = '';
     this.#sharedAcks = undefined;
-    this.#charge(this.#device.closed ? 0 : this.outbox.queuedBytes);
-    if (this.#feed === 'paused' && this.pendingBytes === 0) void this.#restart();
+    this.#chargeQueue();
+    if (this.#feed === 'paused' && this.pendingBytes === 0 && !this.isCongested) void this.#restart();
   }
 
   get isPaused(): boolean {
@@ -261,6 +270,8 @@ export class Deliveries implements Subscriber, OutboxEffects {
   stop(): void {
     this.setFilters([]);
     this.detach();
+    this.outbox.dropQueued();
+    this.#chargeQueue();
   }
 
   /** Call it in a turn after `stop`. Sends the last acks, and gives the unfinished shared messages back. */
@@ -316,8 +327,12 @@ export class Deliveries implements Subscriber, OutboxEffects {
     }
     const nowMs = wallMs(this.#context);
     const message = { subject, envelope, payload: given.buffer.subarray(given.payloadStart, given.payloadEnd) };
-    this.outbox.live(outgoing(message, [filter], { maxQos: 0, publishedMs: nowMs, nowMs }));
-    this.#device.transport.flushSoon();
+    if (!this.outbox.isOpen)
+      this.#device.transport.checkBacklog(undefined, this.outbox.queuedBytes + message.payload.length);
+    if (this.#device.closed) return false;
+    const copy = outgoing(message, [filter], { maxQos: 0, publishedMs: nowMs, nowMs });
+    this.outbox.live(canSharePayload(given) ? { ...copy, isShared: true } : copy);
+    this.outboxChanged();
     return true;
   }
 
@@ -350,7 +365,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
       this.outbox.storedAgain(delivery.seq, reply, { nowMs, overdueMs: this.#overdueMs(nowMs) }, () =>
         this.#storedCopy(given, delivery),
       );
-    this.#device.transport.flushSoon();
+    this.outboxChanged();
     return true;
   }
 
@@ -396,7 +411,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
       this.#copyFor([filter], message, delivery, 1),
       this.#context.runtime.monotonicMs(),
     );
-    this.#device.transport.flushSoon();
+    this.outboxChanged();
     return true;
   }
 
@@ -420,7 +435,8 @@ export class Deliveries implements Subscriber, OutboxEffects {
     this.#account.link.account.subscribe(this.#feed);
   }
 
-  #charge(bytes: number): void {
+  #chargeQueue(): void {
+    const bytes = this.#device.closed ? 0 : this.outbox.queuedBytes;
     const { output } = this.#context.memoryBudget.shares;
     if (bytes > this.#chargedBytes) output.charge(bytes - this.#chargedBytes);
     else output.release(this.#chargedBytes - bytes);

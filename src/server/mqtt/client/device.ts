@@ -6,6 +6,7 @@ import type { AllowedAnswers } from '../../client/rights/allowed-answers.ts';
 import type { Identity } from '../../client/rights/connection-auth.ts';
 import type { Publisher } from '../../router/types.ts';
 import type { StoreError } from '../store/store-error.ts';
+import type { DeviceData } from './device-data.ts';
 import type { PacketOutput } from './packet-output.ts';
 import type { PacketTransport } from './packet-transport.ts';
 
@@ -26,6 +27,7 @@ export interface Device extends Publisher {
   readonly answers: AllowedAnswers | undefined;
   readonly limits: ConnectionLimits;
   readonly maxPayload: number;
+  readonly data: DeviceData;
   readonly output: PacketOutput;
   readonly traffic: TrafficCounters;
   /** Output that the client has not read yet. */

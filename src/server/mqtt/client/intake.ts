@@ -29,7 +29,7 @@ import { Source } from '../../router/index.ts';
 import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
 import { type Author, Receipts } from '../publish/dispatch.ts';
-import { API_CODE, asStoreError, type StoreError } from '../store/store-error.ts';
+import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
 import { subscribingOf } from './deliveries.ts';
 import type { Device } from './device.ts';
 import { MAX_TOPIC_ALIASES } from './packet-output.ts';
@@ -238,8 +238,15 @@ export class Intake {
     const topic = bytes.length > 0 ? bytes.toString() : this.#aliases?.get(alias ?? 0);
     if (topic === undefined)
       throw new PacketError(REASON.protocolError, 'a PUBLISH has neither a topic nor a known alias');
-    if (alias !== undefined) (this.#aliases ??= new Map()).set(alias, topic);
+    if (alias !== undefined && bytes.length > 0) this.#setAlias(alias, topic);
     return topic;
+  }
+
+  #setAlias(alias: number, topic: string): void {
+    const aliases = (this.#aliases ??= new Map<number, string>());
+    if (!this.#device.data.keep(topic.length - (aliases.get(alias)?.length ?? 0)))
+      throw new PacketError(REASON.quotaExceeded, 'the server is short of memory for topic aliases');
+    aliases.set(alias, topic);
   }
 
   #countHeld(id: number): void {
@@ -258,11 +265,16 @@ export class Intake {
       dup,
       publisher: this.#device,
     };
+    // The first message of a session waits here for a write of its record.
+    const { publishes } = this.#context.memoryBudget.shares;
+    publishes.charge(message.payload.length);
     try {
       await this.#account.held.hold(message, { ...holding, heldAs: await this.#session.prepareToHold() });
     } catch (error) {
       ack.outcome = { failure: asStoreError(error) };
       this.#heldIds?.delete(ack.id);
+    } finally {
+      publishes.release(message.payload.length);
     }
     this.#settled();
   }
@@ -296,34 +308,21 @@ export class Intake {
     this.#resumeInput();
   }
 
-  /** The held message is removed before PUBCOMP, because the client then uses its packet id for another one. */
   async #releaseAll(): Promise<void> {
-    const { held, dispatch } = this.#account;
     const { heldAs } = this.#session;
     while (this.#releases.length > 0) {
       const ids = this.#releases.slice(0, RELEASES_AT_ONCE);
-      try {
-        const found = await Promise.all(
-          ids.map(async (id) => (heldAs === undefined ? undefined : held.find(heldAs, id))),
-        );
-        const outcomes = await Promise.allSettled(
-          found.map(async (message) => {
-            if (message === undefined) return REASON.idNotFound;
-            await dispatch.publishOnce(message, this.#author(), message.messageId);
-            await held.remove(message);
-            return REASON.success;
-          }),
-        );
-        for (const [at, outcome] of outcomes.entries()) {
-          if (outcome.status === 'rejected') throw outcome.reason;
-          this.#heldIds?.delete(ids[at]!);
-          if (!this.#device.closed) this.#device.output.ack(PUBCOMP, ids[at]!, outcome.value);
+      const outcomes = await this.#account.releases.release(heldAs, ids, this.#author());
+      this.#releases.splice(0, ids.length);
+      for (const [at, outcome] of outcomes.entries()) {
+        if (outcome instanceof StoreError) {
+          this.hasDoubts = true;
+          this.#releases.length = 0;
+          this.#device.storeFailed(outcome);
+          break;
         }
-        this.#releases.splice(0, ids.length);
-      } catch (error) {
-        this.hasDoubts = true;
-        this.#releases.length = 0;
-        this.#device.storeFailed(asStoreError(error));
+        this.#heldIds?.delete(ids[at]!);
+        if (!this.#device.closed) this.#device.output.ack(PUBCOMP, ids[at]!, outcome);
       }
       this.#resumeInput();
     }

@@ -13,7 +13,6 @@ import {
   isFailure,
   isStored,
   type Outgoing,
-  outgoing,
   OWN_PREFIX,
   parseFilter,
   type Qos,
@@ -23,17 +22,17 @@ import {
   storedSubjects,
 } from '../../../mqtt/index.ts';
 import type { MqttAccount } from '../account.ts';
-import { type BrokerContext, delay, wallMs } from '../context.ts';
+import type { BrokerContext } from '../context.ts';
 import { type Claim, Superseded } from '../sessions/claim.ts';
 import { removeFormerConsumers } from '../sessions/reference-session.ts';
 import type { ConsumerInfo } from '../store/consumers.ts';
-import type { RetainedMessage } from '../store/retained.ts';
 import { SharedRun } from '../store/shared-run.ts';
 import { API_CODE, asStoreError } from '../store/store-error.ts';
 import { MESSAGES } from '../store/streams.ts';
 import { Deliveries } from './deliveries.ts';
 import type { Device } from './device.ts';
 import type { IntakeSession } from './intake.ts';
+import { retainedCopy, RetainedFeed } from './retained-feed.ts';
 
 /** The record names all filters of a session, and is written with each change. */
 const MAX_FILTERS = 4096;
@@ -41,9 +40,6 @@ const MAX_FILTER_TEXT_BYTES = 512 * 1024;
 const SESSION_BYTES = 4 * 1024;
 /** A session may have subscriptions of this size even if the node is short of memory. */
 const FEW_FILTERS_BYTES = 16 * 1024;
-/** Further retained messages wait while the client has more than this to read. */
-const RETAINED_BACKLOG_BYTES = 256 * 1024;
-const POLL_MS = 5;
 /** `Filter.afterSeq` of a subscription whose start is not known yet. */
 const NOT_YET = Infinity;
 
@@ -67,6 +63,7 @@ export class LiveSession implements IntakeSession {
   /** Ends when the last change of subscriptions has. */
   #changes: Promise<void> | undefined;
   #holding: Promise<string> | undefined;
+  #retainedFeed: RetainedFeed | undefined;
   #keptBytes = 0;
 
   /** `window`: most unacknowledged messages. */
@@ -106,15 +103,15 @@ export class LiveSession implements IntakeSession {
       await this.#saves.run();
       await sessions.leaveShares(before.filter((filter) => !record.filters.includes(filter)));
     }
-    const [info, retained] = await Promise.all([
+    const [info] = await Promise.all([
       needsConsumer ? consumers.confirmSession(record, this.#window) : this.#fitConsumer(),
-      this.#retainedInFlight(),
       ...storedShares(record.filters).map((filter) => consumers.putShare(filter)),
     ]);
     if (record.former.length > 0) {
       await removeFormerConsumers(record, consumers);
       record.former = [];
     }
+    const retained = await this.#retainedInFlight();
     if (!isOutboxFinal)
       record.outbox = { ...record.outbox, sentSeq: Math.max(record.outbox.sentSeq, info?.delivered.stream_seq ?? 0) };
     const deliveries = new Deliveries(this.#context, this.#account, this.#device, {
@@ -186,8 +183,13 @@ export class LiveSession implements IntakeSession {
       reasons.forEach((reason, at) => (reasons[at] = isFailure(reason) ? reason : REASON.quotaExceeded));
     }
     if (!this.#device.closed) output.packet(encodeSuback(output.version, id, reasons));
-    if (lastSeq === 0) outbox.release(this.#context.runtime.monotonicMs());
-    else this.#sendRetained(wantRetained, lastSeq).catch(this.#failed);
+    if (lastSeq > 0) this.#sendRetained(wantRetained, lastSeq);
+    outbox.release(this.#context.runtime.monotonicMs());
+  }
+
+  #sendRetained(filters: readonly Filter[], lastSeq: number): void {
+    const parts = { retained: this.#account.retained, device: this.#device, deliveries: this.deliveries! };
+    (this.#retainedFeed ??= new RetainedFeed(this.#context, parts)).add(filters, lastSeq);
   }
 
   /** A consumer that lags would bring older messages for a new filter, which the stream keeps for other sessions. */
@@ -203,6 +205,7 @@ export class LiveSession implements IntakeSession {
       const before = this.claim.record.filters;
       const left = new Map(before.map((filter) => [filter.filter, filter]));
       const reasons = texts.map((text) => (left.delete(text) ? REASON.success : REASON.noSubscriptionExisted));
+      for (const text of texts) this.#retainedFeed?.cancel(text);
       if (left.size < before.length) await this.#setFilters([...left.values()]);
       if (!this.#device.closed) output.packet(encodeUnsuback(output.version, id, reasons));
     });
@@ -280,7 +283,7 @@ export class LiveSession implements IntakeSession {
     if (this.#device.closed) return;
     this.deliveries!.setFilters(filters);
     this.from = filters.some(({ noLocal }) => noLocal) ? key : undefined;
-    this.#charge(SESSION_BYTES + filterMemoryBytes(filters.flatMap(({ subjects }) => subjects)));
+    this.#charge(SESSION_BYTES + memoryOfFilters(filters));
   }
 
   #charge(bytes: number): void {
@@ -338,48 +341,23 @@ export class LiveSession implements IntakeSession {
     };
   }
 
-  /** Ends the hold on the outbox. A page is read when the client has taken the one before. */
-  async #sendRetained(filters: readonly Filter[], lastSeq: number): Promise<void> {
-    const { runtime } = this.#context;
-    const deliveries = this.deliveries!;
-    const { outbox } = deliveries;
-    for (const filter of filters) {
-      for await (const page of this.#account.retained.matching(filter, lastSeq)) {
-        while (!this.#device.closed && (outbox.hasRetained || this.#device.outputBytes > RETAINED_BACKLOG_BYTES))
-          await delay(this.#context, POLL_MS);
-        if (this.#device.closed) return;
-        const allowed = page.filter(({ subject }) => deliveries.mayReceive(filter, subject));
-        for (const message of allowed)
-          outbox.retained(message.seq, this.#retainedCopy(message, [filter]), runtime.monotonicMs());
-        this.#device.transport.flushSoon();
-      }
-    }
-    outbox.release(runtime.monotonicMs());
-    this.#device.transport.flushSoon();
-  }
-
   /** The retained messages that the last connection has left unacknowledged, by packet id. */
   async #retainedInFlight(): Promise<Map<number, Outgoing>> {
     const { outbox, filters } = this.claim.record;
     const { permissions } = this.#device.rights;
     const found = new Map<number, Outgoing>();
-    for (const { source, step, seq, id } of outbox.flights) {
-      const message = source === 'retained' && step === 'sent' ? await this.#account.retained.bySeq(seq) : undefined;
+    const flights = outbox.flights.filter(({ source, step }) => source === 'retained' && step === 'sent');
+    if (flights.length === 0) return found;
+    const messages = await this.#account.retained.bySeqs([...new Set(flights.map(({ seq }) => seq))]);
+    const bySeq = new Map(messages.map((message) => [message.seq, message]));
+    for (const { seq, id } of flights) {
+      const message = bySeq.get(seq);
       if (message === undefined || permissions?.mayReceive?.(byteString(message.subject), undefined) === false)
         continue;
       const matches = storedMatches(filters, '', message, Infinity);
-      if (matches.length > 0) found.set(id, this.#retainedCopy(message, matches));
+      if (matches.length > 0) found.set(id, retainedCopy(this.#context, message, matches));
     }
     return found;
-  }
-
-  #retainedCopy(message: RetainedMessage, matches: readonly Filter[]): Outgoing {
-    return outgoing(message, matches, {
-      maxQos: 2,
-      publishedMs: message.storedMs,
-      nowMs: wallMs(this.#context),
-      isFromRetained: true,
-    });
   }
 
   readonly #saveSoon = (): void => {
@@ -393,4 +371,8 @@ export class LiveSession implements IntakeSession {
     await this.claim.save();
     if (!this.#device.closed) outbox?.saved(this.#context.runtime.monotonicMs());
   }
+}
+
+export function memoryOfFilters(filters: readonly Filter[]): number {
+  return filterMemoryBytes(filters.flatMap(({ subjects }) => subjects));
 }

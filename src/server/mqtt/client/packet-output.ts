@@ -1,5 +1,5 @@
 /** Owns writing packets to one client, within the terms of its CONNECT: version, packet size and topic aliases. */
-import { WordCopier } from '../../../base/bytes/byte-writing.ts';
+import { copyBytes, WordCopier } from '../../../base/bytes/byte-writing.ts';
 import {
   type AckType,
   type Connect,
@@ -14,16 +14,18 @@ import {
   type Version,
   writeAck,
   writeOrdinaryTopic,
-  writePublish,
+  writePublishHead,
   writePublishStart,
 } from '../../../mqtt/index.ts';
-import type { Message, ProtocolWriter } from '../../../protocol/index.ts';
+import { canSharePayload, type Message, type ProtocolWriter } from '../../../protocol/index.ts';
 import type { TrafficCounters } from '../../client/connection-report.ts';
 import { type BrokerContext, wallMs } from '../context.ts';
 import type { PacketTransport } from './packet-transport.ts';
 
 /** Most aliases in each direction. Those that the broker assigns stay with their first topic. */
 export const MAX_TOPIC_ALIASES = 64;
+/** The broker assigns no alias to a longer topic, so that the aliases of a connection take little memory. */
+const MAX_ALIASED_LENGTH = 128;
 const DOLLAR = 0x24;
 const PLAIN_PUBLISH = publishFirstByte(0, false, false);
 const payloads = new WordCopier();
@@ -74,13 +76,15 @@ export class PacketOutput {
     // Such a message is often not sent at all, and an unused reservation would keep its chunk.
     if (message.subjectBuffer[subjectStart] === DOLLAR) return false;
     const writer = this.#writer;
-    const chunk = writer.reserve(mostBytes);
+    const isShared = canSharePayload(message);
+    const chunk = writer.reserve(isShared ? mostBytes - payloadBytes : mostBytes);
     const hasLength = this.version === 5;
     let at = writePublishStart(chunk, writer.position, PLAIN_PUBLISH, topicBytes, payloadBytes + (hasLength ? 1 : 0));
     at = writeOrdinaryTopic(chunk, at, message.subjectBuffer, subjectStart, subjectEnd);
     if (at < 0) return false;
     if (hasLength) chunk[at++] = 0;
-    writer.wrote(payloads.copy(chunk, at, message.buffer, payloadStart, payloadEnd));
+    writer.wrote(isShared ? at : payloads.copy(chunk, at, message.buffer, payloadStart, payloadEnd));
+    if (isShared) writer.share(message.buffer.subarray(payloadStart, payloadEnd));
     this.#sent(0, payloadBytes);
     return true;
   }
@@ -88,7 +92,7 @@ export class PacketOutput {
   /** Returns false if the message has expired before it was first sent, or is too large for the client. */
   publish(message: Outgoing, id: number, dup: boolean): boolean {
     const { dropped } = this.#context.counters;
-    const { qos, retain, payload, expiresAtMs } = message;
+    const { qos, retain, payload, expiresAtMs, isShared = false } = message;
     const leftMs = expiresAtMs === Infinity ? undefined : expiresAtMs - wallMs(this.#context);
     if (leftMs !== undefined && leftMs <= 0 && !dup && (qos > 0 || retain)) {
       dropped.expired++;
@@ -96,7 +100,8 @@ export class PacketOutput {
     }
     const known = this.#aliases?.get(message.topic);
     const count = this.#aliases?.size ?? 0;
-    const alias = known ?? (count < this.#maxAliases ? count + 1 : undefined);
+    const mayAssign = count < this.#maxAliases && message.topic.length <= MAX_ALIASED_LENGTH;
+    const alias = known ?? (mayAssign ? count + 1 : undefined);
     const parts = {
       first: publishFirstByte(qos, retain, dup),
       topic: known === undefined ? message.topic : '',
@@ -111,8 +116,10 @@ export class PacketOutput {
     }
     if (alias !== known) (this.#aliases ??= new Map()).set(message.topic, alias!);
     const writer = this.#writer;
-    const chunk = writer.reserve(bytes);
-    writer.wrote(writePublish(chunk, writer.position, parts));
+    const chunk = writer.reserve(isShared ? bytes - payload.length : bytes);
+    const at = writePublishHead(chunk, writer.position, parts);
+    writer.wrote(isShared ? at : copyBytes(chunk, at, payload, 0, payload.length));
+    if (isShared) writer.share(payload);
     this.#sent(qos, payload.length);
     return true;
   }

@@ -143,12 +143,12 @@ export class PacketTransport implements Flushable {
     return this.#isAbove(BEHIND_SHARE, this.writer.pendingBytes);
   }
 
-  /** Slows the publisher of a delivery down, or closes a slow client. `queuedBytes` wait in its session. */
+  /** Slows the publisher of a delivery down, or closes a slow client. `queuedBytes` wait in its session, or are about to. */
   checkBacklog(publisher: Publisher | undefined, queuedBytes: number): void {
     const { limits, pool } = this.#context;
     const bytes = this.writer.pendingBytes + queuedBytes;
-    if (bytes > limits.maxPending || (queuedBytes > FLUSH_BYTES && pool.share.isUsedUp))
-      this.#evict('Slow Consumer (Pending Bytes)');
+    const lacksMemory = queuedBytes > FLUSH_BYTES ? pool.share.isUsedUp : queuedBytes > 0 && pool.share.isOverdrawn;
+    if (bytes > limits.maxPending || lacksMemory) this.#evict('Slow Consumer (Pending Bytes)');
     else if (this.#isAbove(STALL_SHARE, bytes)) publisher?.stall?.();
   }
 

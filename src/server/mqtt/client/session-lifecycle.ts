@@ -11,6 +11,7 @@ import {
   PacketError,
   type Properties,
   REASON,
+  type SessionRecord,
   type Will,
 } from '../../../mqtt/index.ts';
 import { Source } from '../../router/index.ts';
@@ -18,16 +19,17 @@ import type { MqttAccount } from '../account.ts';
 import { type BrokerContext, delay, maxExpiryMs, wallMs } from '../context.ts';
 import { type Claim, Superseded } from '../sessions/claim.ts';
 import type { Holding, SessionHolder } from '../sessions/holdings.ts';
-import type { Arrival } from '../sessions/sessions.ts';
+import type { Arrival, ArrivingClient } from '../sessions/sessions.ts';
 import { API_CODE, asStoreError } from '../store/store-error.ts';
 import type { Device } from './device.ts';
+import { endingOf } from './endings.ts';
 import { admitted, forwarded, Intake, RECEIVE_MAXIMUM } from './intake.ts';
-import { LiveSession } from './live-session.ts';
+import { LiveSession, memoryOfFilters } from './live-session.ts';
 import { MAX_TOPIC_ALIASES } from './packet-output.ts';
 
 const RETRY_MS = 500;
 
-export class SessionLifecycle implements SessionHolder {
+export class SessionLifecycle implements SessionHolder, ArrivingClient {
   /** Both are undefined until the session is taken. */
   session: LiveSession | undefined;
   intake: Intake | undefined;
@@ -40,6 +42,8 @@ export class SessionLifecycle implements SessionHolder {
   #isClosed = false;
   #holding: Holding | undefined;
   #hasBegun = false;
+  /** Charged for a loaded record until the session is served, and charges its filters itself. */
+  #loadedBytes = 0;
 
   /** `clientId` replaces an empty one of CONNECT. @throws {PacketError} if the will is refused */
   constructor(context: BrokerContext, account: MqttAccount, device: Device, connect: Connect, clientId: string) {
@@ -67,6 +71,7 @@ export class SessionLifecycle implements SessionHolder {
     } catch (error) {
       this.#failed(error);
     }
+    this.#device.data.keep(-this.#loadedBytes);
     this.#hasBegun = true;
     if (this.#isClosed) void this.#end();
   }
@@ -79,7 +84,7 @@ export class SessionLifecycle implements SessionHolder {
   async #serve(connect: Connect, accept: (acceptance: Acceptance) => void): Promise<void> {
     if (this.#isClosed) return;
     const window = Math.min(connect.properties.receiveMaximum ?? Infinity, this.#context.options().maxAckPending);
-    const opened = await this.#account.sessions.open(this.#arrival, connect.cleanStart, this.#device);
+    const opened = await this.#account.sessions.open(this.#arrival, connect.cleanStart, this);
     if (opened === undefined) return;
     const { claim, isPresent } = opened;
     const session = new LiveSession(this.#context, this.#account, this.#device, { claim, window });
@@ -88,6 +93,17 @@ export class SessionLifecycle implements SessionHolder {
       this.intake = new Intake(this.#context, this.#account, this.#device, session);
       accept({ reason: REASON.success, sessionPresent: isPresent, properties: this.#terms(connect) });
     });
+  }
+
+  takes(record: SessionRecord | undefined): boolean {
+    const device = this.#device;
+    const bytes = memoryOfFilters(record?.filters ?? []);
+    if (device.data.keep(bytes - this.#loadedBytes)) this.#loadedBytes = bytes;
+    else
+      device.end(
+        endingOf('Memory Limit Exceeded', 'connection refused: no memory for the subscriptions of its session'),
+      );
+    return !device.closed;
   }
 
   evict(code: number): void {
@@ -137,6 +153,7 @@ export class SessionLifecycle implements SessionHolder {
     }
     await this.#account.sessions.holdings.leave(this.#holding!);
     this.#context.departures.remove();
+    this.#device.data.release();
   }
 
   async #storeEnd(session: LiveSession): Promise<void> {

@@ -38,6 +38,11 @@ export interface SessionStores extends Records {
 
 export type Arrival = Pick<SessionRecord, 'clientId' | 'version' | 'user' | 'expiryS' | 'will'>;
 
+export interface ArrivingClient {
+  /** Is asked with each record that is loaded for the client, or without one. False ends the attempt. */
+  takes(record: SessionRecord | undefined): boolean;
+}
+
 export class Sessions {
   readonly holdings: Holdings;
   readonly owners: Owners;
@@ -63,13 +68,13 @@ export class Sessions {
   }
 
   /**
-   * Takes the session for a connection that holds it. Undefined: the client has given up meanwhile. Its next attempt,
-   * perhaps on another node, then doesn't have to wait for this one. @throws {StoreError}
+   * Takes the session for a connection that holds it. Undefined: the client has given up meanwhile, or was refused. Its
+   * next attempt, perhaps on another node, then doesn't have to wait for this one. @throws {StoreError}
    */
   async open(
     arrival: Arrival,
     isCleanStart: boolean,
-    client: { readonly closed: boolean },
+    client: ArrivingClient,
   ): Promise<{ claim: Claim; isPresent: boolean } | undefined> {
     const hash = shortHash(arrival.clientId);
     await this.#stores.streams.ensure();
@@ -78,7 +83,7 @@ export class Sessions {
       const isKnown = attempt > 1 || this.#stores.directory.entries.has(hash);
       try {
         const loaded = isKnown ? await this.#loadReleased(hash, REASON.takenOver) : NO_RECORD;
-        return client.closed ? undefined : await this.#open(hash, loaded, arrival, isCleanStart);
+        return client.takes(loaded.record) ? await this.#open(hash, loaded, arrival, isCleanStart) : undefined;
       } catch (error) {
         if (!(error instanceof Superseded) || attempt === MAX_ATTEMPTS) throw error;
       }

@@ -60,7 +60,7 @@ export class HeldMessages {
   }
 
   /** @throws {StoreError} */
-  remove({ seq }: HeldMessage): Promise<void> {
+  remove({ seq }: Pick<HeldMessage, 'seq'>): Promise<void> {
     return this.#streams.remove(HELD, seq);
   }
 

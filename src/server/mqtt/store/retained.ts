@@ -12,14 +12,23 @@ import {
 } from '../../../mqtt/index.ts';
 import type { Publisher } from '../../router/types.ts';
 import type { BrokerContext } from '../context.ts';
+import { type PacedReads, payloadBytes, readsForOutput } from './paced-reads.ts';
 import { API_CODE, asStoreError, StoreError } from './store-error.ts';
 import type { Awaiting, Stored } from './stream-link.ts';
-import { RETAINED, RETAINED_PREFIX, type StreamMessage, type Streams } from './streams.ts';
+import {
+  type MessagePage,
+  type MessageSelector,
+  RETAINED,
+  RETAINED_PREFIX,
+  type StreamMessage,
+  type Streams,
+} from './streams.ts';
 
 const FLAGS = 'Nmqtt-RFlags';
 const SOURCE = 'Nmqtt-RSource';
 /** The mark of a deletion is removed at once, or after this time if its node fails first. */
 const MARK_TTL_S = 60;
+const GETS_AT_ONCE = 256;
 
 export interface RetainedMessage extends TopicMessage {
   readonly seq: number;
@@ -28,13 +37,20 @@ export interface RetainedMessage extends TopicMessage {
   readonly user: string;
 }
 
+export interface SeqRange {
+  readonly fromSeq: number;
+  readonly lastSeq: number;
+}
+
 export class RetainedMessages {
   readonly #context: BrokerContext;
   readonly #streams: Streams;
+  readonly #gets: PacedReads;
 
   constructor(context: BrokerContext, streams: Streams) {
     this.#context = context;
     this.#streams = streams;
+    this.#gets = readsForOutput(context, GETS_AT_ONCE);
   }
 
   /** Replaces the subject's retained message. An empty payload deletes it. */
@@ -89,24 +105,46 @@ export class RetainedMessages {
     return state.messages === 0 ? 0 : state.last_seq;
   }
 
-  /** Undefined: it was replaced or deleted. @throws {StoreError} */
-  async bySeq(seq: number): Promise<RetainedMessage | undefined> {
-    const stored = await this.#streams.get(RETAINED, { seq });
-    return stored && retainedOf(stored)[0];
+  /** Leaves out those that were replaced or deleted. @throws {StoreError} */
+  bySeqs(seqs: readonly number[]): Promise<RetainedMessage[]> {
+    return this.#get(seqs.map((seq) => ({ seq })));
   }
 
-  /** Yields the messages that match, in pages. Those after `lastSeq` may be left out. @throws {StoreError} */
-  async *matching({ subjects }: Pick<Filter, 'subjects'>, lastSeq: number): AsyncGenerator<RetainedMessage[]> {
+  /** Reads the first of the messages in the range that match. @throws {StoreError} */
+  async page(
+    { subjects }: Pick<Filter, 'subjects'>,
+    { fromSeq, lastSeq }: SeqRange,
+  ): Promise<MessagePage<RetainedMessage>> {
     const stored = subjects.map((subject) => RETAINED_PREFIX + subject);
-    if (!stored.some(hasWildcards)) {
-      const found = await this.#streams.get(RETAINED, { last_by_subj: stored[0]! });
-      if (found !== undefined && found.seq <= lastSeq) yield retainedOf(found);
-      return;
+    const isInRange = ({ seq }: { readonly seq: number }): boolean => seq <= lastSeq;
+    if (!stored.some(hasWildcards))
+      return { messages: (await this.#get([{ last_by_subj: stored[0]! }])).filter(isInRange), nextSeq: undefined };
+    const { messages, nextSeq = Infinity } = await this.#streams.page(RETAINED, stored, fromSeq);
+    return {
+      messages: messages.filter(isInRange).flatMap(retainedOf),
+      nextSeq: nextSeq > lastSeq ? undefined : nextSeq,
+    };
+  }
+
+  /** Yields all messages, in pages. @throws {StoreError} */
+  async *all(): AsyncGenerator<readonly RetainedMessage[]> {
+    const lastSeq = await this.lastSeq();
+    for (let fromSeq: number | undefined = 1; fromSeq !== undefined;) {
+      const page = await this.page({ subjects: ['>'] }, { fromSeq, lastSeq });
+      yield page.messages;
+      fromSeq = page.nextSeq;
     }
-    for await (const page of this.#streams.read(RETAINED, stored)) {
-      yield page.filter(({ seq }) => seq <= lastSeq).flatMap(retainedOf);
-      if (page.at(-1)!.seq >= lastSeq) return;
-    }
+  }
+
+  #get(selectors: readonly MessageSelector[]): Promise<RetainedMessage[]> {
+    return this.#gets.run(async () => {
+      const found: RetainedMessage[] = [];
+      for (const selector of selectors) {
+        const stored = await this.#streams.get(RETAINED, selector);
+        if (stored !== undefined) found.push(...retainedOf(stored));
+      }
+      return found;
+    }, payloadBytes);
   }
 }
 

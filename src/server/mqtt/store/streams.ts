@@ -1,10 +1,10 @@
 /** Owns the broker's five streams in one account: their names, their creation, and reading single messages. */
 import { fromByteString } from '../../../base/byte-string.ts';
 import { randomToken } from '../../../base/random-token.ts';
-import { Turns } from '../../../base/turns.ts';
 import { parseDelivery } from '../../../mqtt/index.ts';
 import type { MessageInPlace } from '../../router/types.ts';
-import { type BrokerContext, delay } from '../context.ts';
+import type { BrokerContext } from '../context.ts';
+import { type PacedReads, payloadBytes, readsForOutput } from './paced-reads.ts';
 import { SharedRun } from './shared-run.ts';
 import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
 import type { StreamLink } from './stream-link.ts';
@@ -27,7 +27,6 @@ const DUPLICATE_WINDOW_MS = 120_000;
 const PAGES_AT_ONCE = 16;
 const PAGE_MESSAGES = 4096;
 const PAGE_HEARTBEAT_MS = 1000;
-const MEMORY_POLL_MS = 20;
 
 export interface StreamMessage {
   readonly seq: number;
@@ -36,6 +35,14 @@ export interface StreamMessage {
   readonly subject: string;
   readonly headers: Buffer;
   readonly payload: Buffer;
+}
+
+export type MessageSelector = { readonly seq: number } | { readonly last_by_subj: string };
+
+export interface MessagePage<T> {
+  readonly messages: readonly T[];
+  /** Where the next page starts. Undefined: this is the last one. */
+  readonly nextSeq: number | undefined;
 }
 
 export interface StreamInfo {
@@ -62,7 +69,7 @@ export class Streams {
   readonly #context: BrokerContext;
   readonly #place: StreamPlace;
   readonly #infos = new Map<string, SharedRun<StreamInfo>>();
-  readonly #pages = new Turns(PAGES_AT_ONCE);
+  readonly #pages: PacedReads;
   #ensured: Promise<void> | undefined;
 
   constructor(context: BrokerContext, link: StreamLink, place: StreamPlace) {
@@ -71,6 +78,7 @@ export class Streams {
     this.sessionPrefix = place.domain === undefined ? '$MQTT.sess.' : `$MQTT.sess.${place.domain}.`;
     this.#context = context;
     this.#place = place;
+    this.#pages = readsForOutput(context, PAGES_AT_ONCE);
     link.onUnheard = () => {
       if (!this.isEnsured) return;
       this.forget();
@@ -100,7 +108,7 @@ export class Streams {
   }
 
   /** @throws {StoreError} */
-  async get(stream: string, selector: { seq: number } | { last_by_subj: string }): Promise<StreamMessage | undefined> {
+  async get(stream: string, selector: MessageSelector): Promise<StreamMessage | undefined> {
     type Answer = { message: { seq: number; time: string; subject: string; hdrs?: string; data?: string } };
     const answer = await tolerating(
       this.link.call<Answer>(`STREAM.MSG.GET.${stream}`, selector),
@@ -119,25 +127,27 @@ export class Streams {
     await tolerating(removal, messageNotFound, sequenceNotFound, deleteFailed);
   }
 
-  /**
-   * Reads the messages that match, oldest first, in pages of about a MiB. Nothing is read while the caller works on a
-   * page. @throws {StoreError}
-   */
-  async *read(stream: string, subjects: readonly string[], fromSeq = 1): AsyncGenerator<StreamMessage[]> {
-    for (let seq = fromSeq; ;) {
-      const start = seq;
-      const page = await this.#pages.run(() => this.#readPage(stream, subjects, start));
-      const last = page.messages.at(-1);
-      if (last !== undefined) yield page.messages;
-      if (page.isLast || last === undefined) return;
-      seq = last.seq + 1;
+  /** Reads the messages that match, oldest first. Nothing is read while the caller works on a page. @throws {StoreError} */
+  async *read(stream: string, subjects: readonly string[], fromSeq = 1): AsyncGenerator<readonly StreamMessage[]> {
+    for (let seq: number | undefined = fromSeq; seq !== undefined;) {
+      const page: MessagePage<StreamMessage> = await this.page(stream, subjects, seq);
+      if (page.messages.length > 0) yield page.messages;
+      seq = page.nextSeq;
     }
+  }
+
+  /** Reads about a MiB of the messages that match. @throws {StoreError} */
+  async page(stream: string, subjects: readonly string[], fromSeq: number): Promise<MessagePage<StreamMessage>> {
+    const { messages, isLast } = await this.#pages.run(
+      () => this.#readPage(stream, subjects, fromSeq),
+      (page) => payloadBytes(page.messages),
+    );
+    return { messages, nextSeq: isLast ? undefined : messages.at(-1)!.seq + 1 };
   }
 
   /** A direct consumer exists only on the leader, and costs no write. Its flow control bounds the page. */
   async #readPage(stream: string, subjects: readonly string[], fromSeq: number): Promise<Page> {
-    const { runtime, router, memoryBudget } = this.#context;
-    while (memoryBudget.shares.output.isLow) await delay(this.#context, MEMORY_POLL_MS);
+    const { runtime, router } = this.#context;
     const name = randomToken(runtime, 12);
     const page = new Page();
     const unsubscribe = router.subscribeInPlace(this.link.account.name, DELIVER_PREFIX + name, page);

@@ -1,0 +1,58 @@
+/** Owns what follows PUBREL: reading the held messages of QoS 2, publishing them in order, and removing them. */
+import { REASON } from '../../../mqtt/index.ts';
+import type { BrokerContext } from '../context.ts';
+import type { HeldMessage, HeldMessages } from '../store/held-messages.ts';
+import { PacedReads, payloadBytes } from '../store/paced-reads.ts';
+import { asStoreError, StoreError } from '../store/store-error.ts';
+import type { Author, Dispatch } from './dispatch.ts';
+
+const READS_AT_ONCE = 256;
+
+/** The reason code for PUBCOMP, or why the release has failed. */
+export type ReleaseOutcome = number | StoreError;
+
+export class Releases {
+  readonly #held: HeldMessages;
+  readonly #dispatch: Dispatch;
+  readonly #reads: PacedReads;
+
+  constructor(context: BrokerContext, held: HeldMessages, dispatch: Dispatch) {
+    const share = context.memoryBudget.shares.publishes;
+    this.#held = held;
+    this.#dispatch = dispatch;
+    this.#reads = new PacedReads(context, { share, mostAtOnce: READS_AT_ONCE, mustWait: () => share.isUsedUp });
+  }
+
+  /**
+   * Returns an outcome for each packet id, up to the first message that can't be read. A message is published as soon as
+   * it and those before it are read, because only then is it charged to the memory budget. `heldAs` is undefined if the
+   * session has never held one.
+   */
+  async release(heldAs: string | undefined, ids: readonly number[], author: Author): Promise<ReleaseOutcome[]> {
+    if (heldAs === undefined) return ids.map(() => REASON.idNotFound);
+    const reads = ids.map((id) => this.#read(heldAs, id).catch(asStoreError));
+    const outcomes: Promise<ReleaseOutcome>[] = [];
+    for (let read = reads.shift(); read !== undefined; read = reads.shift()) {
+      const found = await read;
+      if (found instanceof StoreError) return [...(await Promise.all(outcomes)), found];
+      outcomes.push(found === undefined ? Promise.resolve(REASON.idNotFound) : this.#publish(found, author));
+    }
+    return Promise.all(outcomes);
+  }
+
+  #read(heldAs: string, id: number): Promise<HeldMessage | undefined> {
+    return this.#reads.run(
+      () => this.#held.find(heldAs, id),
+      (message) => payloadBytes([message]),
+    );
+  }
+
+  /** The message is removed before PUBCOMP, because the client then uses its packet id for another one. */
+  #publish(message: HeldMessage, author: Author): Promise<ReleaseOutcome> {
+    const { seq, messageId } = message;
+    return this.#dispatch
+      .publishOnce(message, author, messageId)
+      .then(() => this.#held.remove({ seq }))
+      .then(() => REASON.success, asStoreError);
+  }
+}
