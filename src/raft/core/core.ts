@@ -160,6 +160,8 @@ export class RaftCore {
       case 'repairNeeded':
         this.#member.beginRepair(effects);
         if (this.#role.kind !== 'follower') this.#becomeFollower(undefined, effects);
+        // An idle leader sends nothing, so it only learns of the repair when this member's election timer runs out.
+        this.#wake(effects);
         return;
       case 'digest':
         this.#asLeader()?.setDigest(input.index, input.digest);

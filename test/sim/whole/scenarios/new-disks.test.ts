@@ -45,3 +45,33 @@ scenario(
     assert.equal((await fetch(world, worker, { consumer: 'JOBS.work', batch: 1, expiresMs: 5000 })).length, 1);
   },
 );
+
+scenario(
+  'a node with a new disk repairs its idle groups again when a second peer tells it of a later loss',
+  { nodes: 3 },
+  async (stage) => {
+    const { world, operator } = stage;
+    const [first, second, node] = [world.node('n1'), world.node('n2'), world.node('n3')];
+    await createStream(stage, 'IDLE', { num_replicas: 3 });
+    await createStream(stage, 'BUSY', { num_replicas: 3 });
+    const [leader] = await stage.eventually('BUSY is settled', () => settledMembers(operator.admin, 'BUSY'));
+    assert.equal(leader, second.name);
+    const writer = stage.client('writer', { node: second, stays: true });
+    await writer.connected();
+    // Only the second peer hears of the node's last writes, and it is the last to reach the new process.
+    const mendFirst = world.network.cut(node.host, first.host);
+    const history = new PublishHistory(stage, 'BUSY');
+    for (let count = 0; count < 3; count++) await history.publish(writer, 'BUSY');
+    await world.sleep(50);
+    const mendSecond = world.network.cut(second.host, node.host);
+    node.cutPower();
+    node.replaceDisk();
+    mendFirst();
+    node.start();
+    await world.sleep(20_000);
+    mendSecond();
+    await world.sleep(5000);
+    assert.equal(world.history.lines().filter((line) => line.includes('n3 node.amnesia')).length, 2);
+    await stage.healthy();
+  },
+);
