@@ -4,6 +4,7 @@ import test from 'node:test';
 import { planCompaction } from '../../src/raft/group/upkeep/compaction-plan.ts';
 import type { NodeView } from '../../src/raft/group/node-view.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
+import { ColdRecords } from '../../src/storage/cold-records.ts';
 import { packOfKey } from '../../src/storage/keys.ts';
 import { findErased } from '../sim/erasure-checker.ts';
 import { GROUP, type TestNode } from './host-cluster.ts';
@@ -239,6 +240,23 @@ test('on a single replica a damaged pack is reported, and its neighbours are sti
   const intact = new Set(cluster.expected.values());
   assert.ok(messages.includes('lost') && messages.every((each) => each === 'lost' || intact.has(each)));
   assert.ok(messages.filter((each) => each !== 'lost').length > intact.size - 40);
+});
+
+test('a stream that is deleted in the middle of its survey reports no damage', async (context) => {
+  const cluster = await started(1);
+  const [node] = cluster.nodes as [TestNode];
+  await cluster.fill(300);
+  await cluster.rest();
+  const listing = context.mock.method(ColdRecords.prototype, 'list');
+  listing.mock.mockImplementationOnce(function (this: ColdRecords, from: number, through: number) {
+    void node.host!.destroyGroup(GROUP);
+    return this.list(from, through);
+  });
+  cluster.crash(node);
+  await cluster.start(node);
+  await cluster.rest();
+  assert.ok(listing.mock.callCount() > 0);
+  assert.ok(!node.events.includes('record.damaged'));
 });
 
 test('joining small records is spread over many writes, while large rewrites take few', () => {

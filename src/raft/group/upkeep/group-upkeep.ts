@@ -184,8 +184,9 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     });
   }
 
+  /** A group forgets its packs when it closes, so a step in progress then misses all their records. */
   fetchRecords(indexes: readonly LogIndex[]): void {
-    this.#group.perform({ kind: 'fetchRecords', indexes });
+    if (this.isInUse) this.#group.perform({ kind: 'fetchRecords', indexes });
   }
 
   readFailed(error: unknown): void {
