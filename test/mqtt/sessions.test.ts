@@ -5,7 +5,7 @@ import { shortHash } from '../../src/base/short-hash.ts';
 import { addConsumer, api, streamInfo } from '../sim/whole/clients/jetstream.ts';
 import { createStream, restart, restartLeader, scenario } from '../sim/whole/scenario.ts';
 import type { Stage } from '../sim/whole/stage.ts';
-import { connect, expectNothingLeft, knock, LASTING, type ProbeTerms, QUIET_MS, textOf } from './probe.ts';
+import { connect, expectNothingLeft, knock, LASTING, listen, type ProbeTerms, QUIET_MS, textOf } from './probe.ts';
 
 const ONE = { nodes: 1, mqtt: '' };
 const THREE = { nodes: 3, mqtt: '' };
@@ -263,6 +263,34 @@ scenario(
     await expectNothingLeft(stage);
   },
 );
+
+scenario('a will that a stream has no room for is stored later, and reaches everyone once', ONE, async (stage) => {
+  const [node] = stage.world.nodes;
+  const stored = async (): Promise<number | undefined> =>
+    (await streamInfo(stage.operator.admin, 'WILLS'))?.state.messages;
+  await createStream(stage, 'WILLS', { subjects: ['will.*'], storage: 'memory' });
+  const watcher = await connect(stage, 'watcher', KEPT);
+  await watcher.subscribe({ 'will/#': 2 });
+  const { got } = await listen(stage, 'will.*');
+  const gone = await connect(stage, 'gone', { will: willOf('gone', { qos: 2 }) });
+  await gone.subscribe({ other: 1 });
+  const back = await connect(stage, 'back', { will: willOf('back') });
+  // The watcher's messages are in a file stream, which goes on.
+  node!.isShortOfMemory = true;
+  await stage.world.sleep(3000);
+  for (const { wire } of [gone, back]) wire.close();
+  await stage.world.sleep(10_000);
+  await (await connect(stage, 'back')).disconnect();
+  assert.equal(await stored(), 0);
+  node!.isShortOfMemory = false;
+  await stage.eventually('the will is stored', async () => (await stored()) === 1);
+  await stage.world.sleep(10_000);
+  assert.equal(await stored(), 1);
+  assert.deepEqual(got.map(({ subject }) => subject).sort(), ['will.back', 'will.gone']);
+  assert.deepEqual((await watcher.messages()).sort(), ['will/back=gone q1', 'will/gone=gone q2']);
+  await (await connect(stage, 'watcher')).disconnect();
+  await expectNothingLeft(stage);
+});
 
 scenario('a single server sends the wills of its last process, and those of a planned stop', ONE, async (stage) => {
   const [node] = stage.world.nodes;

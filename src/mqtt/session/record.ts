@@ -17,6 +17,8 @@ const PARENT_SUFFIX = ' fwc';
 export interface Will {
   readonly message: TopicMessage;
   readonly delayS: number;
+  /** True if its subscribers have had it, and a stream has had no room for it yet. */
+  readonly isPostponed?: boolean | undefined;
 }
 
 /** A consumer that the reference server has made for one subject of a filter. */
@@ -96,7 +98,7 @@ export function willDueAtMs(absence: Absence, maxExpiryMs: number): number {
 }
 
 interface OwnJson extends Omit<SessionRecord, 'clientId' | 'will' | 'filters'> {
-  readonly will?: { subject: string; headers: string; payload: string; delayS: number } | undefined;
+  readonly will?: (Omit<Will, 'message'> & { subject: string; headers: string; payload: string }) | undefined;
   readonly filters: readonly Omit<Filter, 'subjects' | 'group'>[];
 }
 
@@ -125,6 +127,7 @@ export function encodeRecord(record: SessionRecord): Buffer {
       headers: encodeHeaders(will.message.envelope, 'stored').toString(),
       payload: will.message.payload.toString('base64'),
       delayS: will.delayS,
+      isPostponed: will.isPostponed,
     },
     filters: filters.map(({ filter, qos, noLocal, retainAsPublished, subscriptionId, afterSeq }) => {
       return { filter, qos, noLocal, retainAsPublished, subscriptionId, afterSeq };
@@ -185,6 +188,7 @@ function ownRecord(clientId: string, json: OwnJson): SessionRecord {
         payload: Buffer.from(will.payload, 'base64'),
       },
       delayS: will.delayS,
+      isPostponed: will.isPostponed,
     },
     filters: filters.flatMap(withSubjects),
   });

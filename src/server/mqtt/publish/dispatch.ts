@@ -106,16 +106,26 @@ export class Dispatch {
    * subscribers get it only if the streams didn't have it. @throws {StoreError}
    */
   async publishOnce(message: TopicMessage, author: Author, messageId: string): Promise<void> {
-    const { failure, isDuplicate } = await new Promise<Receipts>((resolve) => {
+    const { failure, isDuplicate } = await this.storeOnce(message, author, messageId);
+    if (!isDuplicate && failure?.isPassing !== true) this.announce(message, author);
+    if (failure !== undefined) throw failure;
+  }
+
+  /** The part of publishing that nobody acknowledges. */
+  announce(message: TopicMessage, { publisher }: Author): void {
+    this.#route(message, publisher, message.envelope.qos === 0 ? 'all' : 'subscribers');
+  }
+
+  /** The part of publishing that streams acknowledge. It may be repeated with the same id. */
+  storeOnce(message: TopicMessage, author: Author, messageId: string): Promise<Receipts> {
+    return new Promise((resolve) => {
       const receipts = new Receipts(resolve);
       const subject = Buffer.from(message.subject);
       const match = this.#parts.link.account.match(subject, 0, subject.length);
-      this.#store(message, author, receipts, { match, messageId });
+      if (message.envelope.qos > 0) this.#store(message, author, receipts, { match, messageId });
       this.#retain(message, author, receipts);
       receipts.answered();
     });
-    if (!isDuplicate && failure?.isPassing !== true) this.#route(message, author.publisher, 'subscribers');
-    if (failure !== undefined) throw failure;
   }
 
   /** Returns the receivers of the message's subject. */

@@ -21,7 +21,7 @@ import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
 import type { Author, Dispatch } from '../publish/dispatch.ts';
 import type { Consumers } from '../store/consumers.ts';
 import type { HeldMessages } from '../store/held-messages.ts';
-import { asStoreError } from '../store/store-error.ts';
+import { API_CODE, asStoreError } from '../store/store-error.ts';
 import { Claim, HashTaken, type Loaded, loadRecord, NO_RECORD, type Records, Superseded } from './claim.ts';
 import { Holdings } from './holdings.ts';
 import { Owners } from './owners.ts';
@@ -113,7 +113,10 @@ export class Sessions {
   /** Does what follows the end of a connection, whose last state the record has. @throws {StoreError} */
   async close(claim: Claim): Promise<void> {
     const { record } = claim;
-    if (await this.#doWhatIsDue(claim)) {
+    const hasEnded = await this.#doWhatIsDue(claim);
+    // The record still names this node as its owner, so the janitor tries again.
+    if (record.will?.isPostponed === true) return;
+    if (hasEnded) {
       await claim.remove();
       await this.leaveShares(record.filters);
       return;
@@ -197,7 +200,7 @@ export class Sessions {
     const hasParts = record.hasConsumer || record.heldAs !== undefined || record.former.length > 0;
     // This write keeps any other node from publishing the will too, and from resuming a session without its parts.
     if (isWillDue || (hasEnded && hasParts && !claim.isStoredAsEnding)) await claim.save();
-    if (isWillDue) await this.#publishWill(record);
+    if (isWillDue) await this.#publishWill(claim);
     if (!hasEnded) return false;
     await Promise.all([
       record.hasConsumer ? consumers.remove(consumers.nameOf(record.key)) : undefined,
@@ -217,12 +220,24 @@ export class Sessions {
     }
   }
 
-  async #publishWill(record: SessionRecord): Promise<void> {
+  /** No client repeats a will, so one for which a disk or a node's memory has no room stays in the record. */
+  async #publishWill(claim: Claim): Promise<void> {
+    const { record } = claim;
     const { counters, logger } = this.#context;
-    const failure = await this.#stores.dispatch.published(record.will!.message, record).catch(asStoreError);
+    const { dispatch } = this.#stores;
+    const will = record.will!;
+    if (will.isPostponed !== true) dispatch.announce(will.message, record);
+    const { failure } = await dispatch.storeOnce(will.message, record, `${record.key} will ${record.sinceMs}`);
     if (failure?.isPassing === true) throw failure;
-    if (failure !== undefined) logger.warn({ client: record.clientId, reason: failure.message }, 'mqtt.willRefused');
-    counters.wills++;
-    record.will = undefined;
+    const fields = { client: record.clientId, reason: failure?.message };
+    if (failure?.code !== API_CODE.noRoom) {
+      if (failure !== undefined) logger.warn(fields, 'mqtt.willRefused');
+      counters.wills++;
+      record.will = undefined;
+    } else if (will.isPostponed !== true) {
+      logger.warn(fields, 'mqtt.willPostponed');
+      record.will = { ...will, isPostponed: true };
+      await claim.save();
+    }
   }
 }

@@ -5,6 +5,7 @@ export const API_CODE = {
   noPlacement: 10005,
   unavailable: 10008,
   consumerNotFound: 10014,
+  noRoom: 10023,
   messageNotFound: 10037,
   sequenceNotFound: 10043,
   deleteFailed: 10057,
