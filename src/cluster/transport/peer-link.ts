@@ -25,6 +25,11 @@ const QUEUE_BYTES: { readonly [link in LinkName]: number } = {
 };
 const REDIAL_MIN_MS = 100;
 const REDIAL_MAX_MS = 1000;
+/**
+ * An attempt ends after this many ticks, even if the peer is heard. One of its streams may have reached a machine just
+ * before that lost power, and the others the next process there.
+ */
+const ATTEMPT_TICKS = 20;
 
 /** Functions that a link needs from the owners of the sockets and the node. */
 export interface PeerLinkHooks {
@@ -47,6 +52,8 @@ export interface PeerLinkHooks {
 interface IntakeSession {
   readonly streams: Intake[];
   welcomed: number;
+  /** Ticks for which the link has not been up. */
+  ticks: number;
 }
 
 /** The streams that the peer opened in one attempt. */
@@ -170,8 +177,10 @@ export class PeerLink {
   tick(): void {
     // The peer counts a packet on any stream as a sign of life.
     this.#outboxOf('control')?.ping();
+    if (this.#intake === undefined) return;
     if (this.#stall !== undefined) this.#tickStalled(this.#stall);
-    else if (this.#intake !== undefined && this.#silence.tick()) this.#wentSilent();
+    else if (this.#silence.tick()) this.#wentSilent();
+    else if (!this.#up && ++this.#intake.ticks > ATTEMPT_TICKS) this.#break('not all streams were opened');
   }
 
   #wentSilent(): void {
@@ -205,7 +214,7 @@ export class PeerLink {
   #dial(): void {
     this.#redial?.cancel();
     this.#redial = undefined;
-    const intake: IntakeSession = { streams: [], welcomed: 0 };
+    const intake: IntakeSession = { streams: [], welcomed: 0, ticks: 0 };
     this.#intake = intake;
     this.#silence.restart();
     const session = ++this.#session;
