@@ -1,0 +1,48 @@
+/** Tests that an attempt to open a link can't stay unfinished. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeId } from '../../src/base/brand.ts';
+import { silentLogger } from '../../src/base/logger.ts';
+import type { Description } from '../../src/cluster/links.ts';
+import { encodePacket } from '../../src/cluster/packet.ts';
+import type { IntakeEvents } from '../../src/cluster/transport/endpoint.ts';
+import { PeerLink } from '../../src/cluster/transport/peer-link.ts';
+import { Random } from '../sim/random.ts';
+import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
+
+const TICK_MS = 250;
+const ignore = (): void => undefined;
+
+test('a link is dialled again if one of its streams gets no answer, while the peer pings on another', async () => {
+  const time = new VirtualTime();
+  const streams: IntakeEvents[] = [];
+  let cancelled = 0;
+  const link = new PeerLink('n2' as NodeId, 'n2:6222', {
+    runtime: new SimulatedRuntime(time, new Random(1)),
+    logger: silentLogger,
+    hooks: {
+      dial: (_address, _to, _link, _session, on) => {
+        streams.push(on);
+        return { cancel: () => cancelled++ };
+      },
+      probe: () => Promise.resolve(),
+      up: ignore,
+      stalled: ignore,
+      down: ignore,
+      frame: () => true,
+    },
+  });
+  const hearPingsFor = async (durationMs: number): Promise<void> => {
+    for (let tick = 0; tick < durationMs / TICK_MS; tick++) {
+      if (cancelled === 0) streams[0]!.packet(encodePacket([], [], 0, 0));
+      link.tick();
+      await time.run(TICK_MS);
+    }
+  };
+  link.connect('n2:6222');
+  for (const stream of streams.slice(0, 2)) stream.welcomed({} as Description);
+  await hearPingsFor(5000);
+  assert.deepEqual([streams.length, cancelled], [3, 0]);
+  await hearPingsFor(500);
+  assert.deepEqual([streams.length, cancelled], [6, 3]);
+});
