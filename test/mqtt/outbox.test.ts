@@ -138,3 +138,14 @@ test('a session takes a delivery only if it has seen all before it', () => {
     steps.map(([, verdict]) => verdict),
   );
 });
+
+test('deliveries from before a restart of the consumer make no later one look safe', () => {
+  const position = new FeedPosition(NEW_OUTBOX.floor);
+  const judge = (seq: number, consumerSeq: number): string => position.judge(deliveryOf(seq, consumerSeq));
+  assert.deepEqual([judge(7, 1), judge(8, 2)], ['next', 'next']);
+  // A former leader had numbered the messages from 6 on.
+  assert.deepEqual([judge(7, 2), judge(8, 3)], ['known', 'known']);
+  assert.equal(judge(10, 4), 'gap', 'message 9 was lost on its way');
+  assert.equal(judge(11, 3), 'gap', 'only the next restart counts now');
+  assert.deepEqual([judge(8, 1), judge(7, 2), judge(9, 2)], ['known', 'known', 'next']);
+});

@@ -3,9 +3,10 @@
  * may take a message only if it has seen every one before it. Deliveries can be lost between nodes, and a new leader
  * may give their numbers to others.
  *
- * First deliveries come in the order of the stream, with consecutive numbers. So one is safe if its number follows that
- * of the last safe one, if it is the first after a restart of the consumer, or if the session has its message already.
- * Repeated deliveries prove nothing, because two leaders may have repeated different messages.
+ * First deliveries come in the order of the stream, with consecutive numbers. So one is safe if it is the first after a
+ * restart of the consumer, or if it follows the last safe one in both its number and its sequence. Others prove nothing,
+ * even if the session has their message: a link may have held them back since before a restart, when the numbers were
+ * different, and two leaders may have repeated different messages.
  */
 
 /** The numbers in the reply subject of a consumer's delivery. */
@@ -70,31 +71,39 @@ export class FeedPosition {
   /** The last message that was taken. */
   #seq: number;
   #storedMs: number;
-  #consumerSeq = 0;
+  /** The number and the sequence of the last safe delivery. */
+  #safeNumber = 0;
+  #safeSeq = 0;
 
   constructor(last: { readonly seq: number; readonly storedMs: number }) {
     this.#seq = last.seq;
     this.#storedMs = last.storedMs;
   }
 
-  /** The consumer has nothing unacknowledged, and its last delivery had this number. */
+  /** The consumer has nothing unacknowledged, and its last delivery had this number. 0: it is about to restart. */
   continueAfter(consumerSeq: number): void {
-    this.#consumerSeq = consumerSeq;
+    this.#safeNumber = consumerSeq;
+    this.#safeSeq = 0;
   }
 
   judge({ attempts, seq, consumerSeq, storedMs }: Delivery): Verdict {
     if (seq <= this.#seq && storedMs > this.#storedMs) {
-      this.#seq = this.#storedMs = 0;
+      this.#seq = this.#storedMs = this.#safeSeq = 0;
       return 'anew';
     }
-    if (seq <= this.#seq) {
-      if (attempts === 1) this.#consumerSeq = consumerSeq;
-      return 'known';
+    const follows = consumerSeq === this.#safeNumber + 1 && seq > this.#safeSeq;
+    const isSafe = attempts === 1 && (consumerSeq === 1 || follows);
+    if (isSafe) {
+      this.#safeNumber = consumerSeq;
+      this.#safeSeq = seq;
     }
-    if (attempts > 1 || (consumerSeq !== 1 && consumerSeq !== this.#consumerSeq + 1)) return 'gap';
+    if (seq <= this.#seq) return 'known';
+    if (!isSafe) {
+      this.continueAfter(0);
+      return 'gap';
+    }
     this.#seq = seq;
     this.#storedMs = storedMs;
-    this.#consumerSeq = consumerSeq;
     return 'next';
   }
 }

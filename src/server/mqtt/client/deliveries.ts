@@ -350,6 +350,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
     if (this.isCongested) {
       this.detach();
       this.#feed = 'paused';
+      this.#position.continueAfter(0);
       this.#device.transport.flushSoon();
       return false;
     }
