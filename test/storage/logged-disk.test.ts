@@ -6,6 +6,7 @@ import { type Runtime, SystemRuntime } from '../../src/base/runtime.ts';
 import { type DiskBatch, type GroupId, IndexRanges, type LogIndex } from '../../src/raft/index.ts';
 import { entryKey, hardStateKey, holdsRecords } from '../../src/storage/keys.ts';
 import { LoggedDisk } from '../../src/storage/log/logged-disk.ts';
+import { ValueIndex } from '../../src/storage/log/value-index.ts';
 import { waitFor, within } from '../harness/wait-for.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
@@ -185,6 +186,25 @@ test('segments that are a third garbage are cleaned after a replay has ended, an
     return place.files.bytes < full;
   });
   await disk.close();
+});
+
+test('a node that has been idle for some seconds replays nothing at its next start', async (context) => {
+  const [place, time] = [new Place(), new VirtualTime()];
+  const disk = await place.open(undefined, new SimulatedRuntime(time, new Random(1)));
+  const batch = disk.batch();
+  batch.put(key(1), Buffer.alloc(SEGMENT_BYTES / 4));
+  await disk.write(batch, true);
+  const before = await contentOf(disk);
+  const settles = context.mock.method(ValueIndex.prototype, 'settle');
+  await time.run(10_000);
+  await waitFor('the index being settled', () => settles.mock.callCount() > 0);
+  await settles.mock.calls[0]!.result;
+  place.crash(() => 0);
+  const replays = context.mock.method(ValueIndex.prototype, 'apply');
+  const restarted = await place.open();
+  assert.equal(replays.mock.callCount(), 0);
+  assert.deepEqual(await contentOf(restarted), before);
+  await restarted.close();
 });
 
 /**

@@ -22,10 +22,10 @@ const LOAD_REVIEWS = 4;
 /**
  * Up to these loads a node is idle, and calm. It then tolerates `slack` segments of garbage, plus `share` of its data.
  */
-const LOADS = [
-  { maxBytes: 256 * 1024, slack: 1 / 16, share: 1 / 16 },
-  { maxBytes: 8 * 1024 * 1024, slack: 1 / 2, share: 1 / 8 },
-];
+const IDLE = { maxBytes: 256 * 1024, slack: 1 / 16, share: 1 / 16 };
+const LOADS = [IDLE, { maxBytes: 8 * 1024 * 1024, slack: 1 / 2, share: 1 / 8 }];
+/** An idle node leaves at most this share of a segment for its next start to replay. */
+const IDLE_REPLAY = 1 / 16;
 /** Cleaning leaves a little garbage itself. */
 const MIN_SLACK_BYTES = 1024 * 1024;
 /** The index is compacted when it was changed by this share of its size. */
@@ -162,7 +162,7 @@ export class LogUpkeep {
     this.#loads.pop();
     this.#loads.unshift(0);
     if (load === undefined) return;
-    const { index } = this.#disk;
+    const { index, segmentBytes } = this.#disk;
     if (this.#mostWasteful().length > 0) {
       this.#startUnlessBusy(() => this.#cleanWhile(() => this.#closed(this.#mostWasteful())));
     } else if (index.churnBytes > Math.max(this.#slackBytes(load), index.bytes * INDEX_CHURN)) {
@@ -170,6 +170,8 @@ export class LogUpkeep {
         await this.#disk.whenSpaceIsFree();
         await index.compact();
       });
+    } else if (load === IDLE && this.#bytesSinceSettled > segmentBytes * IDLE_REPLAY) {
+      this.#startUnlessBusy(() => this.settle());
     }
   }
 
