@@ -21,6 +21,8 @@ export class RecordRepair {
 
   /** Requests entries from all other members; those that have them answer. */
   wanted(group: Group, indexes: readonly LogIndex[]): void {
+    // A group forgets its packs when it closes, so a read in progress then misses all their records.
+    if (!group.isInUse) return;
     const requested = indexes.filter((index) => this.#request(group, index));
     if (requested.length === 0) return;
     const fields = { group: group.id, name: group.name, index: requested[0], entries: requested.length };

@@ -184,9 +184,8 @@ export class GroupUpkeep implements ErasingGroup, HeldLog {
     });
   }
 
-  /** A group forgets its packs when it closes, so a step in progress then misses all their records. */
   fetchRecords(indexes: readonly LogIndex[]): void {
-    if (this.isInUse) this.#group.perform({ kind: 'fetchRecords', indexes });
+    this.#group.perform({ kind: 'fetchRecords', indexes });
   }
 
   readFailed(error: unknown): void {
