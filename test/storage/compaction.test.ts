@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { planCompaction } from '../../src/raft/group/upkeep/compaction-plan.ts';
+import { SurveyTurns } from '../../src/raft/group/upkeep/survey-turns.ts';
 import type { NodeView } from '../../src/raft/group/node-view.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import { ColdRecords } from '../../src/storage/cold-records.ts';
@@ -221,6 +222,22 @@ test('after a start the survey of a long stream goes slowly, reaches its end, an
     cluster.voters.filter((id) => id !== node.id),
   );
   await assertWhole(cluster, node);
+});
+
+test('after a start even the first step of a survey waits for its turn', async (context) => {
+  const cluster = await started(1);
+  const [node] = cluster.nodes as [TestNode];
+  await cluster.fill(300);
+  await cluster.rest();
+  cluster.crash(node);
+  const turns = context.mock.method(SurveyTurns.prototype, 'add', () => undefined);
+  const listing = context.mock.method(ColdRecords.prototype, 'list');
+  await cluster.start(node);
+  await cluster.rest();
+  assert.equal(listing.mock.callCount(), 0);
+  turns.mock.calls[0]!.arguments[0]!();
+  await cluster.rest();
+  assert.ok(listing.mock.callCount() > 0);
 });
 
 test('on a single replica a damaged pack is reported, and its neighbours are still compacted', async () => {

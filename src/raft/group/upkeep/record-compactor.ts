@@ -35,7 +35,7 @@ export class RecordCompactor {
   #strict = new IndexRanges();
   /** Entries that the survey has not reached. */
   #unsurveyed = new IndexRanges();
-  /** False from a step of the survey that changed nothing until the group's next turn. */
+  /** False after a start, and after a step of the survey that changed nothing, until the group's next turn. */
   #maySurvey = true;
   /** The entries up to this index were queued when they left the log. */
   #queuedThrough = 0;
@@ -55,6 +55,8 @@ export class RecordCompactor {
   constructor(node: NodeView, group: KeptGroup) {
     this.#node = node;
     this.#group = group;
+    // After a start, the first steps of all groups together would hold up those that are still being opened.
+    if (group.truncatedThrough > 0) this.#awaitSurveyTurn();
   }
 
   /** The group's state is being replaced. */
