@@ -8,7 +8,7 @@ import type { ConsumerConfig } from '../../src/consumer/index.ts';
 import { Leader } from '../consumer/real-leader.ts';
 import { checkpoint, type Publish } from '../stream/stream-fixture.ts';
 import { heapCensus, type Census } from './heap-census.ts';
-import { slope } from './slope.ts';
+import { slope, slopeError } from './slope.ts';
 
 const MINUTE_MS = 60_000;
 const WARM_UP_ROUNDS = 44;
@@ -102,6 +102,11 @@ class Application {
 
 test('a few outliers do not move the slope of a series', () => {
   assert.equal(slope([5, 7, 90, 11, 13, 15].map((y, x) => [x, y])), 2);
+});
+
+test('the error of a slope follows the scatter of the series, and not its growth', () => {
+  assert.equal(slopeError([5, 105, 205, 305].map((y, x) => [x, y])), 0);
+  assert.equal(slopeError([0, 5, 5, 0].map((y, x) => [x, y])), Math.sqrt(2.5));
 });
 
 test('memory and checkpoints do not grow with the messages, ids, subjects, consumers and streams that are gone', async () => {

@@ -9,8 +9,9 @@ import { startServers, type ServerProcess } from '../harness/server-process.ts';
 import { storeSize } from '../harness/store-size.ts';
 import { StallProbe } from '../harness/stall-probe.ts';
 import { waitFor } from '../harness/wait-for.ts';
+import { Incidents } from './incidents.ts';
 import { RetentionMeter, type Retained } from './retained.ts';
-import { slope } from './slope.ts';
+import { slope, slopeError, type Point } from './slope.ts';
 import { Workload } from './workload.ts';
 
 const MIB = 2 ** 20;
@@ -42,6 +43,8 @@ interface Quantity {
   /** Growth that is allowed in any run, and in addition for each message that the everlasting stream gained. */
   readonly noise: number;
   readonly perKept: number;
+  /** Standard errors of the growth that are allowed as well. */
+  readonly errors?: number;
 }
 
 const QUANTITIES: readonly Quantity[] = [
@@ -50,7 +53,8 @@ const QUANTITIES: readonly Quantity[] = [
   { name: 'resident MiB', key: 'residentBytes', unit: MIB, noise: 32 * MIB, perKept: 2 },
   { name: 'excess disk MiB', key: 'excessDiskBytes', unit: MIB, noise: 128 * MIB, perKept: 0 },
   { name: 'descriptors', key: 'descriptors', unit: 1, noise: 16, perKept: 0.0001 },
-  { name: 'start ms', key: 'startMs', unit: 1, noise: 1500, perKept: 0.0005 },
+  // Single starts differ by seconds, depending on how long ago the last checkpoints were.
+  { name: 'start ms', key: 'startMs', unit: 1, noise: 1500, perKept: 0.0005, errors: 1 },
   { name: 'stall ms', key: 'stallMs', unit: 1, noise: 50, perKept: 0 },
 ];
 
@@ -80,6 +84,7 @@ async function soak(meter: RetentionMeter): Promise<Sample[]> {
   // The list of closed connections would take the whole run to fill.
   const servers = await startServers({ nodes: 3, env, config: 'max_closed_clients: 100' });
   const probe = new StallProbe(servers.first);
+  const incidents = new Incidents(servers.nodes);
   const samples: Sample[] = [];
   let opened: Workload | undefined;
   try {
@@ -87,9 +92,10 @@ async function soak(meter: RetentionMeter): Promise<Sample[]> {
     console.log(row(['messages', ...QUANTITIES.map(({ name }) => name)]));
     while (samples.length < PERIODS) {
       const startMs = await killUnderLoad(servers.nodes[2]!, workload);
+      await incidents.beginPeriod();
       const endMs = performance.now() + (MINUTES * 60_000) / PERIODS;
       const client = async (): Promise<void> => {
-        while (performance.now() < endMs) await workload.round();
+        while (performance.now() < endMs) await workload.round().catch((error: unknown) => incidents.excuse(error));
       };
       await Promise.all(Array.from({ length: CLIENTS }, client));
       const stallMs = await probe.take();
@@ -107,6 +113,9 @@ async function soak(meter: RetentionMeter): Promise<Sample[]> {
       console.log(row([String(sample.published), ...QUANTITIES.map(({ key, unit }) => sample[key] / unit)]));
     }
     return samples;
+  } catch (error) {
+    await incidents.printLogs();
+    throw error;
   } finally {
     await Promise.all([probe.stop(), opened?.close()]);
     await servers.stop('SIGKILL');
@@ -118,10 +127,11 @@ function report(samples: readonly Sample[]): boolean {
   const gained = (key: 'published' | 'kept'): number => samples.at(-1)![key] - samples[0]![key];
   console.log(`\nOver the last ${gained('published')} messages, of which ${gained('kept')} are kept:`);
   console.log(row(['', 'per 1M messages', 'growth', 'allowed']));
-  const verdicts = QUANTITIES.map(({ name, key, unit, noise, perKept }) => {
-    const perMessage = slope(samples.map((sample) => [sample.published, sample[key]]));
+  const verdicts = QUANTITIES.map(({ name, key, unit, noise, perKept, errors = 0 }) => {
+    const points = samples.map((sample): Point => [sample.published, sample[key]]);
+    const perMessage = slope(points);
     const growth = perMessage * gained('published');
-    const allowed = noise + perKept * gained('kept');
+    const allowed = noise + perKept * gained('kept') + errors * slopeError(points) * gained('published');
     console.log(
       row([name, (perMessage * 1e6) / unit, growth / unit, allowed / unit, growth <= allowed ? 'ok' : 'GROWS']),
     );
