@@ -6,6 +6,7 @@ import type { LogIndex } from '../../raft/index.ts';
 import { Slot, type Block } from './block.ts';
 import { FormerBlocks } from './former-blocks.ts';
 import { BLOCK_PAGES, REMOVAL_PAGES, SUBJECT_PAGES, type MessageStore } from './message-store.ts';
+import { SubjectTally } from './subject-tally.ts';
 
 /** Messages processed between two pauses: about a millisecond of work. */
 const MESSAGES_PER_PAUSE = 20_000;
@@ -17,6 +18,7 @@ export class StoreRestore {
   readonly #former = new FormerBlocks();
   /** For the links: the block and the slot of each subject's last message so far. */
   #lasts: { readonly blocks: (Block | undefined)[]; readonly slots: Uint32Array } | undefined;
+  #tally: SubjectTally | undefined;
   #sincePause = 0;
 
   /** Awaits `pause` regularly, so that a large stream doesn't block the event loop. */
@@ -51,6 +53,7 @@ export class StoreRestore {
   async finish(): Promise<boolean> {
     const store = this.#store;
     if (!(await this.#convertFormer()) || this.#removals.size > 0) return false;
+    this.#tally?.flush();
     store.subjects.dropUncounted();
     const totals = { messages: 0, bytes: 0, firstSeq: store.nextLive(0) };
     for (const { live, liveBytes } of store.table.blocks) {
@@ -94,15 +97,16 @@ export class StoreRestore {
   /** Counts a live message for its subject. Returns false if the subject is unknown. */
   #count(block: Block, slot: number, id: number): boolean {
     const { subjects, hasLinks } = this.#store;
+    const tally = (this.#tally ??= new SubjectTally(subjects));
     const seq = block.seqAt(slot);
     this.#sincePause++;
     if (hasLinks && id < subjects.idLimit) {
       this.#lasts ??= { blocks: new Array<undefined>(subjects.idLimit), slots: new Uint32Array(subjects.idLimit) };
       const { blocks, slots } = this.#lasts;
-      blocks[id]?.setLink(slots[id]!, seq - subjects.lastBound(id));
+      blocks[id]?.setLink(slots[id]!, seq - tally.lastOf(id));
       blocks[id] = block;
       slots[id] = slot;
     }
-    return subjects.restored(id, seq);
+    return tally.add(id, seq);
   }
 }

@@ -116,9 +116,8 @@ export class SubjectIndex implements Subjects {
 
   added(id: number, seq: number): void {
     if (this.#visits.length > 0) this.#beforeChange(id);
-    const count = this.countOf(id);
-    if (count === 0) this.pages.touch(id >>> GROUP_BITS);
-    this.#count(id, count, seq);
+    if (this.countOf(id) === 0) this.pages.touch(id >>> GROUP_BITS);
+    this.#count(id, 1, seq, seq);
   }
 
   /** Counts a removed message. If it was the subject's last one, the id must not be used any more. */
@@ -377,11 +376,9 @@ export class SubjectIndex implements Subjects {
     return true;
   }
 
-  /** Adds a message during a restore, without marking its page as changed. Returns false if the id is unknown. */
-  restored(id: number, seq: number): boolean {
-    if (this.generationOf(id) === 0) return false;
-    this.#count(id, this.countOf(id), seq);
-    return true;
+  /** Adds the subject's next `count` messages during a restore, without marking its page as changed. */
+  restored(id: number, count: number, first: number, last: number): void {
+    this.#count(id, count, first, last);
   }
 
   /** Removes subjects from a checkpoint that have no messages. */
@@ -389,14 +386,15 @@ export class SubjectIndex implements Subjects {
     for (let id = 0; id < this.#strings.idLimit; id++) if (this.#isDormant(id)) this.#release(id);
   }
 
-  #count(id: number, count: number, seq: number): void {
-    if (count === 0) {
-      this.#strings.setFloat(id, FIRST, seq);
+  #count(id: number, count: number, first: number, last: number): void {
+    const before = this.countOf(id);
+    if (before === 0) {
+      this.#strings.setFloat(id, FIRST, first);
       this.#live++;
     }
-    this.#strings.setWord(id, COUNT, count + 1);
-    this.#strings.setFloat(id, LAST, seq);
-    this.#summary.added(id, seq);
+    this.#strings.setWord(id, COUNT, before + count);
+    this.#strings.setFloat(id, LAST, last);
+    this.#summary.added(id, count, first, last);
   }
 
   #ranges(filter: SubjectFilter | undefined): MatchingRanges {

@@ -159,10 +159,12 @@ export class SubjectSummary {
     group.add(buffer, start, end);
   }
 
-  added(id: number, seq: number): void {
+  /** The subject has `count` more messages, from `first` to `last`. A restore reports subjects in any order. */
+  added(id: number, count: number, first: number, last: number): void {
     const group = this.#groups[id >>> GROUP_BITS]!;
-    if (group.messages++ === 0) group.first = seq;
-    group.last = seq;
+    if (group.messages === 0 || first < group.first) group.first = first;
+    if (group.messages === 0 || last > group.last) group.last = last;
+    group.messages += count;
   }
 
   removed(id: number): void {
