@@ -16,6 +16,7 @@ const BYTES_PER_MS = 1250;
 class Sites extends HostCluster {
   sentBytes = 0;
   longestQueueMs = 0;
+  losesChunks = false;
   readonly #groups: GroupId[];
   readonly #machines = new Map<NodeId, CountingMachine[]>();
   #freeAtMs = 0;
@@ -31,7 +32,7 @@ class Sites extends HostCluster {
         pendingBytes: () => 0,
         send: (to, frame, link) => {
           if (to !== this.far.id) plain.send(to, frame, link);
-          else if (this.far.host !== undefined) {
+          else if (this.far.host !== undefined && !(this.losesChunks && link === 'bulk')) {
             runtime.after(this.#queue(frame), () => {
               plain.send(to, frame, link);
             });
@@ -43,6 +44,11 @@ class Sites extends HostCluster {
 
   get far(): TestNode {
     return this.nodes[2]!;
+  }
+
+  /** The link carries nothing for a while, and then all that has waited. */
+  stall(ms: number): void {
+    this.#freeAtMs = Math.max(this.#freeAtMs, this.nodes[0]!.runtime.monotonicMs()) + ms;
   }
 
   /** Returns the time until the frame has passed the link. */
@@ -126,6 +132,40 @@ for (const [from, checkpoints, copies] of [
       ['peer.catchingUp', 'peer.backlogSent', 'snapshot.timedOut'].map((event) => events.includes(event)),
       [true, true, false],
     );
+  });
+}
+
+const INTERRUPTIONS: Record<string, (sites: Sites) => Promise<void>> = {
+  'the link stalls': async (sites) => {
+    sites.stall(4000);
+    await sites.time.run(4000);
+  },
+  'chunks are lost': async (sites) => {
+    sites.losesChunks = true;
+    await sites.time.run(500);
+    sites.losesChunks = false;
+  },
+  'the node is restarted': async (sites) => {
+    sites.crash(sites.far);
+    await sites.start(sites.far);
+  },
+};
+
+for (const [what, interrupt] of Object.entries(INTERRUPTIONS)) {
+  test(`groups that take turns with their checkpoints go on catching up after ${what}`, async () => {
+    const [groups, entries, entryBytes] = [30, 4, 64 * KIB];
+    const sites = new Sites(groups, { afterEntries: 2, trailingEntries: 0 });
+    await sites.startAll();
+    await sites.write(10);
+    sites.crash(sites.far);
+    for (let entry = 0; entry < entries; entry++) await sites.write(entryBytes);
+    await sites.time.run(2500);
+    await sites.start(sites.far);
+    await sites.time.run(2000);
+    assert.ok(sites.lag >= entries);
+    await interrupt(sites);
+    const sendingMs = (2 * groups * entries * entryBytes) / BYTES_PER_MS;
+    await sites.until('the node has caught up', () => sites.lag === 0, 2 * sendingMs);
   });
 }
 

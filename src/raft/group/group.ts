@@ -291,7 +291,7 @@ export class Group implements HandledGroup, UpkeptGroup {
 
   /** Handles a frame about the group's data, which the core doesn't know. */
   receiveFrame(from: NodeId, frame: GroupFrame): void {
-    if (frame.kind === 'chunk') this.#performAll(this.#checkpoints.receiver.chunk(from, frame));
+    if (frame.kind === 'chunk') this.#performAll(this.#checkpoints.receiver.chunk(from, frame, this));
     else this.#performAll(this.#repair.received(from, frame, this));
   }
 

@@ -20,11 +20,17 @@ const SILENCE_TIMEOUTS = 10;
 /** The number while the sender is alive and still leads: on a slow link, its chunks take turns with other groups'. */
 const LEADER_SILENCE_TIMEOUTS = 100;
 const NO_BODY: Buffer = Buffer.alloc(0);
+const NO_POINT = { index: 0 as LogIndex };
 
-interface Reception {
+/** What a reply says about its transfer. */
+interface Answered {
   readonly from: NodeId;
   readonly term: Term;
   readonly transfer: number;
+  readonly point: Pick<SnapshotPoint, 'index'>;
+}
+
+interface Reception extends Answered {
   readonly point: SnapshotPoint;
   readonly digest: number;
   /** The entries that were requested. They arrive in order, without those that the sender no longer has. */
@@ -82,12 +88,13 @@ export class SnapshotReceiver {
     return staged !== undefined && staged.index <= point.index ? staged.entries : new IndexRanges();
   }
 
-  chunk(from: NodeId, chunk: SnapshotChunk): Actions {
+  chunk(from: NodeId, chunk: SnapshotChunk, group: GroupView): Actions {
     const reception = this.#reception;
-    if (reception?.from !== from || reception.transfer !== chunk.transfer || reception.complete) return NO_ACTIONS;
-    if (chunk.number !== reception.next) return NO_ACTIONS;
+    if (reception?.from !== from || reception.transfer !== chunk.transfer) return this.#refuse(from, chunk, group);
+    if (reception.complete || chunk.number < reception.next) return NO_ACTIONS;
     const entries = openEntries(this.#storage.group, chunk.items, reception.point.index);
-    if (entries === undefined) {
+    // A lost chunk is never sent again, so a gap ends the transfer.
+    if (entries === undefined || chunk.number > reception.next) {
       this.giveUp();
       return [this.#reply(reception, 'refused', reception.next)];
     }
@@ -103,6 +110,15 @@ export class SnapshotReceiver {
         durable: () => (this.#reception === reception ? this.#stored(reception, chunk) : NO_ACTIONS),
       },
     ];
+  }
+
+  /**
+   * Tells the leader that this replica doesn't know the transfer: it has given it up, or was restarted. Unanswered
+   * chunks would keep the window from all other groups until they time out.
+   */
+  #refuse(from: NodeId, { transfer, number }: SnapshotChunk, { core }: GroupView): Actions {
+    if (from !== core.leader) return NO_ACTIONS;
+    return [this.#reply({ from, term: core.currentTerm, transfer, point: NO_POINT }, 'refused', number)];
   }
 
   /** An append that waited for the disk deletes the stored entries after its own (found by a random simulation run). */
@@ -166,8 +182,8 @@ export class SnapshotReceiver {
     this.#storage.checkpoints.abandon();
   }
 
-  #reply(reception: Reception, stage: InstallSnapshotReply['stage'], position: number, body = NO_BODY): Action {
-    const { from: to, transfer, term, point } = reception;
+  #reply(answered: Answered, stage: InstallSnapshotReply['stage'], position: number, body = NO_BODY): Action {
+    const { from: to, transfer, term, point } = answered;
     const from = this.#node.node;
     const lastIncludedIndex = point.index;
     return {

@@ -296,8 +296,9 @@ export class SnapshotSender {
     // A receiver that has not opened the group yet must not keep the window from other groups.
     if (silentMs > timing.electionTimeoutMinMs) transfer.offered.cancel();
     const maxSilenceMs = timing.electionTimeoutMinMs * SILENCE_TIMEOUTS + window.delayMs * SILENCE_DELAYS;
-    // While the next chunk is being read, the receiver has nothing to answer.
-    if (transfer.pumping || silentMs <= maxSilenceMs) return this.#continue(transfer);
+    // A transfer that waits for a permit must time out too: its own unanswered chunks may be what fills the window.
+    const awaitsAnswer = !transfer.pumping || transfer.acknowledged < sent - 1;
+    if (!awaitsAnswer || silentMs <= maxSilenceMs) return this.#continue(transfer);
     if (sent > 0 && this.#node.isAlive(to)) {
       window.timedOut(silentMs);
       logger.warn({ group: this.#parts.storage.group, to, sentBytes: transfer.bytes }, 'snapshot.timedOut');
