@@ -75,7 +75,7 @@ const INFO_INSIDE = /^INFO \{.*"tls_required":true.*\} \r\n\+OK\r\nPONG\r\n/;
 
 runOver(
   'TLS is required',
-  () => ({ tls: 'timeout: 0.5' }),
+  () => ({ tls: '' }),
   () => [
     {
       title: 'INFO comes in clear, everything else inside TLS',
@@ -116,7 +116,7 @@ runOver(
 
 runOver(
   'the handshake comes first',
-  () => ({ tls: 'handshake_first: true\ntimeout: 0.5' }),
+  () => ({ tls: 'handshake_first: true' }),
   () => [
     { title: 'INFO comes inside TLS', client: { tls: 'first' }, secure: INFO_INSIDE },
     { title: 'a client that waits for INFO gets nothing', client: { tls: 'after INFO' } },
