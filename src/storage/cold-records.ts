@@ -109,8 +109,11 @@ export class ColdRecords {
     return { cells: cellsOf(packs, loose).filter(({ first }) => first <= end), through: end };
   }
 
-  /** Reads a cell past the cache. A loose record that was deleted since the listing is left out. */
-  async readCell({ pack, loose }: Cell): Promise<CellContent> {
+  /**
+   * Reads a cell past the cache. A loose record that was deleted since the listing is left out. Taking a pack apart is
+   * a millisecond or two of work, before which `pause` is awaited.
+   */
+  async readCell({ pack, loose }: Cell, pause?: () => Promise<void>): Promise<CellContent> {
     const entries: Entry[] = [];
     let isDamaged = false;
     for (const { index, record } of loose) {
@@ -121,6 +124,7 @@ export class ColdRecords {
     }
     if (pack === undefined) return { entries, isDamaged };
     const open = await this.packs.read(pack);
+    await pause?.();
     const shadowed = new Set(entries.map(({ index }) => index));
     for (const index of open?.indexes ?? []) if (!shadowed.has(index)) entries.push(open!.entry(index)!);
     return { entries: entries.sort((a, b) => a.index - b.index), isDamaged: isDamaged || open === undefined };

@@ -7,6 +7,7 @@ import type { NodeView } from '../../src/raft/group/node-view.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import { ColdRecords } from '../../src/storage/cold-records.ts';
 import { packOfKey } from '../../src/storage/keys.ts';
+import { OpenPack } from '../../src/storage/packs/pack-format.ts';
 import { findErased } from '../sim/erasure-checker.ts';
 import { GROUP, type TestNode } from './host-cluster.ts';
 import { recordsOn, StreamCluster } from './stream-cluster.ts';
@@ -274,6 +275,23 @@ test('a stream that is deleted in the middle of its survey reports no damage', a
   await cluster.rest();
   assert.ok(listing.mock.callCount() > 0);
   assert.ok(!node.events.includes('record.damaged'));
+});
+
+test('packs that are read together are taken apart in different turns of the event loop', async (context) => {
+  const cluster = await started(1, {}, { afterEntries: 1 });
+  const [node] = cluster.nodes as [TestNode];
+  await cluster.fill(600);
+  await cluster.rest();
+  const { mock } = context.mock.method(OpenPack.prototype, 'entry');
+  await cluster.remove(PURGE_ONE_SUBJECT, (seq) => seq % 3 === 0);
+  const packsPerTurn: number[] = [];
+  await cluster.rest(() => {
+    if (mock.callCount() > 0) packsPerTurn.push(new Set(mock.calls.map((call) => call.this)).size);
+    mock.resetCalls();
+  });
+  assert.ok(packsPerTurn.length > 10, `${packsPerTurn.length} turns`);
+  assert.equal(Math.max(...packsPerTurn), 1);
+  await assertWhole(cluster, node);
 });
 
 test('joining small records is spread over many writes, while large rewrites take few', () => {

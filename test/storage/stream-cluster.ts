@@ -74,8 +74,8 @@ export class StreamCluster extends HostCluster {
     for (const seq of this.expected.keys()) if (isRemoved(seq)) this.expected.delete(seq);
   }
 
-  rest(): Promise<void> {
-    return this.time.run(SETTLING_MS);
+  rest(afterEachTurn?: () => void): Promise<void> {
+    return this.time.run(SETTLING_MS, afterEachTurn);
   }
 
   /** All messages of a replica, once it has applied its log; `lost` for each record that it can't read. */

@@ -29,6 +29,8 @@ export interface StepRequest {
   /** Entries in which no garbage may stay. */
   readonly strict: IndexRanges;
   readonly packBytes: number;
+  /** Awaited before each larger piece of work. */
+  readonly pause: () => Promise<void>;
 }
 
 export interface StepResult extends Replacement {
@@ -57,7 +59,7 @@ export async function prepareStep(request: StepRequest): Promise<StepResult> {
   const unreadable = [...plan.missing];
   const rewrites = [...plan.rewrites];
   for (let rewrite = rewrites.shift(); rewrite !== undefined; rewrite = rewrites.shift()) {
-    const entries = await readNeeded(cold, rewrite, needs);
+    const entries = await readNeeded(request, rewrite, needs);
     const read = new Set(entries.map(({ entry }) => entry.index));
     const lacking = rewrite.needed.filter(({ index }) => !read.has(index)).map(({ index }) => index);
     if (lacking.length === 0) {
@@ -107,11 +109,15 @@ class WindowNeeds {
 }
 
 /** The readable entries that the rewrite needs, trimmed. */
-async function readNeeded(cold: ColdRecords, { cells, needed }: Rewrite, needs: WindowNeeds): Promise<PackedEntry[]> {
+async function readNeeded(
+  { cold, pause }: StepRequest,
+  { cells, needed }: Rewrite,
+  needs: WindowNeeds,
+): Promise<PackedEntry[]> {
   const wanted = new Set(needed.map(({ index }) => index));
   const packed: PackedEntry[] = [];
   // The step reads all cells at once, so that the disk looks up their keys with one call.
-  for (const { entries } of await Promise.all(cells.map((cell) => cold.readCell(cell)))) {
+  for (const { entries } of await Promise.all(cells.map((cell) => cold.readCell(cell, pause)))) {
     for (const entry of entries) {
       if (wanted.has(entry.index)) packed.push({ entry, body: needs.answerFor(entry.index).trim(entry) });
     }

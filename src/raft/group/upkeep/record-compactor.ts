@@ -5,6 +5,7 @@
  * anything, so it comes last and goes slowly.
  */
 import { yieldToEventLoop } from '../../../base/runtime.ts';
+import { nextSlice } from '../../../base/slices.ts';
 import { IndexRanges, type KeyRange, packsRange, type Replacement } from '../../../storage/index.ts';
 import type { NodeView } from '../node-view.ts';
 import type { KeptGroup } from './kept-group.ts';
@@ -165,6 +166,10 @@ export class RecordCompactor {
   /** Compacts the start of `queue`. Resolves with the time to wait before the next step. */
   async #step(queue: IndexRanges, generation: number): Promise<number> {
     const group = this.#group;
+    // While V8 is marking the heap, it charges every allocation with a part of that. The steps of several groups in one
+    // turn would pay for all of it at once.
+    const pause = (): Promise<void> => nextSlice(this.#node.runtime);
+    await pause();
     while (group.checkpointer.isRootInFlight) await group.checkpointer.rootIsReadable();
     const [from, last] = queue.first ?? [];
     if (from === undefined || last === undefined || !this.#mayWork() || generation !== this.#generation) return 0;
@@ -191,6 +196,7 @@ export class RecordCompactor {
         truncatedThrough,
         strict,
         packBytes,
+        pause,
       });
       await this.#replace(result, generation);
       if (generation !== this.#generation) return 0;
