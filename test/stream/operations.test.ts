@@ -19,6 +19,12 @@ async function run({ stream, group }: Fixture, operation: StreamOperation): Prom
   return result;
 }
 
+async function nextTurn({ runtime }: Fixture): Promise<void> {
+  await immediate();
+  runtime.advance(0);
+  await immediate();
+}
+
 function purge(fixture: Fixture, options: { filter?: string; seq?: number; keep?: number }): Promise<OperationResult> {
   return run(fixture, { op: 'purge', filter: options.filter, seq: options.seq, keep: options.keep });
 }
@@ -72,6 +78,8 @@ test('a large purge takes several log entries, and keeps messages published in b
     group.run();
     fixture.publish('a');
     await immediate();
+    assert.equal(group.pending.length, 0, 'the next step waits for another turn of the event loop');
+    await nextTurn(fixture);
   }
   assert.deepEqual(purged, { kind: 'done', purged: 3 });
   assert.equal(entries, 3);
@@ -318,7 +326,7 @@ test('a purge is completed by the next leader if its leader is deposed, also aft
     const answer = stream.execute({ op: 'purge', filter: 'a', seq: undefined, keep: undefined });
     const refused = assert.rejects(answer, UnavailableError);
     group.run();
-    await immediate();
+    await nextTurn(fixture);
     group.pending.length = 0;
     group.changeStatus({ role: 'follower' });
     await refused;
@@ -327,7 +335,7 @@ test('a purge is completed by the next leader if its leader is deposed, also aft
     group.changeStatus({ role: 'leader' });
     for (let turn = 0; turn < 5; turn++) {
       group.run();
-      await immediate();
+      await nextTurn(fixture);
     }
     assert.deepEqual(seqs(fixture), [2, 4, 6]);
   }

@@ -6,8 +6,9 @@ import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
-import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
+import type { Runtime } from '../../base/runtime.ts';
 import { shortHash } from '../../base/short-hash.ts';
+import { nextSlice } from '../../base/slices.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';
 import { headerLevel, LEVEL_OF } from '../apply-level.ts';
 import type { AbandonReason } from '../batches/atomic-intake.ts';
@@ -217,7 +218,7 @@ export class StreamLeader {
       {
         store,
         propose: (step) => this.#log(rulesAreKnown(LEVEL_OF.purgeFreesIds) ? { ...step, freesIds: true } : step),
-        pause: () => yieldToEventLoop(runtime),
+        pause: () => nextSlice(runtime),
         messagesPerStep: purgeStep,
         consumers: consumerMachine(),
       },

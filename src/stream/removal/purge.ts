@@ -121,6 +121,8 @@ export async function carryOut({ filter, next, end }: PurgeRange, context: Purge
     const messages = Math.ceil(context.messagesPerStep / (store.subjects.size > MANY_SUBJECTS ? SUBJECT_COST : 1));
     const covered = everything ? end : stepEnd(store, { from, end, messages });
     const below = filter === undefined ? covered : shortened({ filter, from, below: covered }, context);
+    // A step that waits for no disk and no other node is applied at once, so several could follow in one turn.
+    if (from !== next) await context.pause();
     const result = await context.propose({ op: 'purge', filter, from, below, end });
     if (result.kind === 'error') return result;
     purged += result.purged;
