@@ -1,4 +1,4 @@
-# Checks every change. For a tag such as v0.2.0, it also publishes the package and the image.
+# Checks every change. For a tag such as v0.3.0, it also publishes the package and the image.
 name: CI
 
 on:

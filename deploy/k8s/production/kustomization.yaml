@@ -17,4 +17,4 @@ patches:
 # The base's tag does not reach the containers that are added here.
 images:
   - name: millrace
-    newTag: 0.2.0
+    newTag: 0.3.0

@@ -13,7 +13,7 @@ const REFERENCE_PROGRAM = 'nats-server';
 /** The commit that was built, which scripts/build.ts inserts. Empty if it is unknown. */
 declare const BUILT_COMMIT: string | undefined;
 
-/** The package's own version, with the commit as build metadata: `0.2.0+1a2b3c4d`. */
+/** The package's own version, with the commit as build metadata: `0.3.0+1a2b3c4d`. */
 export function ownVersion(commit = typeof BUILT_COMMIT === 'string' ? BUILT_COMMIT : ''): string {
   return commit === '' ? packageFile.version : `${packageFile.version}+${commit}`;
 }

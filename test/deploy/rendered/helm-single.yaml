@@ -9,8 +9,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.2.0
-    helm.sh/chart: millrace-0.2.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: millrace-0.3.0
   name: queue
   namespace: queues
 
@@ -52,8 +52,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.2.0
-    helm.sh/chart: millrace-0.2.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: millrace-0.3.0
   name: queue-config
   namespace: queues
 
@@ -67,8 +67,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.2.0
-    helm.sh/chart: millrace-0.2.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: millrace-0.3.0
   name: queue-headless
   namespace: queues
 spec:
@@ -95,8 +95,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.2.0
-    helm.sh/chart: millrace-0.2.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: millrace-0.3.0
   name: queue
   namespace: queues
 spec:
@@ -119,8 +119,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.2.0
-    helm.sh/chart: millrace-0.2.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: millrace-0.3.0
   name: queue
   namespace: queues
 spec:
@@ -143,8 +143,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.2.0
-        helm.sh/chart: millrace-0.2.0
+        app.kubernetes.io/version: 0.3.0
+        helm.sh/chart: millrace-0.3.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -162,7 +162,7 @@ spec:
           value: admin
         - name: MILLRACE_SYSTEM_PASSWORD_FILE
           value: /var/run/nats/system-password
-        image: millrace:0.2.0
+        image: millrace:0.3.0
         lifecycle:
           preStop:
             exec:
@@ -281,9 +281,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: test
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.2.0
+    helm.sh/chart: millrace-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -301,7 +301,7 @@ spec:
   containers:
     - name: test
       
-      image: millrace:0.2.0
+      image: millrace:0.3.0
       command:
         - sh
         - -exc
