@@ -13,7 +13,7 @@ tests:
           - exp_labels: { severity: critical, job: millrace, instance: n1 }
             exp_annotations:
               summary: "Prometheus can't reach n1"
-              runbook_url: docs/operations.md#lost-node
+              runbook_url: docs/recovery.md#lost-node
   - name: MillraceNoMetaLeader
     interval: 1m
     input_series:
@@ -25,7 +25,7 @@ tests:
           - exp_labels: { severity: critical, instance: n1 }
             exp_annotations:
               summary: "n1 reaches no meta leader: streams can't be created or changed"
-              runbook_url: docs/operations.md#lost-quorum
+              runbook_url: docs/recovery.md#lost-quorum
   - name: MillraceStreamsWithoutLeader
     interval: 1m
     input_series:
@@ -103,7 +103,7 @@ tests:
           - exp_labels: { severity: warning, node: n2 }
             exp_annotations:
               summary: "Other servers of the cluster can't reach n2"
-              runbook_url: docs/operations.md#lost-node
+              runbook_url: docs/recovery.md#lost-node
   - name: MillraceReplicasBehind
     interval: 1m
     input_series:
@@ -306,4 +306,4 @@ tests:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
               summary: 'n1 found damaged records on its disk and fetched them from other servers'
-              runbook_url: docs/operations.md#damaged-disk
+              runbook_url: docs/recovery.md#damaged-disk

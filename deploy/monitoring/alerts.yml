@@ -9,7 +9,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Prometheus can't reach {{ $labels.instance }}"
-          runbook_url: docs/operations.md#lost-node
+          runbook_url: docs/recovery.md#lost-node
 
       - alert: MillraceNoMetaLeader
         expr: millrace_meta_leader_known == 0
@@ -17,7 +17,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} reaches no meta leader: streams can't be created or changed"
-          runbook_url: docs/operations.md#lost-quorum
+          runbook_url: docs/recovery.md#lost-quorum
 
       - alert: MillraceStreamsWithoutLeader
         expr: max(millrace_streams_leaderless) > 0
@@ -64,7 +64,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Other servers of the cluster can't reach {{ $labels.node }}"
-          runbook_url: docs/operations.md#lost-node
+          runbook_url: docs/recovery.md#lost-node
 
       - alert: MillraceReplicasBehind
         expr: sum(millrace_streams_degraded) > 0
@@ -182,4 +182,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} found damaged records on its disk and fetched them from other servers'
-          runbook_url: docs/operations.md#damaged-disk
+          runbook_url: docs/recovery.md#damaged-disk

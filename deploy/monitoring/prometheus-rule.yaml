@@ -16,7 +16,7 @@ spec:
             severity: critical
           annotations:
             summary: Prometheus can't reach {{ $labels.instance }}
-            runbook_url: docs/operations.md#lost-node
+            runbook_url: docs/recovery.md#lost-node
         - alert: MillraceNoMetaLeader
           expr: millrace_meta_leader_known == 0
           for: 1m
@@ -24,7 +24,7 @@ spec:
             severity: critical
           annotations:
             summary: "{{ $labels.instance }} reaches no meta leader: streams can't be created or changed"
-            runbook_url: docs/operations.md#lost-quorum
+            runbook_url: docs/recovery.md#lost-quorum
         - alert: MillraceStreamsWithoutLeader
           expr: max(millrace_streams_leaderless) > 0
           for: 1m
@@ -71,7 +71,7 @@ spec:
             severity: warning
           annotations:
             summary: Other servers of the cluster can't reach {{ $labels.node }}
-            runbook_url: docs/operations.md#lost-node
+            runbook_url: docs/recovery.md#lost-node
         - alert: MillraceReplicasBehind
           expr: sum(millrace_streams_degraded) > 0
           for: 10m
@@ -189,4 +189,4 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $labels.instance }} found damaged records on its disk and fetched them from other servers"
-            runbook_url: docs/operations.md#damaged-disk
+            runbook_url: docs/recovery.md#damaged-disk

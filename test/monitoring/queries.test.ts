@@ -65,18 +65,13 @@ test('every alert names metrics and labels that there are', () => {
 });
 
 test('every alert leads to a section of the manual', () => {
-  const manual = readFileSync(join(root, 'docs', 'operations.md'), 'utf8');
-  const anchors = Array.from(manual.matchAll(/^#+ (.+)$/gm), ([, title]) =>
-    title!
-      .toLowerCase()
-      .replace(/[^\w\- ]/g, '')
-      .replaceAll(' ', '-'),
+  const sections = ['docs/operations.md', 'docs/recovery.md'].flatMap((page) =>
+    Array.from(readFileSync(join(root, page), 'utf8').matchAll(/^#+ (.+)$/gm), ([, title]) => {
+      const anchor = title!.toLowerCase().replace(/[^\w\- ]/g, '');
+      return `${page}#${anchor.replaceAll(' ', '-')}`;
+    }),
   );
-  for (const { name, runbook } of ALERTS) {
-    const [page, anchor = ''] = runbook.split('#');
-    assert.equal(page, 'docs/operations.md', name);
-    assert.ok(anchors.includes(anchor), `${name}: docs/operations.md has no section #${anchor}`);
-  }
+  for (const { name, runbook } of ALERTS) assert.ok(sections.includes(runbook), `${name}: there is no ${runbook}`);
 });
 
 test('the evaluator that stands in for Prometheus computes as it does', () => {
