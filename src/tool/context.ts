@@ -5,6 +5,7 @@ import type { NatsConnection } from '@nats-io/transport-node';
 import {
   ApiClient,
   connectionSettings,
+  noAnswerFrom,
   OrderedConsumers,
   withSystemLogin,
   type CommonOptions,
@@ -96,6 +97,18 @@ export class Context {
 
   async api(): Promise<ApiClient> {
     return this.apiOf(await this.connect(), this.settings);
+  }
+
+  /** Requests a list to show, and names the elements that did not answer. */
+  async listToShow<T>(call: string, key: string, filter: object = {}): Promise<readonly T[]> {
+    const { found, silent } = await (await this.api()).partialList<T>(call, key, filter);
+    this.noteSilent(silent);
+    return found;
+  }
+
+  /** Tells the user that the output lacks these streams, consumers or servers. */
+  noteSilent(names: readonly string[]): void {
+    if (names.length > 0) this.note(harmlessLine(`Incomplete: ${noAnswerFrom(names)}`));
   }
 
   /** `name`: what errors call the server, if it is not the only one. */

@@ -27,7 +27,11 @@ export async function overlappingSubjects({ config }: Failure, context: Context)
   const wanted = subjects === undefined || subjects.length === 0 ? [name] : subjects;
   const api = await context.api();
   for (const subject of wanted) {
-    const streams = await api.list<{ config: Partial<StreamInfo['config']> }>('STREAM.LIST', 'streams', { subject });
+    const { found: streams } = await api.partialList<{ config: Partial<StreamInfo['config']> }>(
+      'STREAM.LIST',
+      'streams',
+      { subject },
+    );
     for (const { config: other } of streams) {
       const taken = other.subjects?.find((stored) => subjectsCollide(stored, subject));
       if (other.name === name || taken === undefined) continue;

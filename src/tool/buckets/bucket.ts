@@ -41,8 +41,9 @@ export async function unknownBucket(context: Context, name: string, prefix: stri
 
 /** Lists all buckets. The prefix of a stream's name tells that it is one. */
 export async function listBuckets(context: Context, prefix = PREFIX): Promise<readonly StreamInfo[]> {
-  const streams = await (await context.api()).list<StreamInfo>('STREAM.LIST', 'streams');
-  return streams.filter(({ config }) => config.name.startsWith(prefix));
+  const { found, silent } = await (await context.api()).partialList<StreamInfo>('STREAM.LIST', 'streams');
+  context.noteSilent(silent.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length)));
+  return found.filter(({ config }) => config.name.startsWith(prefix));
 }
 
 export function bucketName({ config }: StreamInfo): string {

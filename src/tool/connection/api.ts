@@ -11,6 +11,15 @@ interface Answer {
 
 interface Page extends Answer {
   readonly total: number;
+  /** Most elements of a page, including those in `missing`. */
+  readonly limit: number;
+  readonly missing?: readonly string[] | null;
+}
+
+export interface PartialList<T> {
+  readonly found: readonly T[];
+  /** Names of the streams or consumers that exist, but did not answer. */
+  readonly silent: readonly string[];
 }
 
 type Lists<T> = Readonly<Record<string, readonly T[] | null | undefined>>;
@@ -74,15 +83,28 @@ export class ApiClient {
   }
 
   /** Requests all pages of a list, whose elements are in the field `key`. */
-  async list<T>(call: string, key: string, filter: object = {}): Promise<readonly T[]> {
-    const gathered: T[] = [];
-    for (;;) {
-      const page = await this.request<Page & Lists<T>>(call, { ...filter, offset: gathered.length });
-      const fields = page[key] ?? [];
-      gathered.push(...fields);
-      if (fields.length === 0 || gathered.length >= page.total) return gathered;
+  async partialList<T>(call: string, key: string, filter: object = {}): Promise<PartialList<T>> {
+    const found: T[] = [];
+    const silent: string[] = [];
+    for (let offset = 0; ;) {
+      const page = await this.request<Page & Lists<T>>(call, { ...filter, offset });
+      found.push(...(page[key] ?? []));
+      silent.push(...(page.missing ?? []));
+      offset += page.limit;
+      if (!(page.limit > 0 && offset < page.total)) return { found, silent };
     }
   }
+
+  /** Like `partialList`, for callers that act on the whole list. @throws {ToolError} if an element did not answer */
+  async list<T>(call: string, key: string, filter: object = {}): Promise<readonly T[]> {
+    const { found, silent } = await this.partialList<T>(call, key, filter);
+    if (silent.length > 0) throw this.#explained(new ToolError(noAnswerFrom(silent)));
+    return found;
+  }
+}
+
+export function noAnswerFrom(names: readonly string[]): string {
+  return `no answer from ${names.join(', ')}`;
 }
 
 /** `request`: the body that was answered. @throws {ApiError} if the answer is an error */

@@ -1,4 +1,4 @@
-export { ApiClient, parseAnswer } from './api.ts';
+export { ApiClient, noAnswerFrom, type PartialList, parseAnswer } from './api.ts';
 export { COMMON_OPTIONS, type CommonOptions } from './common-options.ts';
 export { OrderedConsumers } from './ordered-consumers.ts';
 export { connectionSettings, withSystemLogin, type ConnectionSettings } from './settings.ts';

@@ -5,6 +5,8 @@ import { EXPRESSION, EXPRESSION_HELP, Question } from '../expressions/index.ts';
 import { count, duration, flag, integer, nameArgument, optional, text, type Input } from '../parameters/index.ts';
 import { isPinned, lastActive } from './activity.ts';
 import { REPORT_COLUMNS } from './look.ts';
+import type { Context } from '../context.ts';
+import { servingStreams } from '../streams/configure.ts';
 
 const CRITERIA = {
   pull: flag('Only pull consumers'),
@@ -37,15 +39,14 @@ ${EXPRESSION_HELP}`,
   },
   examples: ['consumer find ORDERS --idle 1h', 'consumer find --bound --invert --names'],
   run: async (input, context) => {
-    const api = await context.api();
-    const streams = input.stream === undefined ? await api.list<string>('STREAM.NAMES', 'streams') : [input.stream];
+    const streams = input.stream === undefined ? await ledStreams(context) : [input.stream];
     const question = input.expression === undefined ? undefined : new Question(input.expression);
     const matches = matcher(input);
     const isWanted = (consumer: ConsumerInfo): boolean =>
       matches(consumer) && (question?.ask({ config: consumer.config, state: consumer, info: consumer }) ?? true);
     const found: ConsumerInfo[] = [];
     for (const stream of streams) {
-      const consumers = await api.list<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
+      const consumers = await context.listToShow<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
       found.push(...consumers.filter((consumer) => isWanted(consumer) !== input.invert));
     }
     question?.report(context);
@@ -76,4 +77,11 @@ export function matcher(criteria: Criteria, now = Date.now()): Predicate {
   if (leader !== undefined) predicates.push((one) => one.cluster?.leader === leader);
   if (criteria.pinned) predicates.push(isPinned);
   return (consumer) => predicates.every((matches) => matches(consumer));
+}
+
+/** Returns the streams that can be asked for their consumers, and names the others to the user. */
+async function ledStreams(context: Context): Promise<readonly string[]> {
+  const { found, silent } = await servingStreams(await context.api());
+  context.noteSilent(silent);
+  return found.map(({ config }) => config.name);
 }

@@ -43,7 +43,7 @@ export const LS = command({
       await context.output.names(found);
       return;
     }
-    const consumers = await api.list<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
+    const consumers = await context.listToShow<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
     await context.output.document(consumers, () => context.output.table(LIST_COLUMNS, consumers, 'No consumers.'));
   },
 });
@@ -68,7 +68,7 @@ export const REPORT = command({
   },
   examples: ['consumer report ORDERS'],
   run: async ({ stream, leaders }, context) => {
-    const consumers = await (await context.api()).list<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
+    const consumers = await context.listToShow<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
     const { output } = context;
     await output.document(consumers, () => {
       const table = output.table(REPORT_COLUMNS, consumers, 'No consumers.');

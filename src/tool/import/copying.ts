@@ -18,7 +18,7 @@ import { sendArchive } from '../streams/restore.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
 import { mirrorConfig, takesFromOthers } from './configurations.ts';
 import { keptAlive } from './keep-alive.ts';
-import type { Move, Sides } from './moves.ts';
+import { sourceState, type Move, type Sides } from './moves.ts';
 import { singleMessages } from './single-messages.ts';
 
 /** Up to this number, missing messages are requested one by one. A snapshot is faster for more. */
@@ -69,7 +69,7 @@ export class MirrorCopy {
   async step(): Promise<number> {
     const { from, to } = this.#sides;
     const { name, way } = this.move;
-    const [{ state }, { state: held }] = await Promise.all([streamInfo(from, name), streamInfo(to, name)]);
+    const [state, { state: held }] = await Promise.all([sourceState(from, this.move), streamInfo(to, name)]);
     const missing = state.last_seq - held.last_seq;
     if (missing < 0) {
       throw new ToolError(`${name} has more messages here than at the source: ${held.last_seq}, not ${state.last_seq}`);

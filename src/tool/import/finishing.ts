@@ -122,7 +122,7 @@ export class Finish {
     await Promise.all([this.#drain(drainMs), inTurns(this.#copies, (copy) => this.#copyMeanwhile(copy))]);
     await inTurns(this.#copies, async (copy) => {
       await copy.step();
-      await removeGone(this.#sides, copy.move.name);
+      await removeGone(this.#sides, copy.move);
     });
     await closeSharedQueues(from, this.#names, this.#pauses);
     await inTurns(this.#names, (name) => refusePublishes(from, name, this.#pauses.get(name)));
@@ -184,7 +184,7 @@ export class Finish {
     for (let round = 0; round < ROUNDS; round++) {
       this.#checkInterruption();
       await this.#catchUp(copy);
-      await removeGone(this.#sides, name);
+      await removeGone(this.#sides, copy.move);
       problem = await difference(this.#sides, name);
       if (problem === undefined) break;
     }

@@ -179,7 +179,7 @@ async function follow(copies: readonly MirrorCopy[], sides: Sides, context: Cont
       const beganMs = performance.now();
       const missing = await inTurns(copies, async (copy) => {
         const count = await copy.step();
-        await removeGone(sides, copy.move.name);
+        await removeGone(sides, copy.move);
         return count;
       });
       complaint = '';

@@ -3,9 +3,10 @@
  */
 import type { JetStreamAccountStats, StreamInfo, StreamState } from '@nats-io/jetstream';
 import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
-import type { ApiClient } from '../connection/index.ts';
+import { noAnswerFrom, type ApiClient } from '../connection/index.ts';
 import { apiCode, MESSAGE_NOT_FOUND, ToolError } from '../failure.ts';
 import { isClosed } from '../streams/closed-stream.ts';
+import { servingStreams, streamInfo } from '../streams/configure.ts';
 import type { StreamDocument } from '../streams/stream-config.ts';
 import type { MessageGetAnswer } from '../streams/stored-message.ts';
 import { formatBytes } from '../units.ts';
@@ -23,6 +24,8 @@ export interface Move {
   /** Final configuration on the target. */
   readonly config: StreamDocument;
   readonly state: StreamState;
+  /** Creation time of the stream at the source. */
+  readonly created: string;
   /**
    * `copied`: this command copies messages into a mirror. `linked`: the mirror copies them itself over a leaf link.
    * `whole`: the stream is copied in one piece at the end.
@@ -41,14 +44,22 @@ export interface Selection {
   readonly link: string | undefined;
 }
 
-export function streamsOf(api: ApiClient): Promise<readonly StreamInfo[]> {
-  return api.list<StreamInfo>('STREAM.LIST', 'streams');
+/** Lists the target's streams. @throws {ToolError} if one is silent, because it may have a name or subject that is needed */
+export async function streamsOf(api: ApiClient): Promise<readonly StreamInfo[]> {
+  const { found, silent } = await servingStreams(api);
+  if (silent.length > 0)
+    throw new ToolError(`the server here has ${noAnswerFrom(silent)}, so conflicts can't be ruled out`);
+  return found;
 }
 
-/** @throws {ToolError} that names all conflicts */
+/** @throws {ToolError} that names all conflicts, or the chosen streams that did not answer */
 export async function planMoves({ from, to }: Sides, selection: Selection): Promise<readonly Move[]> {
-  const [there, here] = await Promise.all([streamsOf(from), streamsOf(to)]);
-  const chosen = choose(there, selection.streams);
+  const [there, here] = await Promise.all([servingStreams(from), streamsOf(to)]);
+  const silent = there.silent.filter((name) => selection.streams.length === 0 || selection.streams.includes(name));
+  if (silent.length > 0) {
+    throw new ToolError(`the source has ${noAnswerFrom(silent)}: start their servers, or name the other streams`);
+  }
+  const chosen = choose(there.found, selection.streams);
   const moves: Move[] = [];
   const problems: string[] = [];
   for (const info of chosen) {
@@ -61,6 +72,16 @@ export async function planMoves({ from, to }: Sides, selection: Selection): Prom
   problems.push(...overlaps(coming, here), ...(await lackOfRoom(to, coming)));
   if (problems.length > 0) throw new ToolError(problems.join('; '));
   return moves;
+}
+
+/**
+ * Returns the present state of a stream that is being copied.
+ * @throws {ToolError} if it was replaced meanwhile: the copy may then be the only one of the former messages
+ */
+export async function sourceState(from: ApiClient, { name, created }: Move): Promise<StreamState> {
+  const info = await streamInfo(from, name);
+  if (info.created === created) return info.state;
+  throw new ToolError(`${name} was deleted and created again at the source; the copy of the former stream stays here`);
 }
 
 /** @throws {ToolError} if a stream does not exist */
@@ -85,13 +106,13 @@ async function planMove(
   const isLinked = link !== undefined && isLinkable(config);
   const asked = isLinked ? `$JS.${link}.API` : copied;
   const way = mustComeWhole(config) ? 'whole' : isLinked ? 'linked' : 'copied';
-  if (existing === undefined) return { name, config, state, way, origin: asked, standing: 'new' };
+  if (existing === undefined) return { name, config, state, created, way, origin: asked, standing: 'new' };
   const api = existing.config.mirror?.external?.api;
   if (way !== 'whole' && api !== undefined && existing.config.mirror!.name === name) {
     const origin = api;
-    if (api === copied) return { name, config, state, way: 'copied', origin, standing: 'begun' };
+    if (api === copied) return { name, config, state, created, way: 'copied', origin, standing: 'begun' };
     if (!isCopied(existing.config)) {
-      if (isLinkable(config)) return { name, config, state, way: 'linked', origin, standing: 'begun' };
+      if (isLinkable(config)) return { name, config, state, created, way: 'linked', origin, standing: 'begun' };
       return `${name} is here as a mirror, which may hold messages that are done at the source: delete it, and it is copied without`;
     }
     return `${name} is here as the copy of another stream of this name, which was deleted at the source: delete it first`;
@@ -100,7 +121,7 @@ async function planMove(
   const isEmpty = state.last_seq === 0 && String(existing.config.subjects) === String(config.subjects);
   const hasMoved = isClosed(before) && existing.state.last_seq >= state.last_seq;
   if (isEmpty || hasMoved || (await hasCome(to, name, state)))
-    return { name, config, state, way, origin: asked, standing: 'done' };
+    return { name, config, state, created, way, origin: asked, standing: 'done' };
   return `the name ${name} is taken by another stream`;
 }
 

@@ -3,19 +3,19 @@ import type { StreamInfo } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
 import { ApiRefusal } from '../failure.ts';
 import { streamInfo } from '../streams/configure.ts';
-import type { Sides } from './moves.ts';
+import { sourceState, type Move, type Sides } from './moves.ts';
 
 /** Number of concurrent requests. */
 const AT_ONCE = 256;
 
-export async function removeGone({ from, to }: Sides, name: string): Promise<void> {
-  const [source, held] = await Promise.all([streamInfo(from, name), streamInfo(to, name)]);
-  const { first_seq: first, messages } = source.state;
+export async function removeGone({ from, to }: Sides, move: Move): Promise<void> {
+  const { name } = move;
+  const [source, held] = await Promise.all([sourceState(from, move), streamInfo(to, name)]);
+  const { first_seq: first, messages } = source;
   // The first sequence of an empty stream is the one after its last message.
   const begins = Math.min(first, held.state.last_seq + 1);
   if (begins > held.state.first_seq) await to.request(`STREAM.PURGE.${name}`, { seq: begins });
-  const isSame =
-    source.state.last_seq === held.state.last_seq && messages === (await streamInfo(to, name)).state.messages;
+  const isSame = source.last_seq === held.state.last_seq && messages === (await streamInfo(to, name)).state.messages;
   if (isSame) return;
   const [gone, gaps] = await Promise.all([deletedOf(from, name), deletedOf(to, name)]);
   const known = new Set(gaps);

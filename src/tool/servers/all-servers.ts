@@ -21,6 +21,15 @@ export interface Traffic {
   readonly bytes: number;
 }
 
+/** The part of a server's statistics that names the other members of its cluster. */
+export interface Membership {
+  readonly jetstream?: { readonly meta?: { readonly replicas?: readonly Named[] | null } };
+}
+
+interface Named {
+  readonly name: string;
+}
+
 export interface Statistics {
   readonly server: AnsweringServer;
   readonly statsz: {
@@ -34,7 +43,7 @@ export interface Statistics {
     readonly sent: Traffic;
     readonly received: Traffic;
     readonly active_servers?: number;
-  };
+  } & Membership;
 }
 
 export interface ServerAnswer<T> {
@@ -61,6 +70,23 @@ export async function serverStatistics(context: Context): Promise<readonly Stati
   return sorted(answers);
 }
 
+/** Like `serverStatistics`, for a report: names the members of the cluster that did not answer. */
+export async function statisticsToShow(context: Context): Promise<readonly Statistics[]> {
+  const all = await serverStatistics(context);
+  context.noteSilent(silentAmong(all, all));
+  return all;
+}
+
+/** Names the servers that are in `all`, or that one of them knows as a member, and have given none of the `answers`. */
+export function silentAmong(
+  all: readonly { readonly server: Named; readonly statsz: Membership }[],
+  answers: readonly { readonly server: Named }[],
+): string[] {
+  const members = all.flatMap(({ server, statsz }) => [server, ...(statsz.jetstream?.meta?.replicas ?? [])]);
+  const heard = new Set(answers.map(({ server }) => server.name));
+  return [...new Set(members.map(({ name }) => name))].filter((name) => !heard.has(name)).sort();
+}
+
 /**
  * `document` is the name of a monitoring document, such as JSZ, and `options` are those of its request.
  * @throws {ToolError} if a server refuses
@@ -77,8 +103,7 @@ export async function documentsOf<T>(
     body: options,
     expected: () => all.length,
   });
-  const heard = new Set(answers.map(({ server }) => server.name));
-  for (const { server } of all) if (!heard.has(server.name)) context.note(`${server.name} did not answer in time`);
+  context.noteSilent(silentAmong(all, answers));
   return sorted(answers).map(({ server, data, error }) => {
     if (error !== undefined) throw new ToolError(`${server.name}: ${error.description}`);
     return { server, data: data as T };

@@ -1,7 +1,7 @@
 /** Owns `server check` without a further command: a check of server and streams, for people. */
 import type { ConsumerInfo, JetStreamAccountStats, StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
-import type { ApiClient } from '../connection/index.ts';
+import type { ApiClient, PartialList } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { describe, ToolError } from '../failure.ts';
 import type { Column } from '../output/index.ts';
@@ -57,7 +57,9 @@ async function runChecks(context: Context, limits: Limits): Promise<readonly Che
       ok: true,
       detail: `${formatCountOf(streams, 'stream')}, ${formatBytes(storage)}`,
     });
-    for (const stream of await streamsOf(api, limits)) {
+    const { found, silent } = await streamsOf(api, limits);
+    checks.push(...silent.map((name) => unanswered(`stream ${name}`)));
+    for (const stream of found) {
       checks.push(checkStream(stream, limits));
       checks.push(...(await consumerChecks(api, stream.config.name, limits)));
     }
@@ -67,21 +69,30 @@ async function runChecks(context: Context, limits: Limits): Promise<readonly Che
   return checks;
 }
 
-async function streamsOf(api: ApiClient, { stream }: Limits): Promise<readonly StreamInfo[]> {
-  if (stream === undefined) return api.list<StreamInfo>('STREAM.LIST', 'streams');
-  return [await streamInfo(api, stream)];
+function unanswered(what: string): Check {
+  return { what, ok: false, detail: 'does not answer' };
+}
+
+async function streamsOf(api: ApiClient, { stream }: Limits): Promise<PartialList<StreamInfo>> {
+  if (stream === undefined) return api.partialList<StreamInfo>('STREAM.LIST', 'streams');
+  return { found: [await streamInfo(api, stream)], silent: [] };
 }
 
 async function consumerChecks(api: ApiClient, stream: string, limits: Limits): Promise<readonly Check[]> {
   const { maxPending = Infinity, maxAckPending = Infinity } = limits;
   if (maxPending === Infinity && maxAckPending === Infinity) return [];
-  const consumers = await api.list<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
-  return consumers.map(({ name, num_pending: pending, num_ack_pending: unacknowledged, cluster }) => {
-    const detail = `${formatCount(pending)} unprocessed, ${formatCount(unacknowledged)} outstanding acks`;
-    const leads = cluster === undefined || cluster.leader !== undefined;
-    const ok = leads && pending <= maxPending && unacknowledged <= maxAckPending;
-    return { what: `consumer ${stream} ${name}`, ok, detail: leads ? detail : 'no leader' };
-  });
+  try {
+    const { found, silent } = await api.partialList<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
+    const answered = found.map(({ name, num_pending: pending, num_ack_pending: unacknowledged, cluster }) => {
+      const detail = `${formatCount(pending)} unprocessed, ${formatCount(unacknowledged)} outstanding acks`;
+      const leads = cluster === undefined || cluster.leader !== undefined;
+      const ok = leads && pending <= maxPending && unacknowledged <= maxAckPending;
+      return { what: `consumer ${stream} ${name}`, ok, detail: leads ? detail : 'no leader' };
+    });
+    return [...answered, ...silent.map((name) => unanswered(`consumer ${stream} ${name}`))];
+  } catch (error) {
+    return [{ what: `consumers of ${stream}`, ok: false, detail: describe(error) }];
+  }
 }
 
 function checkStream({ config, cluster, state, mirror, sources }: StreamInfo, { maxLag }: Limits): Check {

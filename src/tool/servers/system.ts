@@ -5,7 +5,7 @@ import { isNoResponders, ToolError, UsageError } from '../failure.ts';
 import type { Column } from '../output/index.ts';
 import { argument, choice, duration, flag, numberArgument, optional, withDefault } from '../parameters/index.ts';
 import { formatAge, formatBytes, formatCount } from '../units.ts';
-import { NO_SERVER_ANSWERS } from './all-servers.ts';
+import { NO_SERVER_ANSWERS, silentAmong, type Membership } from './all-servers.ts';
 
 export const WAIT = withDefault(duration('How long to wait for all answers'), 500, '500ms');
 
@@ -42,7 +42,7 @@ interface Statistics {
     readonly slow_consumers: number;
     /** Missing from nats-server, and from Millrace 0.1.0. */
     readonly millrace_version?: string;
-  };
+  } & Membership;
 }
 
 const COLUMNS: readonly Column<Statistics>[] = [
@@ -85,6 +85,7 @@ export const LS = command({
     const servers = [...answers].sort(ORDERS[sort]);
     if (reverse) servers.reverse();
     await context.output.document(servers, () => context.output.table(COLUMNS, servers, ''));
+    context.noteSilent(silentAmong(servers, servers));
     if (servers.length < expected) throw new ToolError(`only ${servers.length} of ${expected} servers answered`);
   },
 });

@@ -18,7 +18,7 @@ export const BALANCE = command({
   examples: ['stream cluster balance --dry-run', 'stream cluster balance'],
   run: async ({ dryRun }, context) => {
     const api = await context.api();
-    const moves = balancingMoves(await api.list<StreamInfo>('STREAM.LIST', 'streams'));
+    const moves = balancingMoves(await context.listToShow<StreamInfo>('STREAM.LIST', 'streams'));
     for (const move of moves) {
       const failure = dryRun ? undefined : await carryOut(api, move);
       if (failure !== undefined) context.note(`${move.stream} stays with ${move.from}: ${failure}`);

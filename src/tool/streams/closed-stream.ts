@@ -5,7 +5,7 @@
  */
 import type { ConsumerInfo, StreamInfo, StreamSource } from '@nats-io/jetstream';
 import { CLOSED_KEY } from '../../base/setting-keys.ts';
-import type { ApiClient } from '../connection/index.ts';
+import { noAnswerFrom, type ApiClient } from '../connection/index.ts';
 import { isNoResponders, ToolError } from '../failure.ts';
 import type { StreamDocument } from './stream-config.ts';
 
@@ -136,8 +136,10 @@ export async function closeSharedQueues(
   names: readonly string[],
   pauses: ReadonlyMap<string, Readonly<Record<string, string>>>,
 ): Promise<void> {
-  const streams = await api.list<StreamInfo>('STREAM.LIST', 'streams');
-  const queues = streams.filter(({ config }) => names.includes(config.name) && isOpenQueue(config));
+  const { found, silent } = await api.partialList<StreamInfo>('STREAM.LIST', 'streams');
+  const unknown = silent.filter((name) => names.includes(name));
+  if (unknown.length > 0) throw new ToolError(noAnswerFrom(unknown));
+  const queues = found.filter(({ config }) => names.includes(config.name) && isOpenQueue(config));
   await Promise.all(
     queues.map(async ({ config: { name } }) => {
       if ((await consumersOf(api, name)).every(isClients)) return;

@@ -2,7 +2,7 @@
 import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import { differences, differencesText, writeConfigFile } from '../config-file.ts';
-import type { ApiClient } from '../connection/index.ts';
+import type { ApiClient, PartialList } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
 import { flag, nameArgument, numberArgument, optional, text } from '../parameters/index.ts';
@@ -158,3 +158,11 @@ export const SEAL = command({
     await updateAndShow(context, { ...config, sealed: true });
   },
 });
+
+/** Lists all streams. One without a leader counts as silent: the replica that reports on it may lack messages. */
+export async function servingStreams(api: ApiClient): Promise<PartialList<StreamInfo>> {
+  const { found, silent } = await api.partialList<StreamInfo>('STREAM.LIST', 'streams');
+  const isLed = ({ cluster }: StreamInfo): boolean => cluster === undefined || cluster.leader !== undefined;
+  const leaderless = found.filter((info) => !isLed(info)).map(({ config }) => config.name);
+  return { found: found.filter(isLed), silent: [...silent, ...leaderless] };
+}

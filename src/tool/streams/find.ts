@@ -43,7 +43,7 @@ export const FIND = command({
   run: async (input, context) => {
     const question = input.expression === undefined ? undefined : new Question(input.expression);
     const matches = await matcher(input, context);
-    const all = await (await context.api()).list<StreamInfo>('STREAM.LIST', 'streams');
+    const all = await context.listToShow<StreamInfo>('STREAM.LIST', 'streams');
     const found = all.filter((stream) => {
       const { config, state } = stream;
       const isWanted = matches(stream) && (question?.ask({ config, state, info: stream }) ?? true);

@@ -57,7 +57,7 @@ export const LS = command({
       await context.output.names(found);
       return;
     }
-    const streams = await api.list<StreamInfo>('STREAM.LIST', 'streams', filter);
+    const streams = await context.listToShow<StreamInfo>('STREAM.LIST', 'streams', filter);
     const columns = verbose ? REPORT_COLUMNS : LIST_COLUMNS;
     await context.output.document(streams, () => context.output.table(columns, streams, 'No streams.'));
   },
@@ -114,7 +114,7 @@ export const REPORT = command({
   examples: ['stream report', 'stream report --sort bytes', 'stream report --leaders'],
   run: async (input, context) => {
     const filter = input.subject === undefined ? {} : { subject: input.subject };
-    const streams = await (await context.api()).list<StreamInfo>('STREAM.LIST', 'streams', filter);
+    const streams = await context.listToShow<StreamInfo>('STREAM.LIST', 'streams', filter);
     const short = (['consumers', 'messages', 'storage'] as const).find((order) => input[order]);
     const order: Order = input.sort ?? short ?? 'name';
     const sorted = streams

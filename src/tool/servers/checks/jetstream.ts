@@ -49,14 +49,15 @@ export const JETSTREAM = checkCommand({
     }
     findings.oks.push(`${formatCountOf(info.streams, 'stream')}, ${formatCountOf(info.consumers, 'consumer')}`);
     if (input.replicas === false) return;
-    const streams = await api.list<StreamInfo>('STREAM.LIST', 'streams');
+    const { found, silent } = await api.partialList<StreamInfo>('STREAM.LIST', 'streams');
     const { replicaLagCritical: peerLagCritical, replicaSeenCritical: peerSeenCritical } = input;
-    const problems = streams.flatMap((stream) => {
+    const problems = found.flatMap((stream) => {
       const own = new Findings(stream.config.name);
       const peerExpect = stream.cluster === undefined ? undefined : stream.config.num_replicas;
       checkReplicas(stream, { peerExpect, peerLagCritical, peerSeenCritical }, own);
       return own.criticals.length === 0 ? [] : [`${stream.config.name}: ${own.criticals.join(', ')}`];
     });
+    problems.unshift(...silent.map((name) => `${name}: does not answer`));
     findings.measures.push({ name: 'replicas_fail', help: 'Streams with a problem', value: problems.length });
     findings.criticals.push(...problems.slice(0, SHOWN_PROBLEMS));
     if (problems.length > SHOWN_PROBLEMS) findings.criticals.push(`${problems.length - SHOWN_PROBLEMS} more streams`);

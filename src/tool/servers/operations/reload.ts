@@ -1,7 +1,7 @@
 /** Owns `server config reload`. */
 import { command, group } from '../../command.ts';
 import { nameArgument, optional } from '../../parameters/index.ts';
-import { documentOf, serverNamed, serverStatistics } from '../all-servers.ts';
+import { documentOf, serverNamed, serverStatistics, statisticsToShow } from '../all-servers.ts';
 
 const RELOAD = command({
   summary: 'Reload the configuration of one server or of all',
@@ -10,8 +10,8 @@ const RELOAD = command({
   parameters: { name: optional(nameArgument('SERVER', 'Name of the server (default: all)')) },
   examples: ['server config reload n1 --user admin --password secret'],
   run: async ({ name }, context) => {
-    const all = await serverStatistics(context);
-    const chosen = name === undefined ? all : [serverNamed(all, name)];
+    const chosen =
+      name === undefined ? await statisticsToShow(context) : [serverNamed(await serverStatistics(context), name)];
     for (const { server } of chosen) {
       await documentOf(context, server, 'RELOAD');
       await context.output.item({ server: server.name, reloaded: true }, () => `${server.name} reloaded.\n`);

@@ -3,7 +3,7 @@ import type { Column } from '../../output/index.ts';
 import { choice, withDefault } from '../../parameters/index.ts';
 import { formatAge, formatBytes, formatCount } from '../../units.ts';
 import { Rate } from '../../watching.ts';
-import { serverStatistics, type Statistics } from '../all-servers.ts';
+import { statisticsToShow, type Statistics } from '../all-servers.ts';
 import { FILTERS, isMeant, type Report } from './report.ts';
 
 interface ServerRow extends Statistics {
@@ -45,7 +45,7 @@ function serversReport(name: string, summary: string, sort: keyof typeof SERVER_
     prepare: (input, context) => {
       const rates = new Map<string, { readonly in: Rate; readonly out: Rate }>();
       return async () => {
-        const found = (await serverStatistics(context)).filter(isMeant(input));
+        const found = (await statisticsToShow(context)).filter(isMeant(input));
         const rows = [...found].sort(SERVER_ORDERS[input.sort]).map((row) => {
           const rate = rates.get(row.server.id) ?? { in: new Rate(), out: new Rate() };
           rates.set(row.server.id, rate);
