@@ -234,8 +234,16 @@ export interface ConsumerInfoJson {
   };
 }
 
+/**
+ * What becomes of a terminated message: a dead letter, or else what the stream's retention does with an acknowledged
+ * one.
+ */
+export type Termination = 'deadLetter' | 'workqueue' | 'interest' | 'limits';
+
 export interface ConsumerDetails {
   readonly info: ConsumerInfoJson;
+  /** Missing from earlier versions. */
+  readonly termination?: Termination;
   readonly outstanding: readonly OutstandingMessage[];
   readonly pulls: readonly { readonly inbox: string; readonly wanted: number }[];
 }

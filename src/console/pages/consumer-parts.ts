@@ -50,7 +50,7 @@ export function oldestMessagePart({ account, stream }: ConsumerName): ConsumerPa
 }
 
 export function outstandingPart(name: ConsumerName): ConsumerPart {
-  const table = new Table<OutstandingMessage & Pick<ConsumerDetails, 'info'>>({
+  const table = new Table<OutstandingMessage & { readonly details: ConsumerDetails }>({
     keyOf: ({ seq }) => seq,
     columns: [
       { title: 'Message', kind: 'name', cell: ({ seq }) => link(messagesAddress(name, seq), String(seq)) },
@@ -64,17 +64,18 @@ export function outstandingPart(name: ConsumerName): ConsumerPart {
       {
         title: '',
         kind: 'action',
-        cell: ({ seq, deliveries, info }) => jobButtons({ ...name, seq, deliveries }, info.config),
+        cell: ({ seq, deliveries, details }) => jobButtons({ ...name, seq, deliveries }, details),
       },
     ],
   });
   const part = section('Outstanding acks', table.element);
   return {
     element: part,
-    show({ outstanding, info }) {
+    show(details) {
+      const { outstanding } = details;
       part.hidden = outstanding.length === 0;
       table.show(
-        outstanding.slice(0, SHOWN_ROWS).map((message) => ({ ...message, info })),
+        outstanding.slice(0, SHOWN_ROWS).map((message) => ({ ...message, details })),
         'Oldest first',
       );
     },

@@ -1,23 +1,29 @@
 /** Owns the buttons with which an operator retries or terminates an unacknowledged message. */
-import type { ConsumerInfoJson, OutstandingMessage } from '../shapes.ts';
+import type { ConsumerDetails, OutstandingMessage, Termination } from '../shapes.ts';
 import type { ConsumerName } from '../parts/addresses.ts';
 import { button, element, input, labelled, type Child } from '../parts/elements.ts';
 import { askAndAct, may, request } from '../parts/server.ts';
 
 type Job = ConsumerName & Pick<OutstandingMessage, 'seq' | 'deliveries'>;
 
-export function jobButtons(
-  job: Job,
-  { ack_policy: policy, max_deliver: most = -1 }: ConsumerInfoJson['config'],
-): Child {
+const FATES: Readonly<Record<Termination, string>> = {
+  deadLetter: 'It becomes a dead letter, which you can send back.',
+  workqueue: "It is deleted from the stream, and no dead letter is made. You can't undo that.",
+  interest: 'No dead letter is made, and the stream deletes it unless another consumer still needs it.',
+  limits: 'No dead letter is made. It stays in the stream, within its limits.',
+};
+const UNKNOWN_FATE = "Unless the consumer's dead letters include the reason term, the stream may delete it for ever.";
+
+export function jobButtons(job: Job, { info, termination }: ConsumerDetails): Child {
+  const { ack_policy: policy, max_deliver: most = -1 } = info.config;
   if (!may().actions || policy !== 'explicit') return undefined;
-  // The attribute makes a refresh replace the buttons when the attempt changes.
+  // The attribute makes a refresh replace the buttons when the attempt, or the effect of terminating it, changes.
   return element(
     'span',
-    { 'data-attempt': job.deliveries },
+    { 'data-attempt': `${job.deliveries} ${termination}` },
     (most <= 0 || job.deliveries < most) && button('Retry …', () => retry(job)),
     ' ',
-    button('Terminate …', () => terminate(job), 'danger'),
+    button('Terminate …', () => terminate(job, termination), 'danger'),
   );
 }
 
@@ -33,16 +39,16 @@ function retry(job: Job): Promise<void> {
   });
 }
 
-function terminate(job: Job): Promise<void> {
+function terminate(job: Job, termination: Termination | undefined): Promise<void> {
   const reason = input({ placeholder: 'terminated in the console' });
   return askAndAct({
     title: `Terminate message ${job.seq} of ${job.stream}`,
-    text: `${job.consumer} never delivers it again. If the consumer has dead letters, it becomes one.`,
+    text: `${job.consumer} never delivers it again. ${termination === undefined ? UNKNOWN_FATE : FATES[termination]}`,
     fields: [labelled('Reason', reason)],
     confirm: 'Terminate',
     isDangerous: true,
     submit: async () => {
-      await request('terminateJob', { ...job, reason: reason.value });
+      await request('terminateJob', { ...job, termination, reason: reason.value });
       return `Message ${job.seq} is terminated`;
     },
   });

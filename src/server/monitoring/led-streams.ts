@@ -1,4 +1,5 @@
 /** Owns the interface through which the console and its history read single streams that this node leads. */
+import type { Termination } from '../../console/shapes.ts';
 import type { ConsumerInspection, ConsumerProgress } from '../../consumer/index.ts';
 import type { StreamSummary } from '../jetstream/stream-summary.ts';
 import type { WireObject } from './sources.ts';
@@ -16,5 +17,10 @@ export interface LedStream extends Pick<StreamSummary, 'account' | 'name' | 'las
   /** Returns the progress of all consumers, or of the one named. */
   progress(consumer?: string): Iterable<ConsumerProgress>;
   /** Returns a consumer as in `CONSUMER.INFO`, and lists of at most `limit` elements. Undefined: there is none. */
-  inspect(consumer: string, limit: number): (ConsumerInspection & { readonly info: WireObject }) | undefined;
+  inspect(consumer: string, limit: number): InspectedConsumer | undefined;
+}
+
+export interface InspectedConsumer extends ConsumerInspection {
+  readonly info: WireObject;
+  readonly termination: Termination;
 }

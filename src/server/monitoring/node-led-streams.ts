@@ -35,7 +35,9 @@ function ledStream(running: RunningJetStream, local: LocalStream): LedStream | u
     inspect: (consumer, limit) => {
       const info = consumers.info(consumer);
       const inspection = consumers.inspect(consumer, limit);
-      return info && inspection && { ...inspection, info: consumerDocument(running, local, info) };
+      if (info === undefined || inspection === undefined) return undefined;
+      const termination = info.config.jobs?.deadLetter?.onTerm === true ? 'deadLetter' : instance.config.retention;
+      return { ...inspection, termination, info: consumerDocument(running, local, info) };
     },
   };
 }

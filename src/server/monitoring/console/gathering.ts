@@ -39,7 +39,7 @@ export class Gathering {
     const nowMs = performance.now();
     const kept = this.#kept.get(key);
     if (kept !== undefined && nowMs - kept.atMs < FRESH_MS) return kept.view;
-    const view = this.#gather(request);
+    const view = this.gather(request);
     this.#kept.delete(key);
     this.#kept.set(key, { atMs: nowMs, view });
     const [oldest] = this.#kept.keys();
@@ -58,7 +58,8 @@ export class Gathering {
     return Buffer.from(JSON.stringify(request === undefined ? EMPTY : await this.#views.collect(request)));
   }
 
-  async #gather(request: ViewRequest): Promise<GatheredView> {
+  /** Like `view`, but never reuses an earlier result. */
+  async gather(request: ViewRequest): Promise<GatheredView> {
     const others = this.#peers.nodes().filter(({ name }) => name !== this.#self);
     const body = Buffer.from(JSON.stringify(request));
     const answers = await Promise.all(others.map(async ({ name, isUp }) => (isUp ? this.#ask(name, body) : undefined)));

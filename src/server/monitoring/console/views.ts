@@ -11,7 +11,7 @@ import type { ConnectionDetails, HistoryRow, OutstandingMessage } from '../../..
 import { partOf, type Row, type ViewPart, type ViewRequest } from './view-request.ts';
 
 /** Length of the lists of a consumer's messages, pull requests and keys. */
-const INSPECTED = 20;
+export const INSPECTED = 20;
 const MAX_SUBSCRIPTIONS = 200;
 
 /**
@@ -129,7 +129,7 @@ export class Views {
       ...message,
       ageSeconds: Math.max(0, (nowUs - storedUs) / 1e6),
     }));
-    return [{ info: inspection.info, outstanding, pulls: inspection.pulls }];
+    return [{ info: inspection.info, termination: inspection.termination, outstanding, pulls: inspection.pulls }];
   }
 
   #inspect({ account, stream, consumer }: ViewRequest) {
