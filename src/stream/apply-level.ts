@@ -56,6 +56,9 @@ export const LEVEL_OF = {
   lineage: 5,
   /** See `idsOutlastPauses`. */
   idsOutlastPauses: 5,
+
+  /** A redrive stores only the jobs that fit. The stream's leader decides that, and any member may become it. */
+  redrivesFit: 6,
 } as const;
 
 /** The newest level that this version knows. */

@@ -4,10 +4,11 @@ import type { LogIndex } from '../raft/index.ts';
 import type { AppliedWaiters } from './applied-waiters.ts';
 import { LEVEL_OF } from './apply-level.ts';
 import type { Lineage } from './lineage.ts';
+import { FreeRoom } from './publish/free-room.ts';
 import type { StreamRoles } from './stream-roles.ts';
 import type { SourcePosition } from './source-positions.ts';
 import { StreamReads, type ReadOptions } from './stream-reads.ts';
-import type { OperationResult, StreamInstance, StreamOperation, Submission } from './types.ts';
+import type { OperationResult, Room, StreamInstance, StreamOperation, Submission } from './types.ts';
 
 export interface AccessOptions extends ReadOptions {
   readonly waiters: AppliedWaiters;
@@ -70,6 +71,10 @@ export class StreamAccess extends StreamReads implements StreamInstance {
     const { leader } = this.roles;
     if (leader === undefined) submission.settle({ kind: 'refused', reason: 'notLeader' });
     else leader.admission.submit(submission);
+  }
+
+  freeRoom(): Room {
+    return new FreeRoom(this.roles.replica.state);
   }
 
   async execute(operation: StreamOperation): Promise<OperationResult> {

@@ -205,6 +205,17 @@ export type StreamOperation =
 export type OperationResult =
   { readonly kind: 'done'; readonly purged: number } | { readonly kind: 'error'; readonly error: ApiError };
 
+export interface RoomRequest {
+  readonly subject: Buffer;
+  readonly headers: Buffer;
+  readonly payload: Buffer;
+}
+
+export interface Room {
+  /** Counts a message as stored. If it doesn't fit beside those counted before, returns the limit that it exceeds. */
+  take(message: RoomRequest): string | undefined;
+}
+
 /** A stream on this node: a replica, and possibly the leader. */
 export interface StreamInstance extends StreamReader {
   readonly status: GroupStatus;
@@ -220,6 +231,8 @@ export interface StreamInstance extends StreamReader {
    */
   whenApplied(index: LogIndex, timeoutMs: number): Promise<boolean>;
   submit(submission: Submission): void;
+  /** Returns the room below the stream's limits. Use it in this turn. */
+  freeRoom(): Room;
   /** Resolves when this node, as leader, has applied the operation. @throws {UnavailableError} */
   execute(operation: StreamOperation): Promise<OperationResult>;
   /**

@@ -201,6 +201,61 @@ test('redrive passes over a dead letter that is refused, and applies no subject 
   await holding('PART_DEAD', 1);
 });
 
+/** Lets `count` jobs of the queue die one after the other. */
+async function killJobs(queue: string, count: number, subjectOf: (at: number) => string): Promise<void> {
+  const nats = await client();
+  for (let at = 0; at < count; at++) {
+    await nats.jetstream(PATIENT).publish(subjectOf(at), `job ${at}`);
+    const job = await nats.request(`$JS.API.CONSUMER.MSG.NEXT.${queue}.c`, '', { ...PATIENT, noMux: true });
+    await nats.request(job.reply!, '+TERM', PATIENT);
+    await holding(queue, 0);
+  }
+}
+
+test('100 letters go back into a queue with room for 20 in five runs, and each job arrives once', async () => {
+  await addQueue('ROOM');
+  await run('pub ROOM.a "{{Count}}" --count 100 -J');
+  await run('consumer next ROOM c --term --count 100');
+  await holding('ROOM', 0);
+  await run('stream edit ROOM --max-msgs 20 --force');
+  const dry = await millrace.run(shellWords('consumer redrive ROOM c --dry-run'));
+  assert.match(dry.stderr, /ROOM now has room for 20 messages/);
+  const done: string[] = [];
+  for (let left = 80; left >= 0; left -= 20) {
+    const { code, stdout, stderr } = await millrace.run(shellWords('consumer redrive ROOM c'));
+    assert.deepEqual([code, stdout], [left > 0 ? 1 : 0, 'Sent 20 dead letters back to ROOM.\n']);
+    if (left > 0) assert.match(stderr, new RegExp(`${left} dead letters can't go back:\n.*maximum messages exceeded`));
+    assert.equal((await info('stream info ROOM_DEAD')).state.messages, left);
+    for (let seq = done.length + 101; seq <= 200 - left; seq++) done.push((await message('ROOM', seq)).string());
+    await run('stream purge ROOM --force');
+  }
+  assert.equal(new Set(done).size, 100);
+});
+
+for (const [queue, limit, options, fitting, problem] of [
+  ['BYTES', '--max-bytes 400', '', 3, 'maximum bytes'],
+  ['EACH', '--max-msgs-per-subject 1', '', 2, 'per subject'],
+  ['NEW', '--max-msgs-per-subject 2 --discard new', '', 4, 'per subject'],
+  [
+    'TO',
+    '--max-msgs-per-subject 3 --transform-source TO.* --transform-destination TO.v1.$1',
+    '--to TO.0',
+    3,
+    'per subject',
+  ],
+] as const) {
+  test(`a redrive pushes no job out of a queue with ${limit}`, async () => {
+    await addQueue(queue, limit);
+    await killJobs(queue, 6, (at) => `${queue}.${at % 2}`);
+    for (let round = 0; round < 2; round++) {
+      await assert.rejects(run(`consumer redrive ${queue} c ${options}`), new RegExp(problem));
+      const { state } = await info(`stream info ${queue}`);
+      assert.deepEqual([state.messages, state.last_seq], [fitting, 6 + fitting]);
+      assert.equal((await info(`stream info ${queue}_DEAD`)).state.messages, 6 - fitting);
+    }
+  });
+}
+
 test('a dead letter stays until an interest stream has a consumer for its job', async () => {
   await addQueue('WANT', '--retention interest');
   await run('pub WANT.a job -J');

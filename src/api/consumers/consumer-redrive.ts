@@ -77,10 +77,16 @@ function configOf({ backend, account }: Call, name: string): StreamConfig | unde
 function flawOf({ backend }: Call, source: StreamConfig, { subject, to, sequences = [] }: Request): string | undefined {
   if (!backend.knowsSettings(LEVEL_OF.redrives))
     return 'a redrive needs version 0.2 or later on every server of the cluster';
+  if (dropsForRoom(source) && !backend.knowsSettings(LEVEL_OF.redrivesFit))
+    return `${source.name} drops messages when it is full, so a redrive needs version 0.3 or later on every server`;
   if (source.mirror !== undefined) return `${source.name} is a mirror, which stores only the messages of its origin`;
   if (subject !== undefined && !isValidSubject(subject)) return 'subject is not a valid subject filter';
   if (to !== undefined && !hasSubject(source, to)) return `${source.name} does not have the subject ${to}`;
   return sequences.length > MAX_SEQUENCES ? `sequences may name at most ${MAX_SEQUENCES} jobs` : undefined;
+}
+
+function dropsForRoom({ discard, maxMsgs, maxBytes, maxMsgsPerSubject, discardNewPerSubject }: StreamConfig): boolean {
+  return (discard === 'old' && (maxMsgs > 0 || maxBytes > 0)) || (maxMsgsPerSubject > 0 && !discardNewPerSubject);
 }
 
 /** Returns the streams that hold the consumer's dead letters, sorted by name. */

@@ -1,5 +1,5 @@
-/** Owns storing redriven jobs on the leader of their stream, each once (state/redrive-record.ts). */
-import { encodeMessage, type StreamInstance, type SubmissionOutcome } from '../../stream/index.ts';
+/** Owns storing redriven jobs on the leader of their stream, each once (state/redrive-record.ts), and only if it fits. */
+import { encodeMessage, transformOf, type StreamInstance, type SubmissionOutcome } from '../../stream/index.ts';
 import { TurnsByName } from '../turns-by-name.ts';
 import type { ConsumerSet } from '../types.ts';
 import { refusalIn } from './submission-results.ts';
@@ -48,16 +48,32 @@ async function storeMissing(
     isTransformed ||
     consumers.needs(Buffer.from(subject), 0, Buffer.byteLength(subject));
   const missing = jobs.filter((job) => consumers.redriveState(job.id) !== 'stored' && isWanted(job));
-  const outcome = missing.length === 0 ? undefined : await submit(stream, missing, isPublish);
+  const excess = excessOf(stream, missing, isPublish);
+  const fitting = missing.filter((job) => !excess.has(job));
+  const outcome = fitting.length === 0 ? undefined : await submit(stream, fitting, isPublish);
   if (outcome !== undefined && outcome.kind !== 'applied') return undefined;
-  const exceptions = new Map(outcome?.exceptions.map((each) => [missing[each.ordinal], each]));
+  const exceptions = new Map(outcome?.exceptions.map((each) => [fitting[each.ordinal], each]));
   return jobs.map((job) => {
     const state = consumers.redriveState(job.id);
     const exception = exceptions.get(job);
     if (state === 'stored') return '';
-    if (state === 'dropped' || exception === undefined) return NO_CONSUMER;
+    if (state === 'dropped' || exception === undefined) return excess.get(job) ?? NO_CONSUMER;
     return refusalIn(exception) ?? '';
   });
+}
+
+/** Returns the jobs for which the stream has no room, each with the limit that it exceeds. */
+function excessOf(stream: StreamInstance, jobs: readonly Job[], isPublish: boolean): Map<Job, string> {
+  const room = stream.freeRoom();
+  const transform = isPublish ? transformOf(stream.config.subjectTransform, () => stream.runtime.random()) : undefined;
+  const excess = new Map<Job, string>();
+  for (const job of jobs) {
+    const given = Buffer.from(job.subject);
+    const length = transform?.apply(given, 0, given.length) ?? -1;
+    const limit = room.take({ ...job, subject: length < 0 ? given : transform!.output.subarray(0, length) });
+    if (limit !== undefined) excess.set(job, limit);
+  }
+  return excess;
 }
 
 function submit(stream: StreamInstance, jobs: readonly Job[], isPublish: boolean): Promise<SubmissionOutcome> {

@@ -1,7 +1,9 @@
 /** Owns `consumer redrive`: has the server send dead letters back, and shows its progress. */
 import { command } from '../command.ts';
+import type { Context } from '../context.ts';
 import { ToolError, UsageError } from '../failure.ts';
 import { checkSubject, choice, count, flag, list, text, time, type Input } from '../parameters/index.ts';
+import { streamInfo } from '../streams/configure.ts';
 import { formatCountOf } from '../units.ts';
 import { NAME, STREAM } from './configure.ts';
 
@@ -40,7 +42,7 @@ export const REDRIVE = command({
   summary: 'Send the dead letters of a consumer back to its stream',
   details:
     'Each one becomes a new message, which all consumers of its subject get, and is then deleted from the dead-letter ' +
-    "stream. One that can't go back is reported and stays. After an interruption, run the command again: it does not " +
+    "stream. One that can't go back, or for which the stream has no room, is reported and stays. After an interruption, run the command again: it does not " +
     'send a message twice.',
   parameters: PARAMETERS,
   examples: ['consumer redrive JOBS mailer', 'consumer redrive JOBS mailer --subject "jobs.eu.>" --count 100'],
@@ -65,11 +67,23 @@ export const REDRIVE = command({
       { stream, consumer, redriven, skipped, problems, dry_run: dryRun },
       () => `${dryRun ? 'Would send' : 'Sent'} ${formatCountOf(redriven, 'dead letter')} back to ${stream}.\n`,
     );
+    if (dryRun) await warnOfRoom(context, stream, redriven);
     if (skipped === 0) return;
     const lines = problems.map((each) => `\n  message ${each.seq} of ${each.stream}: ${each.error}`);
     throw new ToolError(`${formatCountOf(skipped, 'dead letter')} can't go back:${lines.join('')}`);
   },
 });
+
+/** A dry run only counts, so it would not find that the stream is too small. */
+async function warnOfRoom(context: Context, stream: string, letters: number): Promise<void> {
+  // A user who may not look at the stream gets no warning.
+  context.ignoreComplaints();
+  const info = await streamInfo(await context.api(), stream).catch(() => undefined);
+  if (info === undefined || info.config.max_msgs <= 0) return;
+  const room = Math.max(0, info.config.max_msgs - info.state.messages);
+  if (room < letters)
+    context.note(`${stream} now has room for ${formatCountOf(room, 'message')}; the others would stay.`);
+}
 
 /** @throws {UsageError} */
 function requestOf({ subject, sequence, reason, since, from, to, dryRun }: Input<typeof PARAMETERS>): object {
