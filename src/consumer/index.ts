@@ -13,6 +13,7 @@ export { parsePullRequest, type PullRequestBody } from './pull/pull-request.ts';
 export { essentialHeaders } from './pull/pull-admission.ts';
 export { OpenPull, PullCounts } from './pull/pull-counts.ts';
 export {
+  CONSUMER_DELETED,
   isHeartbeat,
   isPinRefusal,
   isServerShutdown,

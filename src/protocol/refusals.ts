@@ -57,12 +57,7 @@ export type CloseReason =
   | 'Server Shutdown'
   | 'Kicked';
 
-/**
- * The headers of the answer to a request without responders. `subject` is a byte string. `unfilled`: the counts of a pull
- * request, given which its client pulls again at once. Only a request that has waited may get them, or its client would
- * pull without end.
- */
-export function noRespondersStatus(subject: string, unfilled?: Readonly<Record<'messages' | 'bytes', number>>): Buffer {
-  const counts = unfilled && `Nats-Pending-Messages: ${unfilled.messages}\r\nNats-Pending-Bytes: ${unfilled.bytes}\r\n`;
-  return Buffer.from(`NATS/1.0 503\r\nNats-Subject: ${subject}\r\n${counts ?? ''}\r\n`, 'latin1');
+/** The headers of the answer to a request without responders. `subject` is a byte string. */
+export function noRespondersStatus(subject: string): Buffer {
+  return Buffer.from(`NATS/1.0 503\r\nNats-Subject: ${subject}\r\n\r\n`, 'latin1');
 }

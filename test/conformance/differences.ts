@@ -429,8 +429,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
-    what: 'In a cluster, a `503` for a pull request that found no leader names its unfilled messages and bytes.',
-    why: 'The client then pulls again at once.',
+    what: 'While a stream has no leader, a pull request stays open with its heartbeats, and ends with `408` when it expires. It gets no `503`. Acks wait for the next leader.',
+    why: 'After a `503`, some client libraries pause for half a minute, and others end their loop.',
   },
   {
     topic: 'Consumers',

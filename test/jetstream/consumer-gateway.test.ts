@@ -172,7 +172,7 @@ test('a forwarded message is handled on this node or not at all', async () => {
   await bench.leads(OTHER);
   assert.deepEqual(bench.seen, []);
   bench.runtime.advance(LONG_MS);
-  assert.deepEqual(bench.seen, ['first hears 503']);
+  assert.deepEqual(bench.seen, ['first hears 408']);
   bench.receive(TRAFFIC.relayedAcks, NEXT, 'in', 'second');
   await bench.leads(SELF);
   assert.deepEqual(bench.seen.slice(1), ['pull second']);
@@ -184,7 +184,7 @@ for (const isCatalogueLost of [false, true]) {
     const bench = new Bench({ isCatalogueLost });
     bench.publish(NEXT, 'in', '{"batch":100,"max_bytes":512}');
     bench.runtime.advance(LONG_MS);
-    assert.deepEqual(bench.seen, ['in hears 503']);
+    assert.deepEqual(bench.seen, ['in hears 408']);
     assert.match(bench.lastStatus, /Nats-Pending-Messages: 100\r\nNats-Pending-Bytes: 512\r\n/);
   });
 }
@@ -229,13 +229,24 @@ test('acks for a silent leader are repeated when another node leads', async () =
   assert.deepEqual(bench.seen, [`to n2 as ${TRAFFIC.acks}`, 'ack']);
 });
 
-test('messages are refused if they wait longer than an election takes; answers to flow control never wait', () => {
+test('acks wait for as long as there is no leader, pull requests for an election, answers to flow control never', async () => {
   const bench = new Bench();
+  assert.equal(bench.publish('$JS.ACK.S.C.1.1.1.0.0', 'confirm'), true);
   assert.equal(bench.publish(NEXT, 'in'), true);
-  assert.equal(bench.publish('$JS.ACK.S.C.1.1.1.0.0'), true);
   assert.equal(bench.publish('$JS.FC.S.C.abcd', 'flow'), true);
+  bench.runtime.advance(10 * LONG_MS);
+  assert.deepEqual(bench.seen, ['in hears 408']);
+  bench.publish(NEXT, 'in', 'later');
+  await bench.leads(SELF);
+  assert.deepEqual(bench.seen.slice(1), ['ack', 'pull later']);
+});
+
+test('acks that outlast an outage leave most of the room to elections', async () => {
+  const bench = new Bench();
+  for (let seq = 1; seq <= 20_000; seq++) bench.publish(`$JS.ACK.S.C.1.${seq}.${seq}.0.0`);
   bench.runtime.advance(LONG_MS);
-  assert.deepEqual(bench.seen, ['in hears 503']);
+  await bench.leads(SELF);
+  assert.ok(bench.seen.length > 12_000 && bench.seen.length < 13_000, `${bench.seen.length} acks`);
 });
 
 test('the waiting messages are limited, and further ones are refused', () => {

@@ -63,14 +63,15 @@ class Bench {
   #linkBroke: (node: NodeId) => void = () => undefined;
   #leader: NodeId | undefined = OLD;
   #term = 1;
+  isDeleted = false;
 
-  constructor() {
+  constructor(limitBytes = Infinity) {
     const { runtime } = this;
     const assignment = { group: GROUP, members: [SELF, OLD, NEW] };
     const cluster = {
       node: SELF,
       clustered: true,
-      catalogue: { stream: () => assignment, streamOfGroup: () => assignment },
+      catalogue: { stream: () => assignment, streamOfGroup: () => (this.isDeleted ? undefined : assignment) },
       leaderOf: () => this.#leader,
       termOf: () => this.#term,
       isResponsive: (node: NodeId) => !this.silent.has(node),
@@ -96,7 +97,7 @@ class Bench {
       turnEnd,
       runtime,
       domain: '',
-      memoryBudget: { limitBytes: Infinity },
+      memoryBudget: { limitBytes },
       localConsumers: () => undefined,
     });
     this.unsubscribe = router.subscribe('A', 'in', ({ headers, reply }) => {
@@ -313,15 +314,45 @@ test('after a broken link, the same leader gets the requests again in place of t
   assert.deepEqual(bench.sent(), [{ to: OLD, term: 1, replaces: true, headers: '', body: 5 }]);
 });
 
-test('without a leader, requests end with their counts, so that client libraries pull again', async () => {
+test('without a leader, a request gets its heartbeats, and ends with its counts when it expires', async () => {
   const bench = new Bench();
   await bench.pull({ batch: 5, expires: SECOND });
   bench.deliver(1);
   await bench.elect(undefined);
   await bench.pass(1_200);
-  await bench.pull({ batch: 7, expires: 30 * SECOND });
-  await bench.pass(LEADER_WAIT_MS + 100);
-  const subject = '\r\nNats-Subject: $JS.API.CONSUMER.MSG.NEXT.S.C';
-  assert.deepEqual(bench.statuses, [`408 Request Timeout${counts(4)}`, `503${subject}${counts(7)}`]);
+  assert.deepEqual(bench.statuses.splice(0), [`408 Request Timeout${counts(4)}`]);
+  await bench.pull({ batch: 7, expires: 30 * SECOND, idle_heartbeat: 12 * SECOND });
+  for (let second = 0; second < 29; second++) await bench.pass(1_000);
+  assert.deepEqual(bench.statuses.splice(0), ['100 Idle Heartbeat', '100 Idle Heartbeat']);
+  await bench.pass(1_200);
+  assert.deepEqual(bench.statuses, [`408 Request Timeout${counts(7)}`]);
   assert.deepEqual(await bench.failOver(), []);
+});
+
+test('a request without an expiry outlasts any outage, unless it does not want to wait', async () => {
+  const bench = new Bench();
+  await bench.elect(undefined);
+  await bench.pull(5);
+  await bench.pull({ batch: 2, no_wait: true });
+  for (let second = 0; second < 60; second++) await bench.pass(1_000);
+  assert.deepEqual(bench.statuses, [`408 Request Timeout${counts(2)}`]);
+  assert.deepEqual(await bench.failOver(), [5]);
+});
+
+test('a request ends early if its stream is deleted while it has no leader', async () => {
+  const bench = new Bench();
+  await bench.elect(undefined);
+  await bench.pull({ batch: 5, expires: 30 * SECOND });
+  bench.isDeleted = true;
+  await bench.pass(1_000);
+  assert.deepEqual(bench.statuses, ['409 Consumer Deleted']);
+});
+
+test('a node keeps as many requests as its memory allows, and tells the others to ask again', async () => {
+  const bench = new Bench(3 * 16 * 1024);
+  await bench.elect(undefined);
+  for (const batch of [1, 2, 3, 4]) await bench.pull(batch);
+  await bench.pass(LEADER_WAIT_MS + 100);
+  assert.deepEqual(bench.statuses, [`408 Request Timeout${counts(4)}`]);
+  assert.deepEqual(await bench.failOver(), [1, 2, 3]);
 });

@@ -1,15 +1,18 @@
 /**
  * Owns counting what is left of the pull requests of one inbox. A server between client and consumer does that from the
- * messages and statuses that it passes on, as client libraries do.
+ * messages and statuses that it passes on, as client libraries do. While the consumer is out of reach, that
+ * server also sends the heartbeats, and ends each request at its expiry.
  *
  * Neither a message nor a status names its request. So both count against the request that expires first, which keeps
  * the sums exact even if the leader served the requests in another order.
  */
 import type { PullRequestBody } from './pull-request.ts';
-import { unfilledIn, type Unfilled } from './status-messages.ts';
+import { BARE_HEARTBEAT, requestTimeout, unfilledIn, type Unfilled } from './status-messages.ts';
 
 /** A leader may end a request this long after its expiry, because the status follows messages that wait for a commit. */
 const LATE_STATUS_MS = 5_000;
+/** A request with `no_wait` and without an expiry waits this long for its consumer: enough for an election. */
+const NO_WAIT_PATIENCE_MS = 4_000;
 
 export class OpenPull implements Unfilled {
   /** A byte string. */
@@ -17,6 +20,10 @@ export class OpenPull implements Unfilled {
   readonly body: PullRequestBody;
   /** Infinity: the request waits as long as its client subscribes. */
   readonly expiresAtMs: number;
+  /** When the request ends if its consumer is out of reach. */
+  readonly givesUpAtMs: number;
+  /** From then on, a heartbeat is due if its consumer is out of reach. */
+  heartbeatAtMs: number;
   messages: number;
   bytes: number;
   /** False while the request waits on this server. */
@@ -26,6 +33,8 @@ export class OpenPull implements Unfilled {
     this.headers = headers;
     this.body = body;
     this.expiresAtMs = body.expiresMs === 0 ? Infinity : nowMs + body.expiresMs;
+    this.givesUpAtMs = body.noWait && body.expiresMs === 0 ? nowMs + NO_WAIT_PATIENCE_MS : this.expiresAtMs;
+    this.heartbeatAtMs = body.heartbeatMs === 0 ? Infinity : nowMs + body.heartbeatMs;
     this.messages = body.batch;
     this.bytes = body.maxBytes;
   }
@@ -63,6 +72,17 @@ export class PullCounts {
     const ended = this.#pulls.filter(ends);
     if (ended.length > 0) this.#pulls = this.#pulls.filter((pull) => !ends(pull));
     return ended;
+  }
+
+  /** Ends the expired requests among those that no consumer serves, and returns the statuses that are due for them. */
+  standIn(nowMs: number, isUnserved: (pull: OpenPull) => boolean): Buffer[] {
+    const statuses = this.end((pull) => pull.givesUpAtMs <= nowMs && isUnserved(pull)).map(requestTimeout);
+    for (const pull of this.#pulls) {
+      if (pull.heartbeatAtMs > nowMs || !isUnserved(pull)) continue;
+      pull.heartbeatAtMs = nowMs + pull.body.heartbeatMs;
+      statuses.push(BARE_HEARTBEAT);
+    }
+    return statuses;
   }
 
   /** Counts a status that ends a request, which any but a heartbeat does. */

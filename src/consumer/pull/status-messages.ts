@@ -15,6 +15,8 @@ export const CONSUMER_DELETED = status('409 Consumer Deleted');
 export const LEADERSHIP_CHANGE = status('409 Leadership Change');
 export const PIN_ID_MISMATCH = status('423 Nats-Pin-Id mismatch');
 export const REQUIRED_API_LEVEL = status('412 Required Api Level');
+/** From a server that stands in for the consumer, and doesn't know its position. */
+export const BARE_HEARTBEAT = status('100 Idle Heartbeat');
 export const FLOW_CONTROL_REQUEST = status('100 FlowControl Request');
 
 export const badRequest = (problem: string): Buffer => status(`400 Bad Request - ${problem}`);

@@ -4,7 +4,8 @@
  *
  * A task goes to the leader at once if this node knows one and can reach it: by a call if this node leads the stream,
  * otherwise in a frame. Without a leader it waits for the next one. All waiting tasks of a node share one limit of
- * time, of bytes and of number. A task beyond a limit is refused; it has certainly had no effect.
+ * time, of bytes and of number. A task beyond a limit is refused; it has certainly had no effect. Acks have no limit of
+ * time while there is ample room, because a lost ack makes a finished job run again.
  *
  * A leader that loses power or its network neither answers nor closes its link. Once another node leads, the tasks that
  * were sent to a silent leader count as unanswered, and a late answer is ignored.
@@ -37,6 +38,9 @@ const REPLACED_TIMEOUT_MS = 1_000;
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
 const MAX_WAITING_SHARE_OF_MEMORY = 1 / 8;
 const MAX_WAITING_TASKS = 50_000;
+/** Tasks may stay beyond their deadline until this share of the limits is used. The rest is for elections. */
+const OUTAGE_SHARE = 1 / 4;
+const CROWDED_SHARE = 1 / 2;
 
 /**
  * `refused`: the task has certainly had no effect, so it waits for the next leader. `unknown`: the leader failed, or
@@ -51,6 +55,8 @@ export abstract class LeaderTask {
   place = 0;
   /** Set by the lane: how often the task was sent without a result. The task must ignore a late answer to these. */
   attempt = 0;
+  /** True if the task still waits after its deadline, as long as there is ample room. */
+  outlastsOutage = false;
 
   /** Memory that the task needs while it waits. */
   abstract readonly bytes: number;
@@ -109,7 +115,16 @@ export class LeaderRoute {
 
   /** True if the backlog of tasks is so large that clients should send less. */
   get isCrowded(): boolean {
-    return this.#waitingBytes * 2 > this.#maxWaitingBytes || this.#waitingTasks * 2 > MAX_WAITING_TASKS;
+    return this.#usesMoreThan(CROWDED_SHARE);
+  }
+
+  /** For lanes: true if the task may go on waiting, although its deadline has passed. */
+  keepsOverdue(task: LeaderTask): boolean {
+    return task.outlastsOutage && !this.#usesMoreThan(OUTAGE_SHARE);
+  }
+
+  #usesMoreThan(share: number): boolean {
+    return this.#waitingBytes > share * this.#maxWaitingBytes || this.#waitingTasks > share * MAX_WAITING_TASKS;
   }
 
   /** Returns the group's leader if this node knows one and can reach it. */
@@ -212,6 +227,8 @@ export class Lane {
   readonly #findLeader: () => NodeId | undefined;
   /** Waiting tasks, ordered by `place`. */
   readonly #waiting = new Fifo<LeaderTask>();
+  /** Earlier tasks that wait beyond their deadline. Undefined until there is one. */
+  #overdue: Fifo<LeaderTask> | undefined;
   #lastPlace = 0;
   /** Tasks that were started and not settled, in that order. */
   readonly #underWay: LeaderTask[] = [];
@@ -246,7 +263,7 @@ export class Lane {
 
   /** True if no task waits. */
   get isEmpty(): boolean {
-    return this.#waiting.first === undefined;
+    return (this.#overdue?.first ?? this.#waiting.first) === undefined;
   }
 
   /** `maxWaitMs`: how long the task may wait for a leader. */
@@ -308,7 +325,12 @@ export class Lane {
       this.#startWaiting();
     }
     const nowMs = this.#route.nowMs();
-    while (!this.isEmpty && this.#waiting.first!.deadlineMs <= nowMs) this.#takeFirst().refuse();
+    while ((this.#waiting.first?.deadlineMs ?? Infinity) <= nowMs) {
+      const task = this.#waiting.shift()!;
+      this.#route.waitingEnded(task);
+      if (this.#route.keepsOverdue(task)) this.#wait(task, true);
+      else task.refuse();
+    }
   }
 
   /** Refuses all waiting tasks, and later tasks that would have to wait. */
@@ -362,24 +384,26 @@ export class Lane {
   }
 
   #takeBack(task: LeaderTask): void {
-    if (this.#isClosed || task.deadlineMs <= this.#route.nowMs()) {
+    const isOverdue = task.deadlineMs <= this.#route.nowMs();
+    if (this.#isClosed || (isOverdue && !this.#route.keepsOverdue(task))) {
       task.refuse();
       return;
     }
     this.#isHeld = true;
     this.#hasRefused = true;
-    this.#wait(task);
+    this.#wait(task, isOverdue);
   }
 
-  #wait(task: LeaderTask): void {
-    const { last } = this.#waiting;
-    if (last === undefined || last.place < task.place) this.#waiting.push(task);
-    else this.#waiting.insert(task, ({ place }) => place > task.place);
+  #wait(task: LeaderTask, isOverdue = false): void {
+    const queue = isOverdue ? (this.#overdue ??= new Fifo()) : this.#waiting;
+    const { last } = queue;
+    if (last === undefined || last.place < task.place) queue.push(task);
+    else queue.insert(task, ({ place }) => place > task.place);
     this.#route.waitingBegan(task, this);
   }
 
   #takeFirst(): LeaderTask {
-    const task = this.#waiting.shift()!;
+    const task = this.#overdue?.shift() ?? this.#waiting.shift()!;
     this.#route.waitingEnded(task);
     return task;
   }

@@ -3,9 +3,9 @@
  *
  * The hub's node carries them over to a new leader, but they are lost with that node. Their clients are still connected
  * here, and would notice that only after two missed heartbeats. So this server counts what each request still waits
- * for. Once a new link leads to the consumer, it ends the request with these counts, and the client pulls again at
- * once. It does the same in place of `409 Leadership Change` and `409 Server Shutdown`, which a hub sends if it
- * can't carry a request over.
+ * for, and keeps it open until it expires. Once a new link leads to the consumer, it ends the request with these
+ * counts, and the client pulls again at once. It does the same in place of `409 Leadership Change` and
+ * `409 Server Shutdown`, which a hub sends if it can't carry a request over.
  */
 import { startsWith } from '../../base/bytes/starts-with.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -20,7 +20,7 @@ import {
   totalUnfilled,
   unfilledIn,
 } from '../../consumer/index.ts';
-import { classifySubject, type Message, NO_BYTES, noRespondersStatus } from '../../protocol/index.ts';
+import { classifySubject, type Message, NO_BYTES } from '../../protocol/index.ts';
 import { countedBytes, type SubjectRouter, statusIn } from '../router/index.ts';
 import type { Publication } from '../router/types.ts';
 
@@ -32,9 +32,9 @@ const MAX_PULLS = 4_096;
 const MAX_SUBJECTS = 1_024;
 /** Longer requests are not counted. Those of client libraries have a few hundred bytes. */
 const MAX_REQUEST_BYTES = 1024;
-/** How long requests wait for a new link. A spoke's first attempts to reconnect fall within this time. */
-const RELINK_WAIT_MS = 10_000;
-const RELINK_CHECK_MS = 20;
+/** Without a link, new requests to a subject are held until none has been open for this long. */
+const IDLE_SUBJECT_MS = 60_000;
+const RELINK_CHECK_MS = 50;
 
 export interface HubPullsParts {
   readonly router: SubjectRouter;
@@ -46,6 +46,14 @@ interface Inbox {
   /** Subject of the inbox's latest request. */
   readonly subject: string;
   readonly pulls: PullCounts;
+}
+
+/** A subject of requests to which no link leads. */
+interface AwaitedSubject {
+  /** Removes the service that holds new requests. */
+  readonly release: () => void;
+  /** When a request was last open. */
+  usedMs: number;
 }
 
 /** Serves one link. Subjects and inboxes are byte strings. */
@@ -88,8 +96,7 @@ export class HubPulls {
     const before = pulls.size;
     if (status === undefined) pulls.take(1, countedBytes(message));
     else pulls.takeStatus(status);
-    this.#size += pulls.size - before;
-    if (pulls.size === 0) this.#inboxes.delete(inbox);
+    this.#shrunk(inbox, pulls, before);
     const unfilled = status !== undefined && isServerShutdown(status) ? unfilledIn(status) : undefined;
     if (unfilled !== undefined) this.#tell(inbox, requestTimeout(unfilled));
     return unfilled === undefined;
@@ -99,19 +106,18 @@ export class HubPulls {
   linkEnded(): void {
     const { router, runtime, account } = this.#parts;
     const handle = (request: Publication): boolean => this.#hold(request);
-    /** Removes the service that takes the requests to a subject. */
-    const awaited = new Map<string, () => void>();
-    for (const subject of this.#subjects) awaited.set(subject, router.addService(account, subject, { handle }));
-    const untilMs = runtime.monotonicMs() + RELINK_WAIT_MS;
+    const awaited = new Map<string, AwaitedSubject>();
+    for (const subject of this.#subjects) {
+      awaited.set(subject, { release: router.addService(account, subject, { handle }), usedMs: runtime.monotonicMs() });
+    }
     const review = (): void => {
-      const isLate = runtime.monotonicMs() >= untilMs;
-      const before = awaited.size;
-      for (const [subject, removeService] of awaited) {
-        if (!isLate && !this.#reachesHub(subject)) continue;
-        removeService();
+      const nowMs = runtime.monotonicMs();
+      for (const [subject, { release, usedMs }] of awaited) {
+        if (nowMs - usedMs < IDLE_SUBJECT_MS && !this.#reachesHub(subject)) continue;
+        release();
         awaited.delete(subject);
       }
-      if (awaited.size < before) this.#endAllBut(awaited, isLate);
+      this.#standIn(awaited, nowMs);
       if (awaited.size > 0) runtime.after(RELINK_CHECK_MS, review).unref?.();
     };
     review();
@@ -148,12 +154,26 @@ export class HubPulls {
     return true;
   }
 
-  #endAllBut(awaited: ReadonlyMap<string, unknown>, isLate: boolean): void {
+  /** Keeps the requests to `awaited` subjects open for their clients, and ends all others. */
+  #standIn(awaited: ReadonlyMap<string, AwaitedSubject>, nowMs: number): void {
+    const { router, account } = this.#parts;
     for (const [inbox, { subject, pulls }] of [...this.#inboxes]) {
-      if (awaited.has(subject)) continue;
-      const unfilled = totalUnfilled(pulls.all);
-      this.#end(inbox, isLate ? noRespondersStatus(subject, unfilled) : requestTimeout(unfilled));
+      const held = awaited.get(subject);
+      if (held === undefined || router.receiverHere(account, inbox) === undefined) {
+        this.#end(inbox, requestTimeout(totalUnfilled(pulls.all)));
+        continue;
+      }
+      held.usedMs = nowMs;
+      const before = pulls.size;
+      const statuses = pulls.standIn(nowMs, () => true);
+      this.#shrunk(inbox, pulls, before);
+      for (const status of statuses) this.#tell(inbox, status);
     }
+  }
+
+  #shrunk(inbox: string, pulls: PullCounts, sizeBefore: number): void {
+    this.#size += pulls.size - sizeBefore;
+    if (pulls.size === 0) this.#inboxes.delete(inbox);
   }
 
   #end(inbox: string, headers: Buffer): void {

@@ -11,7 +11,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../../cluster/index.ts';
-import { ackKind, parsePullRequest, requestTimeout, type ConsumerSet, type Unfilled } from '../../../consumer/index.ts';
+import { parsePullRequest, requestTimeout, type ConsumerSet } from '../../../consumer/index.ts';
 import { META_GROUP, type GroupId } from '../../../raft/index.ts';
 import { noRespondersStatus } from '../../../protocol/index.ts';
 import type { Flushable, TurnEnd } from '../../router/index.ts';
@@ -92,11 +92,12 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
       forward: (leader, message) => this.#forwardWaiting(leader, message),
       refuse: (message, deadlineMs) => {
         if (this.#isLeftToSender(message)) return;
+        // Only a request that has waited is told to ask again, or its client would pull without a pause.
         const hasWaited = deadlineMs <= options.runtime.monotonicMs();
-        if (!hasWaited || !this.#endPull(message, noRespondersStatus)) this.#refuse(message);
+        if (!hasWaited || !this.#endPull(message)) this.#refuse(message);
       },
       lose: (message) => {
-        this.#endPull(message, (_subject, unfilled) => requestTimeout(unfilled));
+        this.#endPull(message);
       },
     };
     this.#workers = new WorkerNames(options.runtime);
@@ -151,7 +152,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     const both = this.#pulls && splitAckAndPull(address, publication);
     if (both !== undefined) return this.handle(both.ack, publisher) && this.pull(both.pull, publisher);
     const assignment = this.#cluster.catalogue.stream(publisher.account, address.stream);
-    if (assignment === undefined) return address.kind === 'next' && this.#awaitCatalogue(publication, publisher);
+    if (assignment === undefined)
+      return address.kind === 'next' && this.#awaitCatalogue(publication, address, publisher);
     const { group } = assignment;
     const carried =
       address.kind === 'next' ? this.#pulls?.carry(publication, publisher.account, address, group) : undefined;
@@ -168,13 +170,13 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
    * Holds a pull request for an unknown stream until the catalogue is current. After "no responders", a client would not
    * pull again for a long time. Returns false if the catalogue is current already.
    */
-  #awaitCatalogue(parts: ForwardedParts, publisher: Publisher): boolean {
+  #awaitCatalogue(parts: ForwardedParts, address: ConsumerAddress, publisher: Publisher): boolean {
     if (this.#knowsAllStreams) return false;
     const handle = (message: ConsumerMessage): void => {
       if (!this.handle(message.parts, publisher)) this.#refuse(message);
     };
     const message = { account: publisher.account, parts, publisher, relayed: false };
-    this.#earlyPulls.send(new WaitingMessage(message, { mayRepeat: false, outcomes: { ...this.#outcomes, handle } }));
+    this.#earlyPulls.send(new WaitingMessage(message, address, { ...this.#outcomes, handle }));
     return true;
   }
 
@@ -193,20 +195,15 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     // Answers to flow control are dropped: the next leader starts flow control again, and does not know of earlier
     // requests.
     if (address.kind === 'flowControl') return;
-    this.#laneFor(group, message).send(this.#waitingMessage(address, message));
+    this.#laneFor(group, message).send(new WaitingMessage(message, address, this.#outcomes));
   }
 
-  #waitingMessage(address: ConsumerAddress, message: ConsumerMessage): WaitingMessage {
-    const { buffer, payloadStart, payloadEnd } = message.parts;
-    const kind = address.kind === 'ack' ? ackKind(buffer, payloadStart, payloadEnd) : 'next';
-    // A pull request may have been served already, and a repeated `-NAK` would count as another one.
-    return new WaitingMessage(message, { mayRepeat: kind !== 'next' && kind !== 'nak', outcomes: this.#outcomes });
-  }
-
-  /** The stream was deleted. Messages that still wait in its lanes are refused in time. */
+  /** The stream was deleted: refuses the messages that wait for its leader. */
   forget(group: GroupId): void {
-    this.#lanes.delete(group);
-    this.#relayedLanes.delete(group);
+    for (const lanes of [this.#lanes, this.#relayedLanes]) {
+      lanes.get(group)?.close();
+      lanes.delete(group);
+    }
   }
 
   #laneFor(group: GroupId, { relayed }: Pick<ConsumerMessage, 'relayed'>): Lane {
@@ -310,14 +307,14 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
    * requests that it has not recorded end, so that their clients send new ones. The next leader ends the others.
    */
   #repeatSent(node: NodeId): void {
-    const silenceMs = this.#cluster.nodes().find((each) => each.node === node)?.lastContactMs ?? Infinity;
-    for (const { frame, ageMs } of this.#sent.take(node)) {
+    const silenceMs = this.#cluster.nodes().find((each) => each.node === node)?.lastContactMs;
+    for (const { frame, ageMs } of this.#sent.take(node, silenceMs ?? 0)) {
       for (const message of messagesOf(frame, false)) {
         const address = this.#addresses.read(message.parts, message.account);
         const assignment = address && this.#cluster.catalogue.stream(message.account, address.stream);
         if (assignment === undefined || address!.kind === 'flowControl' || message.note?.isKept === true) continue;
-        if (address!.kind === 'next' && ageMs > silenceMs + RECORDING_MS) continue;
-        this.#laneFor(assignment.group, message).linkBroke(this.#waitingMessage(address!, message));
+        if (address!.kind === 'next' && ageMs > (silenceMs ?? Infinity) + RECORDING_MS) continue;
+        this.#laneFor(assignment.group, message).linkBroke(new WaitingMessage(message, address!, this.#outcomes));
       }
     }
   }
@@ -344,14 +341,13 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   }
 
   /** Ends a pull request with its counts, so that its client sends another. Returns false for any other message. */
-  #endPull({ account, parts }: ConsumerMessage, statusOf: (subject: string, unfilled: Unfilled) => Buffer): boolean {
-    const { buffer, subjectStart, subjectEnd, replyStart, replyEnd } = parts;
+  #endPull({ account, parts }: ConsumerMessage): boolean {
+    const { buffer, replyStart, replyEnd } = parts;
     if (replyEnd === replyStart || this.#addresses.read(parts, account)?.kind !== 'next') return false;
     const body = parsePullRequest(buffer.subarray(parts.payloadStart, parts.payloadEnd));
     if ('problem' in body) return false;
-    const subject = buffer.toString('latin1', subjectStart, subjectEnd);
     const inbox = buffer.toString('latin1', replyStart, replyEnd);
-    const headers = statusOf(subject, { messages: body.batch, bytes: body.maxBytes });
+    const headers = requestTimeout({ messages: body.batch, bytes: body.maxBytes });
     this.#router.publish(account, { subject: inbox, headers, payload: NO_PAYLOAD });
     this.#router.flushSoon();
     return true;

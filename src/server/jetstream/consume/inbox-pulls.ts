@@ -36,6 +36,8 @@ export class InboxPulls extends PullCounts {
   isRecalled = false;
   /** True while requests wait for a leader, or for the last messages of the former one. */
   isMoving = false;
+  /** True once a review has found that the stream is deleted. */
+  isOrphaned = false;
   /** The pin that the client has learned from its messages; empty if none. */
   pinId = '';
   readonly #received = { seq: 0, consumerSeq: 0, timeUs: 0 };

@@ -13,7 +13,6 @@ import {
   unfilledIn,
   type OpenPull,
 } from '../../../consumer/index.ts';
-import type { GroupId } from '../../../raft/index.ts';
 import type { Message } from '../../../protocol/index.ts';
 import { countedBytes } from '../../router/index.ts';
 import type { InboxWatcher } from '../../router/types.ts';
@@ -21,13 +20,14 @@ import { InboxPulls, type PullAddress } from './inbox-pulls.ts';
 
 /** Further requests are passed on without being listed, and end at a change of leader. */
 const MAX_PULLS = 32_768;
+/** Part of the memory limit for each request. One takes at most 2 KiB. */
+const LIMIT_BYTES_PER_PULL = 16 * 1024;
 /** Twice the default of `max_waiting`. */
 const MAX_PULLS_PER_INBOX = 1_024;
 
 export interface OpenPullsOptions {
   readonly node: NodeId;
-  /** True if another node can take the place of the group's leader. */
-  readonly isReplicated: (group: GroupId) => boolean;
+  readonly memoryLimitBytes: number;
   readonly isBehindLink: (account: string, inbox: string) => boolean;
 }
 
@@ -68,7 +68,8 @@ export class OpenPulls implements InboxWatcher {
     let pulls = others.find(
       ({ address: at }) => at.subject === subject && at.account === account && at.group === group,
     );
-    if (this.#size >= MAX_PULLS || (pulls?.size ?? 0) >= MAX_PULLS_PER_INBOX) return undefined;
+    const maxPulls = Math.min(MAX_PULLS, this.#options.memoryLimitBytes / LIMIT_BYTES_PER_PULL);
+    if (this.#size >= maxPulls || (pulls?.size ?? 0) >= MAX_PULLS_PER_INBOX) return undefined;
     if (pulls === undefined) {
       pulls = new InboxPulls(address);
       this.#byInbox.set(inbox, [...others, pulls]);
@@ -85,6 +86,14 @@ export class OpenPulls implements InboxWatcher {
     const ended = pulls.end(ends);
     this.#shrunk(pulls, before);
     return ended;
+  }
+
+  /** See `PullCounts.standIn`. */
+  standIn(pulls: InboxPulls, nowMs: number, isUnserved: (pull: OpenPull) => boolean): Buffer[] {
+    const before = pulls.size;
+    const statuses = pulls.standIn(nowMs, isUnserved);
+    this.#shrunk(pulls, before);
+    return statuses;
   }
 
   admitsDelivery(account: string, message: Message, sender: NodeId | undefined): boolean {
@@ -111,9 +120,12 @@ export class OpenPulls implements InboxWatcher {
     const from = sender ?? this.#options.node;
     const pulls = candidates.find(({ leader }) => leader === from);
     // A former leader that wakes up ends requests which have moved on.
-    if (pulls === undefined) return unfilledIn(headers) === undefined;
+    if (pulls === undefined) return sender === undefined || unfilledIn(headers) === undefined;
     if (isHeartbeat(headers)) return true;
-    if (isServerShutdown(headers) && this.#outlastsStop(pulls.address, sender)) return false;
+    if (isServerShutdown(headers) && this.#outlastsStop(pulls.address, sender)) {
+      pulls.isInDoubt = true;
+      return false;
+    }
     const before = pulls.size;
     if (isPinRefusal(headers)) pulls.pinId = '';
     pulls.takeStatus(headers);
@@ -122,8 +134,8 @@ export class OpenPulls implements InboxWatcher {
   }
 
   /** The clients of a stopping node are about to reconnect, and then pull again. Those behind its leaf links are not. */
-  #outlastsStop({ account, group, inbox }: PullAddress, stopping: NodeId | undefined): boolean {
-    return this.#options.isReplicated(group) && (stopping !== undefined || this.#options.isBehindLink(account, inbox));
+  #outlastsStop({ account, inbox }: PullAddress, stopping: NodeId | undefined): boolean {
+    return stopping !== undefined || this.#options.isBehindLink(account, inbox);
   }
 
   #inboxOf({ addressBuffer, addressStart, addressEnd }: Message): string {

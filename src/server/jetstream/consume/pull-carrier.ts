@@ -1,14 +1,17 @@
 /**
- * Owns carrying the pull requests of this node's clients over to a new leader, so that the clients notice no change.
+ * Owns keeping the pull requests of this node's clients open until they expire, whatever happens to their stream. While
+ * no leader has a request, this node sends its heartbeats and its `408`. It ends one earlier only if the stream or the
+ * consumer is gone.
  *
  * A request is sent for one term, and a node drops it unless it leads that term. When a later term has a leader, this
  * node first lets the last messages of the former one arrive, and then asks for what is left. The same happens when the
  * leader may have lost requests because its link broke: it then withdraws the ones that it still has.
  */
 import type { NodeId } from '../../../base/brand.ts';
+import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { ECHO_SERVICE, type ClusterNode } from '../../../cluster/index.ts';
-import { essentialHeaders, OpenPull, parsePullRequest, requestTimeout } from '../../../consumer/index.ts';
+import { CONSUMER_DELETED, essentialHeaders, OpenPull, parsePullRequest } from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import { NO_BYTES, noRespondersStatus } from '../../../protocol/index.ts';
 import type { Router } from '../../router/types.ts';
@@ -44,6 +47,7 @@ export interface PullCarrierOptions {
   readonly route: LeaderRoute;
   readonly router: Pick<Router, 'watchInboxes' | 'receiverHere' | 'publish' | 'flushSoon'>;
   readonly runtime: Runtime;
+  readonly memoryBudget: Pick<MemoryBudget, 'limitBytes'>;
 }
 
 export class PullCarrier {
@@ -58,12 +62,11 @@ export class PullCarrier {
   #unswept: Iterator<InboxPulls, undefined> | undefined;
 
   constructor(options: PullCarrierOptions, way: ConsumerWay) {
-    const { cluster, router, runtime } = options;
+    const { cluster, router, runtime, memoryBudget } = options;
     this.#options = options;
     this.#way = way;
-    const isReplicated = (group: GroupId): boolean => (cluster.catalogue.streamOfGroup(group)?.members.length ?? 0) > 1;
     const isBehindLink = (account: string, inbox: string): boolean => router.receiverHere(account, inbox) === 'spoke';
-    this.#open = new OpenPulls({ node: cluster.node, isReplicated, isBehindLink });
+    this.#open = new OpenPulls({ node: cluster.node, memoryLimitBytes: memoryBudget.limitBytes, isBehindLink });
     router.watchInboxes(this.#open);
     cluster.onLeaderChange((group, leader) => {
       if (leader === undefined || !this.#open.isWatching) return;
@@ -167,12 +170,8 @@ export class PullCarrier {
       else return false;
       return true;
     },
-    refuse: (pulls, deadlineMs) => {
-      const hasWaited = deadlineMs <= this.#options.runtime.monotonicMs();
+    leave: (pulls) => {
       pulls.isMoving = false;
-      for (const pull of this.#open.end(pulls, ({ isSent }) => !isSent)) {
-        this.#answer(pulls, noRespondersStatus(pulls.address.subject, hasWaited ? pull : undefined));
-      }
     },
   };
 
@@ -180,7 +179,7 @@ export class PullCarrier {
   #sendUnsent(pulls: InboxPulls, leader: NodeId): boolean {
     const nowMs = this.#options.runtime.monotonicMs();
     if (!this.#isWanted(pulls)) return true;
-    this.#expire(pulls, nowMs);
+    this.#standIn(pulls, nowMs);
     for (const pull of pulls.unsent()) {
       const result = this.#send(pulls, pull, leader, pulls.rest(pull, nowMs));
       if (result === 'overloaded') return false;
@@ -215,12 +214,19 @@ export class PullCarrier {
     return false;
   }
 
-  /** Ends the expired requests that no leader can end. */
-  #expire(pulls: InboxPulls, nowMs: number): void {
+  /** Sends the heartbeats of the requests that no leader has, and ends the expired ones. */
+  #standIn(pulls: InboxPulls, nowMs: number): void {
     const hasLeader = pulls.leader !== undefined && this.#options.route.leaderOf(pulls.address.group) === pulls.leader;
-    const isOver = (pull: OpenPull): boolean => pull.expiresAtMs <= nowMs && !(pull.isSent && hasLeader);
-    for (const pull of this.#open.end(pulls, isOver)) this.#answer(pulls, requestTimeout(pull));
+    const isUnserved = (pull: OpenPull): boolean => !(pull.isSent && hasLeader);
+    for (const status of this.#open.standIn(pulls, nowMs, isUnserved)) this.#answer(pulls, status);
     this.#open.end(pulls, (pull) => pull.isOverdue(nowMs));
+  }
+
+  /** The stream is deleted. Its leader, if it had one, gets until the next review to end the requests itself. */
+  #orphan(pulls: InboxPulls): void {
+    const ended = this.#open.end(pulls, () => pulls.isOrphaned);
+    for (let left = ended.length; left > 0; left--) this.#answer(pulls, CONSUMER_DELETED);
+    pulls.isOrphaned = true;
   }
 
   #answer({ address: { account, inbox } }: InboxPulls, headers: Buffer): void {
@@ -237,7 +243,7 @@ export class PullCarrier {
 
   /** Reviews the next inboxes, for the changes of which this node gets no notice. */
   readonly #sweep = (): void => {
-    const { runtime } = this.#options;
+    const { cluster, route, runtime } = this.#options;
     for (let swept = 0; swept < INBOXES_PER_SWEEP; swept++) {
       const pulls = this.#unswept!.next().value;
       if (pulls === undefined) {
@@ -246,8 +252,10 @@ export class PullCarrier {
         return;
       }
       if (!this.#isWanted(pulls)) continue;
-      this.#expire(pulls, runtime.monotonicMs());
-      this.#move(pulls);
+      const { group } = pulls.address;
+      this.#standIn(pulls, runtime.monotonicMs());
+      if (cluster.catalogue.streamOfGroup(group) === undefined) this.#orphan(pulls);
+      else if (route.leaderOf(group) !== undefined) this.#move(pulls);
     }
     runtime.after(SWEEP_MS, this.#sweep);
   };

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 
-/** Older frames have arrived, because otherwise another node would lead by now. */
+/** A frame has arrived if its node was still heard this much later: otherwise another node would lead by now. */
 const MAX_AGE_MS = 4_000;
 /** The limit per node. Beyond it, the oldest frames count as arrived. */
 const MAX_BYTES = 1024 * 1024;
@@ -35,25 +35,25 @@ export class SentFrames {
     if (sent === undefined) this.#sent.set(node, (sent = new Sent()));
     sent.frames.push({ frame, atMs: this.#runtime.monotonicMs() });
     sent.bytes += frame.length;
-    this.#forgetOld(sent);
+    this.#forgetOld(sent, 0);
   }
 
   nodes(): NodeId[] {
     return [...this.#sent.keys()];
   }
 
-  /** Removes and returns the frames that may not have arrived, oldest first. */
-  take(node: NodeId): { readonly frame: Buffer; readonly ageMs: number }[] {
+  /** Removes and returns the frames that may not have arrived, oldest first. `silenceMs`: since the node was heard. */
+  take(node: NodeId, silenceMs: number): { readonly frame: Buffer; readonly ageMs: number }[] {
     const sent = this.#sent.get(node);
     if (sent === undefined) return [];
     this.#sent.delete(node);
-    this.#forgetOld(sent);
+    this.#forgetOld(sent, silenceMs);
     const nowMs = this.#runtime.monotonicMs();
     return sent.frames.slice(sent.passed).map(({ frame, atMs }) => ({ frame, ageMs: nowMs - atMs }));
   }
 
-  #forgetOld(sent: Sent): void {
-    const oldestMs = this.#runtime.monotonicMs() - MAX_AGE_MS;
+  #forgetOld(sent: Sent, silenceMs: number): void {
+    const oldestMs = this.#runtime.monotonicMs() - silenceMs - MAX_AGE_MS;
     const { frames } = sent;
     while (sent.passed < frames.length) {
       const { frame, atMs } = frames[sent.passed]!;

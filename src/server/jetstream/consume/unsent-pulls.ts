@@ -7,8 +7,8 @@ import type { InboxPulls } from './inbox-pulls.ts';
 export interface UnsentOutcomes {
   /** Returns false if the link to the leader is overloaded. */
   send(pulls: InboxPulls, leader: NodeId): boolean;
-  /** No leader took the requests. `deadlineMs`: until when they were allowed to wait. */
-  refuse(pulls: InboxPulls, deadlineMs: number): void;
+  /** No leader took the requests in time. They stay open. */
+  leave(pulls: InboxPulls): void;
 }
 
 export class UnsentPulls extends LeaderTask {
@@ -33,7 +33,7 @@ export class UnsentPulls extends LeaderTask {
   }
 
   refuse(): void {
-    this.#outcomes.refuse(this.#pulls, this.deadlineMs);
+    this.#outcomes.leave(this.#pulls);
   }
 
   lose(): void {

@@ -1,6 +1,8 @@
 /** Owns a message for a stream's consumer that waits for the stream's leader, or was lost on the way there. */
 import type { NodeId } from '../../../base/brand.ts';
+import { ackKind } from '../../../consumer/index.ts';
 import { LeaderTask, type Lane } from '../leader-route.ts';
+import type { ConsumerAddress } from './consumer-address.ts';
 import { type ConsumerMessage, copyParts } from './consumer-frames.ts';
 
 /** The memory that a message needs in addition to its bytes. */
@@ -25,13 +27,16 @@ export class WaitingMessage extends LeaderTask {
   readonly #outcomes: MessageOutcomes;
 
   /** Copies the message. */
-  constructor(message: ConsumerMessage, options: { readonly mayRepeat: boolean; readonly outcomes: MessageOutcomes }) {
+  constructor(message: ConsumerMessage, address: ConsumerAddress, outcomes: MessageOutcomes) {
     super();
     const parts = copyParts(message.parts);
+    const kind = address.kind === 'ack' ? ackKind(parts.buffer, parts.payloadStart, parts.payloadEnd) : 'next';
     this.#message = { ...message, parts };
-    this.#outcomes = options.outcomes;
+    this.#outcomes = outcomes;
     this.bytes = parts.buffer.length + OVERHEAD_BYTES;
-    this.mayRepeat = options.mayRepeat;
+    // A pull request may have been served already, and a repeated `-NAK` would count as another one.
+    this.mayRepeat = kind !== 'next' && kind !== 'nak';
+    this.outlastsOutage = kind !== 'next' && !message.relayed;
   }
 
   runHere(lane: Lane): void {

@@ -159,8 +159,8 @@ scenario(
     const { world } = stage;
     const jobs = await Jobs.create(stage);
     const { client, inbox, got } = await inboxOn(stage, behindLeaf(stage).node);
-    const pull = (batch: number): void => {
-      client.publish(NEXT.replace('$JS.API', DOMAIN_API), String(batch), { reply: inbox });
+    const pull = (request: number | object): void => {
+      client.publish(NEXT.replace('$JS.API', DOMAIN_API), JSON.stringify(request), { reply: inbox });
     };
     const statuses = (): unknown[] =>
       got.splice(0).map((message) => [message.status, headerOf(message, 'Nats-Pending-Messages')]);
@@ -179,13 +179,17 @@ scenario(
     pull(3);
     await world.sleep(100);
     for (const node of world.nodes) node.kill();
-    await world.sleep(11_000);
-    pull(4);
-    await world.sleep(100);
+    await world.sleep(90_000);
+    pull({ batch: 4, expires: 3_000 * NS_PER_MS, idle_heartbeat: 1_200 * NS_PER_MS });
+    await world.sleep(3_200);
     assert.deepEqual(statuses(), [
-      [503, '3'],
-      [503, undefined],
+      [100, undefined],
+      [100, undefined],
+      [408, '4'],
     ]);
+    for (const node of world.nodes) node.start();
+    await stage.eventually('the link is back', () => got.length > 0);
+    assert.deepEqual(statuses(), [[408, '3']]);
   },
 );
 
