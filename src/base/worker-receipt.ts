@@ -9,6 +9,8 @@ export const NO_WORKER = '0';
 export const UNKNOWN_WORKER = '';
 
 export const RECEIPT_PREFIX = '+GOT ';
+/** In place of a receipt, from the witness of a delivery: the message found no subscriber on that node. */
+export const UNHEARD = '=GONE';
 const MAX_WORKER_BYTES = 32;
 
 /** The worker that the receipt in payload[start, end) names. */

@@ -198,6 +198,7 @@ export class KnownNodes {
       leafUrls: known?.leafUrls ?? [],
       clusterUrl: known?.address ?? '',
       version: known?.version ?? '',
+      instance: known?.instance,
       applyLevel: known?.applyLevel ?? 0,
       jetstream: known?.jetstream ?? true,
       tags: known?.tags ?? [],

@@ -15,6 +15,8 @@ export interface NodeInfo {
   readonly leafUrls?: readonly string[];
   readonly clusterUrl: string;
   readonly version: string;
+  /** The random id of the node's process. Undefined for a standalone server, and for a node that was never seen. */
+  readonly instance?: string | undefined;
   readonly jetstream: boolean;
   /**
    * The newest rules by which the node applies stream entries; 0 for those of the first version, or if the node was

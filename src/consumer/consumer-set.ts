@@ -37,6 +37,7 @@ import type {
   DeadLetterPort,
   OtherConsumers,
   Outlet,
+  WitnessPort,
 } from './types.ts';
 
 const TOLD_PER_TURN = 128;
@@ -46,6 +47,8 @@ export interface ConsumerSetOptions {
   readonly outlet: Outlet;
   /** Without it, dead messages wait. */
   readonly deadLetters?: DeadLetterPort | undefined;
+  /** Undefined on a single server. */
+  readonly witnesses?: WitnessPort | undefined;
   readonly logger: Logger;
   readonly domain?: string | undefined;
   /**
@@ -91,6 +94,7 @@ class StreamConsumers implements ConsumerSet {
       registry: this.#registry,
       outlet,
       deadLetters: options.deadLetters,
+      witnesses: options.witnesses,
       runtime,
       logger,
       replies: replySubjects(options.replyLayout ?? 'short', place),
@@ -279,6 +283,10 @@ class StreamConsumers implements ConsumerSet {
     if ((consumer ?? this.#registry.get(name)?.replicated)?.config.flowControl !== true) return false;
     consumer?.flowControl(subject, flowControlAck(headers));
     return true;
+  }
+
+  witnessesChanged(lost?: string): void {
+    this.#term?.witnessesChanged(lost);
   }
 
   serverStopping(): void {

@@ -1,6 +1,7 @@
 /** Owns the types that a consumer shares with its users: configuration, state, and the outlet for its messages. */
 import type { ConsumerSeq, Seq, TimestampUs } from '../base/brand.ts';
 import type { ApiError } from '../base/api-errors.ts';
+import type { DeliveryTracking } from '../base/delivery-stamp.ts';
 import type { CONSUMER_FIELDS } from '../base/config/consumer-fields.ts';
 import type { ConfigOf } from '../base/config/field.ts';
 import type { StoredMessage, ConsumerMachine } from '../stream/index.ts';
@@ -150,6 +151,8 @@ export interface DeadMessage {
 export interface DeliveryTarget {
   readonly subject: string;
   readonly interested: boolean;
+  /** The nodes that would pass a message on now (base/delivery-stamp.ts). Missing: none can vouch for it. */
+  readonly witnesses?: string;
   close(): void;
 }
 
@@ -167,21 +170,20 @@ export interface Outlet {
   ): DeliveryTarget;
   /**
    * Sends `message` to the target's subscribers, under its own subject and with `reply` (ASCII, copied) as reply
-   * subject. Returns false if it reached no subscriber. With `wantsReceipt`, an ack that names the worker follows
-   * (base/worker-receipt.ts).
+   * subject. Returns false if it reached no subscriber.
    */
   deliver(
     target: DeliveryTarget,
     message: StoredMessage,
     reply: Buffer,
     replyBytes: number,
-    wantsReceipt: boolean,
+    tracking: DeliveryTracking,
   ): boolean;
   /** Like `deliver`, with other headers or without the payload. */
   deliverParts(
     target: DeliveryTarget,
     parts: { readonly subject: Buffer; readonly headers: Buffer; readonly payload: Buffer; readonly reply: string },
-    wantsReceipt: boolean,
+    tracking: DeliveryTracking,
   ): boolean;
   /** Returns a target that is `interested` while the worker that a receipt has named is connected. */
   watchWorker(worker: string, onChange: () => void): DeliveryTarget;
@@ -193,6 +195,19 @@ export interface Outlet {
   congested(target: DeliveryTarget): boolean;
   /** True while consumers must keep no more waiting requests and pending acks than by default. */
   readonly isShortOfMemory?: boolean;
+}
+
+/** The way from a stream's leader to the witnesses of its deliveries (base/delivery-stamp.ts). */
+export interface WitnessPort {
+  /** The stream's Raft group. */
+  readonly group: number;
+  /** `away`: its process has ended, or has no link. `silent`: it has one, but was not heard lately. */
+  presenceOf(witness: string): 'responsive' | 'silent' | 'away';
+  /**
+   * Asks a witness that is not away for the highest consumer sequence that it has passed on for each consumer; Infinity
+   * if it doesn't know. From then on it drops the messages of earlier terms. @throws {UnavailableError}
+   */
+  ask(witness: string, term: number, consumerIds: readonly number[]): Promise<readonly number[]>;
 }
 
 /** The copy of a dead message. */
@@ -391,6 +406,8 @@ export interface ConsumerSet extends ConsumerMachine {
    * control.
    */
   flowControl(name: string, subject: string, headers: Buffer): boolean;
+  /** Other witnesses can be reached than before. `lost`: the link to this one has broken, and messages with it. */
+  witnessesChanged(lost?: string): void;
   /** The node is about to stop: notifies the clients that wait for a consumer without other replicas. */
   serverStopping(): void;
   /** This node led the stream, and stepped down because it lost contact with a majority. */

@@ -59,6 +59,8 @@ export const LEVEL_OF = {
 
   /** A redrive stores only the jobs that fit. The stream's leader decides that, and any member may become it. */
   redrivesFit: 6,
+  /** Consumers record the witnesses of a delivery, and repeat one that reached no client as the same attempt. */
+  witnesses: 6,
 } as const;
 
 /** The newest level that this version knows. */

@@ -132,6 +132,7 @@ export class ConsumerScript implements ScriptRun {
       isShortOfMemory: () => false,
       watchWorker: (worker: string, onChange: () => void) => Object.assign(this.#target(worker), { onChange }),
       knowsJobSteps: () => this.#stream.rulesAreKnown(LEVEL_OF.jobSteps),
+      knowsWitnesses: () => this.#stream.rulesAreKnown(LEVEL_OF.witnesses),
       terminationsHeard: () => true,
     };
     const onReady = (): void => {
@@ -376,8 +377,8 @@ function textOf(outgoing: Outgoing): string | undefined {
       return `${outgoing.target.subject} <- ${statusText(outgoing.headers)}`;
     case 'tell':
       return `${outgoing.inbox} <- ${statusText(outgoing.headers)}`;
-    case 'answer':
-      return `${outgoing.reply} <- answer`;
+    case 'publish':
+      return `${outgoing.subject} <- answer`;
     case 'advise':
       return `advisory ${advisoryText(outgoing.advisory)}`;
     case 'lost':
@@ -412,6 +413,9 @@ function stepTexts(steps: string[]): ProgressSteps {
   return {
     deliver: range('deliver'),
     redeliver: range('redeliver'),
+    resend: (seq) => steps.push(`resend ${seq}`),
+    witnesses: (list) => steps.push(`witnesses ${list}`),
+    redirect: (seq) => steps.push(`redirect ${seq}`),
     finish: range('finish'),
     finishThrough: (_, seq) => steps.push(`finish through ${seq}`),
     exhaust: (seq) => steps.push(`exhaust ${seq}`),

@@ -128,6 +128,9 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
   replaySteps(new ByteReader(new ByteReader(writer.view()).bytes()), {
     deliver: note('deliver'),
     redeliver: note('redeliver'),
+    resend: note('resend'),
+    witnesses: note('witnesses'),
+    redirect: note('redirect'),
     finish: note('finish'),
     finishThrough: note('finishThrough'),
     exhaust: note('exhaust'),

@@ -104,7 +104,7 @@ test('with max_deliver, an ack that arrives while the next attempt is being comm
   assert.deepEqual(summary(await group.run(500)), ['answer']);
 });
 
-test('an attempt committed for a client that has left goes to the next client, as a further attempt', async () => {
+test('an attempt committed for a client that has left goes to the next client, as the same attempt', async () => {
   const group = await groupWith({ maxDeliver: 3 }, 1);
   group.quorum = false;
   group.pull({}, 'left');
@@ -113,7 +113,7 @@ test('an attempt committed for a client that has left goes to the next client, a
   group.pull({}, 'next');
   group.heal();
   const sent = await group.run(10);
-  assert.deepEqual([summary(sent), attempts(sent)], [['next m1'], ['1#2']]);
+  assert.deepEqual([summary(sent), attempts(sent)], [['next m1'], ['1#1']]);
 });
 
 test('a no_wait pull gets its 404 status after a message that was still being committed', async () => {

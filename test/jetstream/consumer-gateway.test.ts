@@ -303,9 +303,9 @@ test('for messages sent to a leader just before its link broke, acks are repeate
   assert.deepEqual(bench.seen, ['in hears 408', 'in hears 408', 'other hears 408']);
   assert.match(bench.lastStatus, /Nats-Pending-Messages: 7\r/);
   await bench.leads(SELF);
-  assert.deepEqual(bench.seen.slice(3), ['ack', 'ack']);
+  assert.deepEqual(bench.seen.slice(3), ['ack', 'ack', 'ack']);
   bench.breaks(OTHER);
-  assert.equal(bench.seen.length, 5, 'it is told of once');
+  assert.equal(bench.seen.length, 6, 'it is told of once');
 });
 
 test('a frame of acks keeps no more memory alive than its own bytes, and later acks do not change it', () => {

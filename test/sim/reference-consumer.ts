@@ -194,13 +194,18 @@ export class ReferenceConsumer {
   }
 
   redeliver(seq: number): void {
-    this.delivered.consumerSeq++;
+    this.resend(seq);
     const message = this.pending.get(seq);
     if (message === undefined) return;
     message.attempts++;
-    this.jobs?.attemptEnded(seq);
     const { maxDeliver } = this.config;
     if (maxDeliver > 0 && message.attempts > maxDeliver) this.#complain(`${seq} gets attempt ${message.attempts}`);
+  }
+
+  /** Another delivery of the same attempt. */
+  resend(seq: number): void {
+    this.delivered.consumerSeq++;
+    if (this.pending.has(seq)) this.jobs?.attemptEnded(seq);
   }
 
   /** Marks a message as acked. Returns true if it was not before. */

@@ -143,6 +143,11 @@ export class ReferenceConsumers {
       exhaust: (seq) => {
         consumer.exhaust(seq);
       },
+      resend: (seq) => {
+        consumer.resend(seq);
+      },
+      witnesses: ignored,
+      redirect: ignored,
       touch: ignored,
       handOut: ignored,
       giveBack: ignored,

@@ -20,9 +20,12 @@ export function expireAcks(ledger: Ledger, answers: WorkerAnswers, nowMs: number
   const end = Math.min(pending.tail, start + CHECKED_PER_CALL);
   let next = nextMs;
   for (let at = start; at < end; at++) {
-    const attempts = pending.attemptsAt(at);
-    if (attempts === 0) continue;
-    const deadlineMs = ledger.state.dueMsAt(at) + SLACK_MS;
+    if (pending.attemptsAt(at) === 0) continue;
+    const attempts = ledger.attemptsMadeAt(at);
+    const deadlineMs = Math.max(
+      ledger.state.dueMsAt(at) + SLACK_MS,
+      ledger.isLast(attempts) ? ledger.verdictsFromMs : 0,
+    );
     if (deadlineMs > nowMs) next = Math.min(next, deadlineMs);
     if (deadlineMs > nowMs || held.has(pending.seqAt(at))) continue;
     answers.timedOut(at);

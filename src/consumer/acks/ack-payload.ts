@@ -1,22 +1,30 @@
-/** Owns what the payload of an ack means: `+ACK`, `-NAK`, `+WPI`, `+NXT`, `+TERM`, and a node's receipt. */
+/** Owns what the payload of an ack means: `+ACK`, `-NAK`, `+WPI`, `+NXT`, `+TERM`, and those that only nodes send. */
 import { startsWith } from '../../base/bytes/starts-with.ts';
 import { parseDurationNs } from '../../base/time/go-duration.ts';
 import { isInt64, parsePlainJson } from '../../base/json.ts';
-import { RECEIPT_PREFIX } from '../../base/worker-receipt.ts';
+import { RECEIPT_PREFIX, UNHEARD } from '../../base/worker-receipt.ts';
 
 /** `ignored`: the client gets its answer, but the message stays pending. */
-export type AckKind = 'ack' | 'nak' | 'progress' | 'next' | 'term' | 'receipt' | 'ignored';
+export type AckKind = 'ack' | 'nak' | 'repeatedNak' | 'progress' | 'next' | 'term' | 'receipt' | 'unheard' | 'ignored';
 
 const MINUS_NAK = Buffer.from('-NAK');
+/** As long as `-NAK`, so that the delay is read in the same way. Earlier versions ignore it. */
+const REPEATED_NAK = Buffer.from('=NAK');
 const PLUS_ACK = Buffer.from('+ACK');
 const PLUS_OK = Buffer.from('+OK');
 const PLUS_WPI = Buffer.from('+WPI');
 const PLUS_NXT = Buffer.from('+NXT');
 const PLUS_TERM = Buffer.from('+TERM');
 const RECEIPT = Buffer.from(RECEIPT_PREFIX);
+const UNHEARD_NOTICE = Buffer.from(UNHEARD);
 /** Longest argument of a `-NAK` that is read. A delay is one number, so longer text can't be one. */
 const MAX_DELAY_BYTES = 4096;
 const MAX_DETAIL_BYTES = 1024;
+
+/** True if a worker has sent the ack, about an attempt that it has. */
+export function isFromWorker(kind: AckKind): boolean {
+  return kind !== 'receipt' && kind !== 'unheard' && kind !== 'ignored';
+}
 
 export function ackKind(payload: Buffer, start: number, end: number): AckKind {
   const length = end - start;
@@ -27,6 +35,8 @@ export function ackKind(payload: Buffer, start: number, end: number): AckKind {
   if (startsWith(payload, start, end, PLUS_TERM)) return 'term';
   if (startsWith(payload, start, end, PLUS_WPI)) return length === PLUS_WPI.length ? 'progress' : 'ignored';
   if (startsWith(payload, start, end, PLUS_OK)) return length === PLUS_OK.length ? 'ack' : 'ignored';
+  if (startsWith(payload, start, end, REPEATED_NAK)) return 'repeatedNak';
+  if (startsWith(payload, start, end, UNHEARD_NOTICE)) return 'unheard';
   return startsWith(payload, start, end, RECEIPT) ? 'receipt' : 'ignored';
 }
 
@@ -37,6 +47,17 @@ export function nakDelayMs(payload: Buffer, start: number, end: number): number 
   if (argument === '') return 0;
   const delayNs = argument.startsWith('{') ? jsonDelayNs(argument) : parseDurationNs(argument);
   return delayNs === undefined || !(delayNs > 0) ? 0 : delayNs / 1e6;
+}
+
+/** Returns a nak as a node repeats it after a failure: without an effect if the leader has had the first one. */
+export function repeatedNak(payload: Buffer, start: number, end: number): Buffer {
+  const argumentStart = start + MINUS_NAK.length;
+  return Buffer.concat([REPEATED_NAK, payload.subarray(argumentStart, Math.min(end, argumentStart + MAX_DELAY_BYTES))]);
+}
+
+/** Returns a `+TERM` with no more of its reason than a dead letter has. */
+export function shortTerm(payload: Buffer, start: number, end: number): Buffer {
+  return Buffer.from(payload.subarray(start, Math.min(end, start + PLUS_TERM.length + 1 + MAX_DETAIL_BYTES)));
 }
 
 /** Reason that the client gave for terminating the message; empty if none. */

@@ -3,6 +3,7 @@
  * order, so the set consists of parallel arrays sorted by stream sequence: entries are appended at the end, marked dead
  * in the middle, and trimmed at the head.
  */
+import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { InvariantError } from '../../base/errors.ts';
 
 const INITIAL_CAPACITY = 16;
@@ -11,12 +12,18 @@ const MIN_FREED_CAPACITY = 128;
 const MAX_KEPT_CAPACITY = 32_768;
 const EMPTY = new Float64Array(0);
 const EMPTY_COUNTS = new Uint32Array(0);
+const EMPTY_LISTS: string[] = [];
+/** Stands in place of the witnesses of a delivery that reached no client, in the leader's copy only. */
+export const NOT_RECEIVED = '-';
 
 export class AckPending {
   /** Stream sequences, ascending within [head, tail), dead entries included. */
   #seqs = EMPTY;
   /** Consumer sequence of each message's first delivery, from which the ack floor is computed. */
   #firstDeliveries = EMPTY;
+  /** Consumer sequence and witnesses of each message's latest delivery (base/delivery-stamp.ts). */
+  #lastDeliveries = EMPTY;
+  #witnesses = EMPTY_LISTS;
   /** Replicated time in milliseconds at which the ack wait began: the last delivery or `+WPI`. */
   #deliveredMs = EMPTY;
   /** Time at which the message was stored; 0 if this node doesn't know it. */
@@ -83,8 +90,22 @@ export class AckPending {
     return this.#messageUs[position]!;
   }
 
-  /** Adds a message that is not pending. */
-  add(seq: number, firstDelivery: number, deliveredMs: number, attempts = 1, messageUs = 0): void {
+  /** Only known for a delivery with witnesses. */
+  lastDeliveryAt(position: number): number {
+    return this.#lastDeliveries[position]!;
+  }
+
+  witnessesAt(position: number): string {
+    return this.#witnesses[position]!;
+  }
+
+  witnessAt(position: number, witnesses: string, lastDelivery = this.#lastDeliveries[position]!): void {
+    this.#witnesses[position] = witnesses;
+    this.#lastDeliveries[position] = lastDelivery;
+  }
+
+  /** Adds a message that is not pending, and returns its position. */
+  add(seq: number, firstDelivery: number, deliveredMs: number, attempts = 1, messageUs = 0): number {
     if (this.#tail === this.#seqs.length) this.#makeRoom();
     const isLast = this.#tail === this.#head || seq > this.#seqs[this.#tail - 1]!;
     const at = isLast ? this.#tail++ : this.#openGap(seq);
@@ -95,6 +116,8 @@ export class AckPending {
     this.#attempts[at] = attempts;
     if (++this.#size > this.#peak) this.#peak = this.#size;
     if (attempts > 1) this.#redelivered++;
+    this.witnessAt(at, NO_WITNESSES, firstDelivery);
+    return at;
   }
 
   /**
@@ -124,6 +147,8 @@ export class AckPending {
     if (start === end) return;
     this.#seqs.copyWithin(to, start, end);
     this.#firstDeliveries.copyWithin(to, start, end);
+    this.#lastDeliveries.copyWithin(to, start, end);
+    this.#witnesses.copyWithin(to, start, end);
     this.#deliveredMs.copyWithin(to, start, end);
     this.#messageUs.copyWithin(to, start, end);
     this.#attempts.copyWithin(to, start, end);
@@ -185,7 +210,8 @@ export class AckPending {
     const isSpare = capacity > MAX_KEPT_CAPACITY || (capacity > MIN_FREED_CAPACITY && this.#peak * 8 < capacity);
     this.#peak = 0;
     if (!isSpare) return;
-    this.#seqs = this.#firstDeliveries = this.#deliveredMs = this.#messageUs = EMPTY;
+    this.#seqs = this.#firstDeliveries = this.#lastDeliveries = this.#deliveredMs = this.#messageUs = EMPTY;
+    this.#witnesses = EMPTY_LISTS;
     this.#attempts = EMPTY_COUNTS;
   }
 
@@ -207,7 +233,14 @@ export class AckPending {
     for (let at = this.#head; at < this.#tail; at++) {
       const attempts = this.#attempts[at]!;
       if (attempts === 0) continue;
-      copy.add(this.#seqs[at]!, this.#firstDeliveries[at]!, this.#deliveredMs[at]!, attempts, this.#messageUs[at]);
+      const to = copy.add(
+        this.seqAt(at),
+        this.firstDeliveryAt(at),
+        this.deliveredMsAt(at),
+        attempts,
+        this.#messageUs[at],
+      );
+      copy.witnessAt(to, this.witnessesAt(at), this.lastDeliveryAt(at));
     }
     return copy;
   }
@@ -219,6 +252,8 @@ export class AckPending {
     const next = grow ? Math.max(INITIAL_CAPACITY, capacity * 2) : capacity;
     const seqs = grow ? new Float64Array(next) : this.#seqs;
     const firstDeliveries = grow ? new Float64Array(next) : this.#firstDeliveries;
+    const lastDeliveries = grow ? new Float64Array(next) : this.#lastDeliveries;
+    const witnesses = grow ? new Array<string>(next).fill(NO_WITNESSES) : this.#witnesses;
     const deliveredMs = grow ? new Float64Array(next) : this.#deliveredMs;
     const messageUs = grow ? new Float64Array(next) : this.#messageUs;
     const attempts = grow ? new Uint32Array(next) : this.#attempts;
@@ -227,6 +262,8 @@ export class AckPending {
       if (this.#attempts[at] === 0) continue;
       seqs[to] = this.#seqs[at]!;
       firstDeliveries[to] = this.#firstDeliveries[at]!;
+      lastDeliveries[to] = this.#lastDeliveries[at]!;
+      witnesses[to] = this.#witnesses[at]!;
       deliveredMs[to] = this.#deliveredMs[at]!;
       messageUs[to] = this.#messageUs[at]!;
       attempts[to] = this.#attempts[at]!;
@@ -234,6 +271,8 @@ export class AckPending {
     }
     this.#seqs = seqs;
     this.#firstDeliveries = firstDeliveries;
+    this.#lastDeliveries = lastDeliveries;
+    this.#witnesses = witnesses;
     this.#deliveredMs = deliveredMs;
     this.#messageUs = messageUs;
     this.#attempts = attempts;

@@ -1,14 +1,26 @@
 /** Owns the effect of each kind of ack on the consumer, and when the client gets its answer. */
 import type { TimestampUs } from '../../base/brand.ts';
+import { isOneWitness } from '../../base/delivery-stamp.ts';
 import { receiptWorker } from '../../base/worker-receipt.ts';
 import type { AttemptFacts } from '../advisories.ts';
 import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { JobSettings } from '../types.ts';
-import { ackKind, nakDelayMs, nextRequest, termDetail, termReason } from './ack-payload.ts';
+import {
+  type AckKind,
+  ackKind,
+  isFromWorker,
+  nakDelayMs,
+  nextRequest,
+  repeatedNak,
+  shortTerm,
+  termDetail,
+  termReason,
+} from './ack-payload.ts';
 import type { AckSampling } from './ack-sampling.ts';
 import type { AckTokens } from './ack-subject.ts';
+import type { UnrecordedAcks } from './unrecorded-acks.ts';
 import { WorkerAnswers } from './worker-answers.ts';
 import type { WorkerWatch } from './worker-watch.ts';
 
@@ -22,6 +34,8 @@ export class Acks {
   lastUs: TimestampUs | undefined;
   /** Undefined without `release_after_disconnect`. */
   workers: WorkerWatch | undefined;
+  /** Undefined on a single server. */
+  unrecorded: UnrecordedAcks | undefined;
 
   constructor(
     environment: CoreEnvironment,
@@ -38,7 +52,12 @@ export class Acks {
   /** Applies an ack whose kind stands in payload[start, end). `reply` is empty if the client wants no answer. */
   handle(tokens: AckTokens, payload: Buffer, start: number, end: number, reply: string): void {
     const kind = ackKind(payload, start, end);
-    if (this.#ledger.state.custody !== undefined && kind !== 'progress' && kind !== 'receipt' && kind !== 'ignored') {
+    if (kind === 'repeatedNak' && !this.#isUnderWay(tokens)) {
+      if (reply !== '') this.#effects.answer(reply);
+      return;
+    }
+    this.#keepUntilRecorded(kind, tokens, payload, start, end);
+    if (this.#ledger.state.custody !== undefined && kind !== 'progress' && isFromWorker(kind)) {
       this.answers.answered(tokens.seq, tokens.consumerSeq, this.#environment.nowMs);
     }
     switch (kind) {
@@ -57,6 +76,7 @@ export class Acks {
         if (reply !== '') this.#effects.nextPull = nextRequest(payload, start, end);
         return;
       case 'nak':
+      case 'repeatedNak':
         this.#nak(tokens, nakDelayMs(payload, start, end));
         break;
       case 'progress':
@@ -64,6 +84,9 @@ export class Acks {
         break;
       case 'receipt':
         this.workers?.received(tokens, receiptWorker(payload, start, end));
+        break;
+      case 'unheard':
+        this.#unheard(tokens);
         break;
       case 'ignored':
         break;
@@ -79,6 +102,28 @@ export class Acks {
     const { deliveredConsumerSeq, deliveredStreamSeq } = this.#ledger.state;
     this.#ledger.finishThrough(Math.min(consumerSeq, deliveredConsumerSeq), Math.min(seq, deliveredStreamSeq));
     this.lastUs = this.#environment.runtime.wallUs();
+  }
+
+  /** True if the attempt is the message's latest, and has had no nak. */
+  #isUnderWay({ seq, attempts }: AckTokens): boolean {
+    const { state } = this.#ledger;
+    return state.pending.attempts(seq) === attempts && !state.isGivenBack(seq);
+  }
+
+  /** A witness had no subscriber for the delivery. Another witness may have had one. */
+  #unheard({ seq, consumerSeq }: AckTokens): void {
+    const { pending } = this.#ledger.state;
+    const at = pending.find(seq);
+    if (at < 0 || pending.lastDeliveryAt(at) !== consumerSeq) return;
+    if (isOneWitness(pending.witnessesAt(at))) this.#ledger.notReceived(seq);
+  }
+
+  #keepUntilRecorded(kind: AckKind, tokens: AckTokens, payload: Buffer, start: number, end: number): void {
+    const { unrecorded } = this;
+    if (unrecorded === undefined || !this.#ledger.state.tracks(tokens.seq)) return;
+    if (kind === 'ack' || kind === 'next') unrecorded.add(tokens);
+    else if (kind === 'term') unrecorded.add(tokens, shortTerm(payload, start, end));
+    else if (kind === 'nak' || kind === 'repeatedNak') unrecorded.add(tokens, repeatedNak(payload, start, end));
   }
 
   #finish(tokens: AckTokens): void {

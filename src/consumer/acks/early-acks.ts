@@ -6,7 +6,7 @@
 import type { Seq } from '../../base/brand.ts';
 import type { SubjectFilter } from '../../stream/index.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
-import { ackKind } from './ack-payload.ts';
+import { ackKind, isFromWorker } from './ack-payload.ts';
 import type { AckTokens } from './ack-subject.ts';
 
 /** Further acks, and longer ones, are dropped. Their messages are delivered again. */
@@ -49,7 +49,7 @@ export class EarlyAcks {
     if (consumerSeq <= this.#recordedConsumerSeq || timeUs === 0) return;
     const kind = ackKind(payload, 0, payload.length);
     const subject = this.#stream.subjectOf(seq as Seq);
-    if (kind === 'receipt' || kind === 'ignored' || subject === undefined) return;
+    if (!isFromWorker(kind) || subject === undefined) return;
     if (filter?.matches(subject, 0, subject.length) === false) return;
     const ack = { tokens: { ...tokens }, payload: Buffer.from(payload), reply };
     this.#waiting.set(seq, [...(this.#waiting.get(seq) ?? []), ack]);

@@ -79,7 +79,7 @@ export class WorkerWatch {
     const ledger = this.#ledger;
     for (const [seq, worker] of ledger.state.jobs?.workers ?? []) {
       if (!released.has(worker)) continue;
-      const attempts = ledger.state.pending.attempts(seq);
+      const attempts = ledger.attemptsMadeAt(ledger.state.pending.find(seq));
       if (ledger.isLast(attempts)) ledger.giveUp(seq, attempts);
       else ledger.retry(seq);
       this.#effects.turn = true;

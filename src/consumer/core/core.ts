@@ -18,11 +18,13 @@ import type { AckTokens } from '../acks/ack-subject.ts';
 import { Acks } from '../acks/acks.ts';
 import { EarlyAcks, type EarlyAck } from '../acks/early-acks.ts';
 import { isStaleAck } from '../acks/stale-acks.ts';
+import { UnrecordedAcks } from '../acks/unrecorded-acks.ts';
 import { WorkerWatch } from '../acks/worker-watch.ts';
 import type { AttemptFacts } from '../advisories.ts';
 import { limitsWorkers } from '../config/attempt-rules.ts';
 import { DEFAULT_MAX_WAITING } from '../config/defaults.ts';
 import { consumerInfo } from '../consumer-info.ts';
+import { Doubt } from '../delivery/doubts.ts';
 import { MessageSource } from '../delivery/message-source.ts';
 import { PushTarget } from '../delivery/push-target.ts';
 import { continueAfter } from '../delivery/received-position.ts';
@@ -58,6 +60,8 @@ const MESSAGE_DELETED = 'Unacknowledged message was deleted';
 const MAX_LEAVING_LANES = 8192;
 /** Further messages that have expired stay in the stream, and become dead when there is room. */
 const MAX_DEAD_FOR_EXPIRY = 100_000;
+/** How long a last attempt that has timed out waits for a witness: enough for a restarted node to reach the others. */
+const WITNESS_WAIT_MS = 3_000;
 const NO_ACKS: readonly EarlyAck[] = [];
 
 interface CoreHost {
@@ -112,6 +116,7 @@ export class ConsumerCore {
     this.#priority = new PriorityRule(environment, effects, { ledger, source });
     this.#pulls = new PullQueue(environment, effects, { rule: this.#priority, recorded: waiting });
     this.#acks = new Acks(environment, effects, { ledger, sampling });
+    if (environment.isInCluster === true) this.#acks.unrecorded = new UnrecordedAcks();
     this.dispatcher = new Dispatcher(environment, effects, { ledger, source, pulls: this.#pulls, sampling, onReady });
     this.#inactivity = new Inactivity(environment);
     this.#pause = new Pause(environment);
@@ -203,6 +208,7 @@ export class ConsumerCore {
   deposed(known: ReadonlySet<string>): void {
     this.ledger.held.close(this.#effects);
     this.#pulls.leaderChanged(known);
+    this.#acks.unrecorded?.passOn(this.#effects, this.#environment, this.ledger.state.name);
     this.close();
   }
 
@@ -306,6 +312,29 @@ export class ConsumerCore {
     const returned = push.interestChanged(this.#environment.nowMs());
     if (returned && this.ledger.unconfirmed) this.#effects.resend = true;
     this.#used();
+  }
+
+  // ---- witnesses ------------------------------------------------------------------------------------------------
+
+  /** Returns the doubt about the pending deliveries, or those that went to the witness `only`; undefined if none. */
+  doubt(only: string | undefined): Doubt | undefined {
+    if (this.ledger.state.pending.size === 0) return undefined;
+    const doubt = new Doubt(this.ledger, only);
+    if (doubt.unanswered.size === 0) return undefined;
+    this.ledger.verdictsFromMs = this.#environment.nowMs() + WITNESS_WAIT_MS;
+    return doubt;
+  }
+
+  hasDoubt({ consumerId, through }: Doubt): boolean {
+    const { id, pending, floorConsumerSeq } = this.ledger.state;
+    return consumerId === id && pending.size > 0 && floorConsumerSeq < through;
+  }
+
+  testified(doubt: Doubt, witness: string, mark: number): void {
+    for (const seq of doubt.answered(this.ledger, witness, mark)) this.ledger.notReceived(seq);
+    if (doubt.unanswered.size > 0) return;
+    this.ledger.verdictsFromMs = 0;
+    this.#recheckAcks();
   }
 
   // ---- operators ------------------------------------------------------------------------------------------------
@@ -470,6 +499,7 @@ export class ConsumerCore {
   beforeRecord(): void {
     const { held, state, log } = this.ledger;
     held.beforeRecord();
+    this.#acks.unrecorded?.beforeRecord();
     this.#priority.beforeRecord();
     if (!this.#hasFollowers() && state.waiting.size === 0) return;
     recordInboxes(state.waiting, waitingList(this.#pulls.all, this.#environment.knowsJobSteps()), log);
@@ -480,6 +510,7 @@ export class ConsumerCore {
     this.ledger.followFloor();
     this.#priority.afterRecord();
     this.ledger.held.afterRecord();
+    this.#acks.unrecorded?.afterRecord();
     this.#followDead();
     if (!needsOrder(this.ledger)) endOrder(this.dispatcher, this.ledger);
     if (this.#isAwaited()) this.#effects.turn = true;

@@ -16,13 +16,14 @@
  * something changes that may allow a delivery: see `ConsumerEffects.turn`, and `retryAtMs` for the passing of time.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
+import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { withReadableSource } from '../../base/headers/added-headers.ts';
 import { emptyStoredMessage, type StoredMessage } from '../../stream/index.ts';
 import type { AckSampling } from '../acks/ack-sampling.ts';
 import { AckReplyWriter } from '../acks/ack-subject.ts';
 import type { EarlyAcks } from '../acks/early-acks.ts';
 import { DeliveryRate } from '../delivery/delivery-rate.ts';
-import { viewToKeep } from '../delivery/held-deliveries.ts';
+import { type HeldDelivery, viewToKeep } from '../delivery/held-deliveries.ts';
 import { headersOnly, wholeMessage, withHeader, type MessageParts } from '../delivery/message-parts.ts';
 import type { MessageSource } from '../delivery/message-source.ts';
 import { Pacing } from '../delivery/pacing.ts';
@@ -60,6 +61,9 @@ export interface Delivery {
   /** Buffer that begins with the reply subject, of `replyBytes` bytes. */
   reply: Buffer;
   replyBytes: number;
+  consumerSeq: number;
+  /** True if the log names the nodes that pass the message on, which then need its stamp. */
+  isWitnessed: boolean;
 }
 
 export class Dispatcher {
@@ -84,8 +88,10 @@ export class Dispatcher {
   #reply: AckReplyWriter | undefined;
   /** The message that is delivered again, or was deferred. */
   readonly #view = emptyStoredMessage();
-  /** True if the message that the search found is in `#source`, not in `#view`. */
-  #isFromSource = false;
+  /** Where the search found its message. A new one is in `#source`, the others are in `#view`. */
+  #found: 'new' | 'deferred' | 'pending' = 'new';
+  /** True if the deliveries of the current turn get witnesses. */
+  #wantsWitnesses = false;
   readonly #onReady: () => void;
   /** True if a pull request could get a message now. */
   readonly #messageWaits = (): boolean => this.#ledger.redelivery.size > 0 || (!this.#ledger.full && this.numNew() > 0);
@@ -120,7 +126,15 @@ export class Dispatcher {
     this.#pulls = parts.pulls;
     this.#sampling = parts.sampling;
     this.#onReady = parts.onReady;
-    this.delivery = { target: undefined, message: this.#view, parts: undefined, reply: NO_REPLY, replyBytes: 0 };
+    this.delivery = {
+      target: undefined,
+      message: this.#view,
+      parts: undefined,
+      reply: NO_REPLY,
+      replyBytes: 0,
+      consumerSeq: 0,
+      isWitnessed: false,
+    };
     const idleUs = Math.max(0, environment.runtime.wallUs() - parts.ledger.state.lastDeliveryUs);
     this.rate = new DeliveryRate(environment.nowMs() - idleUs / 1000);
     this.restartPacing();
@@ -148,7 +162,14 @@ export class Dispatcher {
   beginTurn(): void {
     this.#nowMs = this.#environment.nowMs();
     this.#nowUs = this.#environment.runtime.wallUs();
+    this.#wantsWitnesses = this.#environment.isInCluster === true && this.#canResend();
     this.order?.lookUpKeys();
+  }
+
+  /** True if a delivery that reached no client can be made again as the same attempt. */
+  #canResend(): boolean {
+    const { ackPolicy, direct } = this.#ledger.state.config;
+    return (ackPolicy === 'explicit' || ackPolicy === 'all') && !direct && this.#environment.knowsWitnesses();
   }
 
   /**
@@ -163,10 +184,10 @@ export class Dispatcher {
     if (!this.#hasClient()) return 'none';
     const attempt = this.#nextMessage(queue);
     if (attempt <= 0) return attempt === DEFERRED ? 'deferred' : 'none';
-    const message = this.#isFromSource ? this.#source.view : this.#view;
+    const message = this.#found === 'new' ? this.#source.view : this.#view;
     const step = this.#assign(message, attempt);
     if (step !== 'none') this.#lastUs = this.#nowUs;
-    else if (this.#isFromSource) this.#source.putBack();
+    else if (this.#found === 'new') this.#source.putBack();
     return step;
   }
 
@@ -219,7 +240,7 @@ export class Dispatcher {
 
   /** Finds the next message and returns the number of its delivery attempt. */
   #nextMessage(redelivery: RedeliveryQueue): number {
-    this.#isFromSource = false;
+    this.#found = 'pending';
     const attempt = redelivery.size > 0 ? this.#nextRedelivery(redelivery) : NO_MESSAGE;
     return attempt === NO_MESSAGE ? this.#nextNew() : attempt;
   }
@@ -228,10 +249,11 @@ export class Dispatcher {
   #nextRedelivery(redelivery: RedeliveryQueue): number {
     const { state } = this.#ledger;
     for (let seq = redelivery.peek(); seq !== undefined; seq = redelivery.peek()) {
-      const attempts = state.pending.attempts(seq);
-      if (attempts === 0 || this.#ledger.isLast(attempts)) {
+      const at = state.pending.find(seq);
+      const attempts = at < 0 ? 0 : this.#ledger.attemptsMadeAt(at);
+      if (at < 0 || this.#ledger.isLast(attempts)) {
         redelivery.take(seq);
-        if (attempts > 0) this.#ledger.giveUp(seq, attempts);
+        if (at >= 0) this.#ledger.giveUp(seq, attempts);
         continue;
       }
       const step = this.#environment.stream.read(seq as Seq, this.#view, this.#onReady);
@@ -248,9 +270,10 @@ export class Dispatcher {
     if (this.#ledger.full) return NO_MESSAGE;
     const { order } = this;
     if (order?.readsAhead === true && this.#readAhead(order)) return DEFERRED;
+    this.#found = 'deferred';
     const free = order === undefined ? 'none' : order.nextFree(this.#view);
     if (free !== 'none') return free === 'message' ? 1 : LOADING;
-    this.#isFromSource = true;
+    this.#found = 'new';
     for (;;) {
       switch (this.#source.next()) {
         case 'message':
@@ -306,9 +329,9 @@ export class Dispatcher {
     const nowMs = this.#nowMs;
     const ledger = this.#ledger;
     const { seq, timestampUs } = message;
-    const isFromSource = this.#isFromSource;
+    const isFromSource = this.#found === 'new';
     const ahead = isFromSource ? this.#source.numAfterNext() : this.#source.numPending();
-    const wasDeferred = attempt === 1 && !isFromSource;
+    const wasDeferred = this.#found === 'deferred';
     const left = ahead + ledger.state.numDeferred - (wasDeferred ? 1 : 0);
     const consumerSeq = ledger.state.deliveredConsumerSeq + 1;
     const replyBytes = this.#replyWriter().write(attempt, seq, consumerSeq, timestampUs, left);
@@ -324,8 +347,9 @@ export class Dispatcher {
     }
     this.#request = request;
     this.bytes = bytes;
-    if (attempt === 1) ledger.deliver(seq, nowMs, timestampUs);
-    else ledger.redeliver(seq, attempt, nowMs);
+    const witnesses = this.#wantsWitnesses ? this.#witnessesOf(request) : NO_WITNESSES;
+    if (this.#found === 'pending') ledger.redeliver(seq, attempt, nowMs, witnesses);
+    else ledger.deliver(seq, nowMs, timestampUs, witnesses);
     if (jobs !== undefined && request !== undefined) ledger.handOut(seq, request.worker);
     if (jobs?.rate !== undefined) this.rate.delivered(jobs.rate, nowMs);
     if (isFromSource) {
@@ -335,7 +359,7 @@ export class Dispatcher {
       this.order?.deliveredFree(seq);
     }
     if (!this.recordsFirst) {
-      this.#prepare(message, request, replyBytes);
+      this.#prepare(message, request, replyBytes, consumerSeq, witnesses);
       return 'send';
     }
     const kept = ledger.state.config.ackPolicy === 'none' ? viewToKeep(message) : undefined;
@@ -368,22 +392,37 @@ export class Dispatcher {
   }
 
   /**
-   * The message reached no client. The next pull request gets it at once. A push consumer retries after the ack wait,
-   * or loses the message if it has no acks.
+   * The message reached no client. If the subscriber has left, the next one gets the same attempt. Otherwise the message
+   * itself was refused, and would be again: the next pull request gets another attempt at once, and a push consumer
+   * retries after the ack wait, or loses the message if it has no acks.
    */
   #notTaken(seq: number, request: WaitingPull | undefined): void {
+    const ledger = this.#ledger;
+    if (!(request ?? this.push!).target.interested && this.#canResend()) ledger.notReceived(seq);
+    else if (request !== undefined && ledger.state.config.ackPolicy !== 'none') ledger.retry(seq);
     if (request === undefined) return;
-    if (this.#ledger.state.config.ackPolicy !== 'none') this.#ledger.retry(seq);
     this.#effects.turn ||= this.#pulls.limits !== undefined;
     this.#pulls.abandon(request);
   }
 
-  #prepare(message: StoredMessage, request: WaitingPull | undefined, replyBytes: number): void {
+  #witnessesOf(request: WaitingPull | undefined): string {
+    return (request ?? this.push)?.target.witnesses ?? NO_WITNESSES;
+  }
+
+  #prepare(
+    message: StoredMessage,
+    request: WaitingPull | undefined,
+    replyBytes: number,
+    consumerSeq: number,
+    witnesses: string,
+  ): void {
     const { delivery } = this;
     delivery.target = request === undefined ? this.push!.target : request.target;
     delivery.message = message;
     delivery.parts = this.#changedParts(message, request);
     delivery.replyBytes = replyBytes;
+    delivery.consumerSeq = consumerSeq;
+    delivery.isWitnessed = witnesses !== NO_WITNESSES;
   }
 
   /** Returns undefined if the message is sent as it was stored. */
@@ -423,6 +462,10 @@ export class Dispatcher {
       const { seq, request, kept } = next;
       // An ack of an earlier attempt may have arrived while this one waited.
       if (kept !== undefined || state.pending.has(seq)) {
+        if (this.#hasStrayed(next)) {
+          this.#redirectHeld();
+          return false;
+        }
         const step =
           kept === undefined ? this.#environment.stream.read(seq as Seq, this.#view, this.#onReady) : 'message';
         if (step === 'wait') return false;
@@ -430,13 +473,32 @@ export class Dispatcher {
           const { attempts, consumerSeq, left } = next;
           const message = kept ?? this.#view;
           const replyBytes = this.#replyWriter().write(attempts, seq, consumerSeq, message.timestampUs, left);
-          this.#prepare(message, request, replyBytes);
+          this.#prepare(message, request, replyBytes, consumerSeq, this.#recordedWitnesses(seq));
           return true;
         }
       }
       this.#finishRecorded(request);
     }
     return false;
+  }
+
+  #recordedWitnesses(seq: number): string {
+    const { pending } = this.#ledger.state;
+    const at = pending.find(seq);
+    return at < 0 ? NO_WITNESSES : pending.witnessesAt(at);
+  }
+
+  /** True if the message would not pass the nodes that the log names, because its subscribers have changed. */
+  #hasStrayed({ seq, request }: HeldDelivery): boolean {
+    const recorded = this.#recordedWitnesses(seq);
+    return recorded !== NO_WITNESSES && recorded !== this.#witnessesOf(request);
+  }
+
+  /** Records the current witnesses before any further message is sent, so that the order stays. */
+  #redirectHeld(): void {
+    for (const held of this.#ledger.held.holdAgain()) {
+      if (this.#hasStrayed(held)) this.#ledger.redirect(held.seq, this.#witnessesOf(held.request));
+    }
   }
 
   /** `delivery` was sent. `taken`: whether a client received it. */

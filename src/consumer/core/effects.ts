@@ -13,6 +13,8 @@ export const RECORD_UNACKED_MS = 20;
  */
 export const RECORD_LAZILY_MS = 100;
 
+const NO_PAYLOAD = Buffer.alloc(0);
+
 /** An output of the core other than a delivery. `tell` is for an inbox without an open target. */
 export type Outgoing =
   | {
@@ -25,8 +27,7 @@ export type Outgoing =
   | { readonly kind: 'tell'; readonly inbox: string; readonly headers: Buffer }
   /** The target gets nothing more: close it. */
   | { readonly kind: 'close'; readonly target: DeliveryTarget }
-  /** An empty answer to an ack. */
-  | { readonly kind: 'answer'; readonly reply: string }
+  | { readonly kind: 'publish'; readonly subject: string; readonly payload: Buffer }
   | { readonly kind: 'advise'; readonly advisory: Advisory }
   /** Message `seq` can't be read: log it. */
   | { readonly kind: 'lost'; readonly seq: number };
@@ -65,8 +66,13 @@ export class ConsumerEffects {
     this.out.push({ kind: 'close', target });
   }
 
+  /** Sends an empty answer to an ack. */
   answer(reply: string): void {
-    this.out.push({ kind: 'answer', reply });
+    this.publish(reply, NO_PAYLOAD);
+  }
+
+  publish(subject: string, payload: Buffer): void {
+    this.out.push({ kind: 'publish', subject, payload });
   }
 
   advise(advisory: Advisory): void {

@@ -33,6 +33,10 @@ export interface CoreEnvironment {
   watchWorker(worker: string, onChange: () => void): DeliveryTarget;
   /** True if all replicas know the steps of `LEVEL_OF.jobSteps`. */
   knowsJobSteps(): boolean;
+  /** The same for `LEVEL_OF.witnesses`. */
+  knowsWitnesses(): boolean;
+  /** True in a cluster, where nodes are witnesses of deliveries, and keep acks until the stream has a leader. */
+  readonly isInCluster?: boolean;
   /** True if a client subscribes to this consumer's advisories about terminated messages. */
   terminationsHeard(consumer: string): boolean;
 }

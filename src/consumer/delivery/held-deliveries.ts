@@ -66,6 +66,20 @@ export class HeldDeliveries {
     return this.#recorded[this.#next];
   }
 
+  /** Consumer sequence of the oldest delivery; Infinity if there is none. */
+  get firstConsumerSeq(): number {
+    return (this.recorded ?? this.#waiting[0])?.consumerSeq ?? Infinity;
+  }
+
+  /** Makes the recorded deliveries wait for another entry, and returns them. */
+  holdAgain(): readonly HeldDelivery[] {
+    const again = this.#recorded.slice(this.#next);
+    this.#waiting = [...again, ...this.#waiting];
+    this.#recorded = [];
+    this.#next = this.#inEntry = 0;
+    return again;
+  }
+
   hold(held: HeldDelivery): void {
     if (held.kept === undefined) this.#seqs.add(held.seq);
     else this.#keptBytes += keptBytes(held.kept, this.#waiting.at(-1) ?? this.#recorded.at(-1));

@@ -3,6 +3,7 @@
  * this class then sends the messages, notes progress for the log, and requests turns and timers.
  */
 import { byteString } from '../../base/byte-string.ts';
+import type { DeliveryStamp, DeliveryTracking } from '../../base/delivery-stamp.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
 import type { ConsumerAdvisories } from '../advisories.ts';
@@ -11,6 +12,7 @@ import type { Delivery } from '../core/dispatcher.ts';
 import { ConsumerEffects, type Outgoing } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { DeadLetterOwner, DeadLetterSender } from '../dead/dead-letter-sender.ts';
+import type { Doubt } from '../delivery/doubts.ts';
 import { workerOf } from '../pull/worker-limits.ts';
 import type { ProgressLog } from '../state/progress-log.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
@@ -27,6 +29,7 @@ import type {
 import type { DeadlineQueue, Due } from './deadline-queue.ts';
 import type { Delivering, DeliveryBudget, DeliveryTurns } from './delivery-turns.ts';
 import type { ProgressSink, Recorded } from './progress-recorder.ts';
+import type { Doubting } from './witness-inquiry.ts';
 
 const NOTHING = Buffer.alloc(0);
 
@@ -38,6 +41,8 @@ export interface ConsumerServices {
   readonly turns: DeliveryTurns;
   readonly deadlines: DeadlineQueue;
   readonly recorder: ProgressSink;
+  /** Has the group and the term. It is reused for every message. */
+  readonly stamp: DeliveryStamp;
   /** Undefined: dead messages wait. */
   readonly newSender: ((owner: DeadLetterOwner) => DeadLetterSender) | undefined;
   /** True if no other node can lead the stream right now. */
@@ -50,7 +55,7 @@ export interface ConsumerServices {
   resend(consumer: Consumer): void;
 }
 
-export class Consumer implements Delivering, Due, Recorded {
+export class Consumer implements Delivering, Doubting, Due, Recorded {
   armedAtMs = Infinity;
   heapIndex = 0;
   awake = false;
@@ -62,6 +67,9 @@ export class Consumer implements Delivering, Due, Recorded {
   #pushTarget: DeliveryTarget | undefined;
   /** Undefined without dead letters. */
   #deadLetters: DeadLetterSender | undefined;
+  readonly #tracking: DeliveryTracking = { wantsReceipt: false, stamp: undefined };
+  /** Number of witnesses whose answers the next delivery waits for. */
+  #holds = 0;
   #isSending = false;
   #closed = false;
 
@@ -238,6 +246,32 @@ export class Consumer implements Delivering, Due, Recorded {
     return this.#core.inspect(limit);
   }
 
+  // ---- witnesses ------------------------------------------------------------------------------------------------
+
+  /** See `ConsumerCore.doubt`. */
+  doubt(only: string | undefined): Doubt | undefined {
+    return this.#core.doubt(only);
+  }
+
+  hasDoubt(doubt: Doubt): boolean {
+    return !this.#closed && this.#core.hasDoubt(doubt);
+  }
+
+  hold(): void {
+    this.#holds++;
+  }
+
+  release(): void {
+    this.#holds--;
+    this.wake();
+  }
+
+  testified(doubt: Doubt, witness: string, mark: number): void {
+    if (this.#closed || doubt.consumerId !== this.id) return;
+    this.#core.testified(doubt, witness, mark);
+    this.#carryOut();
+  }
+
   // ---- the stream -----------------------------------------------------------------------------------------------
 
   stored(first: number, last: number, count: number): void {
@@ -292,7 +326,8 @@ export class Consumer implements Delivering, Due, Recorded {
     const { dispatcher } = this.#core;
     dispatcher.beginTurn();
     this.#sendRecorded();
-    const more = !this.paused && !this.draining && this.#services.isServing() && this.#deliverWithin(budget);
+    const isStopped = this.paused || this.draining || this.#holds > 0;
+    const more = !isStopped && this.#services.isServing() && this.#deliverWithin(budget);
     this.#carryOut();
     for (const { tokens, payload, reply } of this.#core.takeEarlyAcks())
       this.ack(tokens, payload, 0, payload.length, reply);
@@ -360,12 +395,16 @@ export class Consumer implements Delivering, Due, Recorded {
   }
 
   /** Sends `delivery`, and before it what the core asked to send earlier. Returns false if it reached no client. */
-  #send({ target, message, parts, reply, replyBytes }: Delivery): boolean {
-    const { outlet } = this.#services;
+  #send({ target, message, parts, reply, replyBytes, consumerSeq, isWitnessed }: Delivery): boolean {
+    const { outlet, stamp } = this.#services;
     if (this.#effects.out.length > 0) this.#sendOut();
-    const { wantsReceipts } = this.#core;
-    if (parts === undefined) return outlet.deliver(target!, message, reply, replyBytes, wantsReceipts);
-    return outlet.deliverParts(target!, { ...parts, reply: reply.toString('latin1', 0, replyBytes) }, wantsReceipts);
+    const tracking = this.#tracking;
+    tracking.wantsReceipt = this.#core.wantsReceipts;
+    tracking.stamp = isWitnessed ? stamp : undefined;
+    stamp.consumerId = this.id;
+    stamp.consumerSeq = consumerSeq;
+    if (parts === undefined) return outlet.deliver(target!, message, reply, replyBytes, tracking);
+    return outlet.deliverParts(target!, { ...parts, reply: reply.toString('latin1', 0, replyBytes) }, tracking);
   }
 
   #sendOut(): void {
@@ -394,8 +433,8 @@ export class Consumer implements Delivering, Due, Recorded {
       case 'close':
         outgoing.target.close();
         return;
-      case 'answer':
-        outlet.publish(outgoing.reply, NOTHING);
+      case 'publish':
+        outlet.publish(outgoing.subject, outgoing.payload);
         return;
       case 'advise':
         advisories.publish(this.name, outgoing.advisory);

@@ -4,6 +4,7 @@
  * earlier term can be left over.
  */
 import type { Seq } from '../../base/brand.ts';
+import { emptyStamp } from '../../base/delivery-stamp.ts';
 import { ignoreLostLeadership } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
@@ -17,7 +18,7 @@ import type { RegistryChange, ConsumerRegistry } from '../consumer-registry.ts';
 import { DeadLetterSender } from '../dead/dead-letter-sender.ts';
 import { FEW_CONSUMERS, type Registration } from '../registration.ts';
 import { encodeOperation } from '../state/operations.ts';
-import type { ConsumerConfig, ConsumerInfo, ConsumerWork, DeadLetterPort, Outlet } from '../types.ts';
+import type { ConsumerConfig, ConsumerInfo, ConsumerWork, DeadLetterPort, Outlet, WitnessPort } from '../types.ts';
 import { Consumer, type ConsumerServices } from './consumer.ts';
 import { DeadlineQueue } from './deadline-queue.ts';
 import { DeliveryTurns } from './delivery-turns.ts';
@@ -25,6 +26,7 @@ import { DirectConsumers } from './direct-consumers.ts';
 import { SkippedMessages } from './skipped-messages.ts';
 import { ProgressRecorder } from './progress-recorder.ts';
 import { UnrecordedProgress } from './unrecorded-progress.ts';
+import { WitnessInquiry } from './witness-inquiry.ts';
 
 const EMPTY = Buffer.alloc(0);
 /** Longest wait, before leadership is handed over, for the last acks to be replicated. */
@@ -40,6 +42,7 @@ export interface TermServices {
   readonly registry: ConsumerRegistry;
   readonly outlet: Outlet;
   readonly deadLetters: DeadLetterPort | undefined;
+  readonly witnesses: WitnessPort | undefined;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly replies: ReplySubjects;
@@ -61,14 +64,17 @@ export class LeaderTerm {
   readonly #consumerServices: ConsumerServices;
   /** Services of direct consumers, whose progress is not replicated. */
   readonly #directServices: ConsumerServices;
+  /** Undefined on a single server. */
+  readonly #inquiry: WitnessInquiry | undefined;
   readonly #view = emptyStoredMessage();
   /** True while this node still leads but is about to hand over. */
   #leaving = false;
   /** Once true, it stays so. A consumer's settings may prove it, also for a replica that is down. */
   #knowsJobSteps = false;
+  #knowsWitnesses = false;
 
   constructor(number: Term, services: TermServices) {
-    const { host, registry, outlet, deadLetters, runtime, advisories, nowMs } = services;
+    const { host, registry, outlet, deadLetters, witnesses, runtime, advisories, nowMs } = services;
     const answer = (reply: string): void => {
       outlet.publish(reply, EMPTY);
     };
@@ -76,6 +82,7 @@ export class LeaderTerm {
     this.number = number;
     this.#services = services;
     this.#deadlines = new DeadlineQueue(runtime, nowMs);
+    this.#inquiry = witnesses && new WitnessInquiry(witnesses, runtime, number);
     this.#turns = new DeliveryTurns(runtime, host);
     this.recorder = new ProgressRecorder({ runtime, nowMs, propose: (body) => host.proposeProgress(body), answer });
     this.skippedMessages = new SkippedMessages({
@@ -97,6 +104,8 @@ export class LeaderTerm {
         isShortOfMemory: () => outlet.isShortOfMemory === true,
         watchWorker: (worker, onChange) => outlet.watchWorker(worker, onChange),
         knowsJobSteps,
+        knowsWitnesses: () => (this.#knowsWitnesses ||= host.rulesAreKnown(LEVEL_OF.witnesses)),
+        isInCluster: witnesses !== undefined,
         terminationsHeard: (consumer) => advisories.terminationsHeard(consumer),
       },
       outlet,
@@ -105,6 +114,7 @@ export class LeaderTerm {
       turns: this.#turns,
       deadlines: this.#deadlines,
       recorder: this.recorder,
+      stamp: { ...emptyStamp(), group: witnesses?.group ?? 0, term: number },
       newSender: deadLetters && ((owner) => new DeadLetterSender(owner, host, deadLetters)),
       hasLeaderLease: () => host.hasLeaderLease(),
       isServing: () => this.serving,
@@ -125,12 +135,29 @@ export class LeaderTerm {
   /** Starts deliveries, and continues what the previous leader had not finished. */
   begin(): void {
     for (const registration of this.#services.registry.registrations()) this.#lead(registration, true);
+    this.#doubt(undefined);
     // Resume the filter changes for which the previous leader was still waiting for acks.
     for (const { replicated } of this.#services.registry.registrations()) {
       if (replicated.formerFilters === undefined) continue;
       this.skippedMessages.deliverSkipped(replicated.name).catch(ignoreLostLeadership);
     }
     this.continueSweep();
+  }
+
+  /** See `ConsumerSet.witnessesChanged`. */
+  witnessesChanged(lost: string | undefined): void {
+    if (lost === undefined) this.#inquiry?.ask();
+    else this.#doubt(lost);
+  }
+
+  /** Asks whether the pending deliveries have arrived: all, or those that went to the witness `only`. */
+  #doubt(only: string | undefined): void {
+    if (this.#inquiry === undefined) return;
+    for (const consumer of this.replicated()) {
+      const doubt = consumer.doubt(only);
+      if (doubt !== undefined) this.#inquiry.add(consumer, doubt);
+    }
+    this.#inquiry.ask();
   }
 
   /** Another node leads now, or this one stops. */

@@ -1,5 +1,6 @@
 /** Owns what each step of a committed progress entry does to the replicated state of its consumer. */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
+import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import type { StreamReader } from '../../stream/index.ts';
 import type { ProgressSteps } from './progress-log.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
@@ -17,11 +18,15 @@ export interface Replica {
 export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica: Replica): ProgressSteps {
   const { stream, digest, release } = replica;
   const acks = state.config.ackPolicy !== 'none';
+  let witnesses = NO_WITNESSES;
   return {
+    witnesses: (list) => {
+      witnesses = list;
+    },
     deliver: (seq, count, atMs) => {
       state.lastDeliveryUs = entryUs;
       for (let next = seq; next < seq + count; next++) {
-        state.deliver(next, atMs);
+        state.deliver(next, atMs, 0, witnesses);
         // The message left the stream after the leader had delivered it, so its ack is no longer needed.
         if (acks && !stream.isLive(next as Seq)) state.finish(next);
         else if (!acks) release(next);
@@ -29,7 +34,14 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
     },
     redeliver: (seq, count, atMs) => {
       state.lastDeliveryUs = entryUs;
-      for (let next = seq; next < seq + count; next++) state.redeliver(next, atMs);
+      for (let next = seq; next < seq + count; next++) state.redeliver(next, atMs, witnesses);
+    },
+    resend: (seq, atMs) => {
+      state.lastDeliveryUs = entryUs;
+      state.resend(seq, atMs, witnesses);
+    },
+    redirect: (seq) => {
+      state.redirect(seq, witnesses);
     },
     finish: (seq, count) => {
       state.lastAckUs = entryUs;

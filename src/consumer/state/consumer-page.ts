@@ -1,5 +1,6 @@
 /** Owns the form of consumers in a checkpoint: one page per consumer, and separate pages for long initial lists. */
 import type { TimestampUs } from '../../base/brand.ts';
+import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
 import { ByteReader, ByteWriter } from './compact-bytes.ts';
 import { Custody } from './custody.ts';
@@ -12,6 +13,8 @@ const VERSION = 2;
 const VERSION_WITH_JOBS = 3;
 /** Likewise for the facts of apply level 5: custody, and the details of dead messages. */
 const VERSION_WITH_CUSTODY = 4;
+/** Likewise for the witnesses of pending messages, of apply level 6. */
+const VERSION_WITH_WITNESSES = 5;
 /**
  * A page ends with texts: the times as clients wrote them, and one with this prefix for the last delivery and ack.
  * Earlier versions keep it among the others, where it has no effect.
@@ -45,7 +48,8 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
     writer.number(attempts);
   }
   encodePending(writer, state);
-  if (version === VERSION_WITH_CUSTODY) encodeWithCustody(writer, state);
+  if (version === VERSION_WITH_WITNESSES) encodeWitnesses(writer, state);
+  if (version >= VERSION_WITH_CUSTODY) encodeWithCustody(writer, state);
   else state.jobs?.encode(writer);
   for (const text of state.sentTimes) writer.text(text);
   if (state.lastDeliveryUs + state.lastAckUs > 0) writer.text(`${ACTIVITY}${state.lastDeliveryUs} ${state.lastAckUs}`);
@@ -53,7 +57,10 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
   return writer.copy();
 }
 
-function versionFor({ custody, jobs }: ReplicatedConsumer): number {
+function versionFor({ custody, jobs, pending }: ReplicatedConsumer): number {
+  for (let at = pending.head; at < pending.tail; at++) {
+    if (pending.attemptsAt(at) > 0 && pending.witnessesAt(at) !== NO_WITNESSES) return VERSION_WITH_WITNESSES;
+  }
   if ((custody?.size ?? 0) + (jobs?.dead.details.size ?? 0) > 0) return VERSION_WITH_CUSTODY;
   return jobs === undefined ? VERSION : VERSION_WITH_JOBS;
 }
@@ -71,10 +78,34 @@ function encodeWithCustody(writer: ByteWriter, { custody = new Custody(), jobs }
 }
 
 function decodeWithCustody(reader: ByteReader, state: ReplicatedConsumer): void {
-  state.custody = Custody.decode(reader);
+  const custody = Custody.decode(reader);
+  if (custody.size > 0) state.custody = custody;
   if (reader.byte() === 0) return;
   state.jobs = JobState.decode(reader);
   for (let left = reader.number(); left > 0; left--) state.jobs.dead.explain(reader.number(), reader.text());
+}
+
+/** Each list of witnesses is numbered where it first occurs, and only written there. */
+function encodeWitnesses(writer: ByteWriter, { pending }: ReplicatedConsumer): void {
+  const numbers = new Map<string, number>();
+  for (let at = pending.head; at < pending.tail; at++) {
+    if (pending.attemptsAt(at) === 0) continue;
+    const list = pending.witnessesAt(at);
+    writer.signed(pending.lastDeliveryAt(at) - pending.firstDeliveryAt(at));
+    writer.number(numbers.get(list) ?? numbers.size);
+    if (numbers.has(list)) continue;
+    numbers.set(list, numbers.size);
+    writer.text(list);
+  }
+}
+
+function decodeWitnesses(reader: ByteReader, { pending }: ReplicatedConsumer): void {
+  const lists: string[] = [];
+  for (let at = pending.head; at < pending.tail; at++) {
+    const lastDelivery = pending.firstDeliveryAt(at) + reader.signed();
+    const number = reader.number();
+    pending.witnessAt(at, (lists[number] ??= reader.text()), lastDelivery);
+  }
 }
 
 function encodePending(writer: ByteWriter, { pending }: ReplicatedConsumer): void {
@@ -99,7 +130,7 @@ function encodePending(writer: ByteWriter, { pending }: ReplicatedConsumer): voi
 export function decodeConsumer(page: Buffer): { readonly state: ReplicatedConsumer; readonly initialLength: number } {
   const reader = new ByteReader(page);
   const version = reader.byte();
-  invariant(version >= VERSION && version <= VERSION_WITH_CUSTODY, `unknown version ${version} of a consumer page`);
+  invariant(version >= VERSION && version <= VERSION_WITH_WITNESSES, `unknown version ${version} of a consumer page`);
   const id = reader.number();
   const createdUs = reader.number() as TimestampUs;
   const config = JSON.parse(reader.text()) as ConsumerConfig;
@@ -114,8 +145,9 @@ export function decodeConsumer(page: Buffer): { readonly state: ReplicatedConsum
   state.pin = { id: reader.text(), sinceUs: reader.number() as TimestampUs };
   for (let left = reader.number(); left > 0; left--) state.exhausted.set(reader.number(), reader.number());
   decodePending(reader, state);
+  if (version === VERSION_WITH_WITNESSES) decodeWitnesses(reader, state);
   if (version === VERSION_WITH_JOBS) state.jobs = JobState.decode(reader);
-  if (version === VERSION_WITH_CUSTODY) decodeWithCustody(reader, state);
+  if (version >= VERSION_WITH_CUSTODY) decodeWithCustody(reader, state);
   decodeTexts(reader, state);
   return { state, initialLength };
 }

@@ -4,6 +4,8 @@
  * here as well, because they end together with their message.
  */
 import type { TimestampUs } from '../../base/brand.ts';
+import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
+import { NOT_RECEIVED } from '../acks/ack-pending.ts';
 import { ackWaitMs, limitsWorkers } from '../config/attempt-rules.ts';
 import { DEFAULT_MAX_ACK_PENDING } from '../config/defaults.ts';
 import { RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, type ConsumerEffects } from '../core/effects.ts';
@@ -33,6 +35,8 @@ export class Ledger {
   ackDueMs = Infinity;
   /** An unfinished search for expired messages. `nextMs`: the earliest deadline among those below `fromSeq`. */
   ackSearch: { readonly fromSeq: number; nextMs: number } | undefined;
+  /** No last attempt times out before this, because a witness may yet say that it never arrived. */
+  verdictsFromMs = 0;
   /** Called for each message that stops being pending, dead or deferred, and becomes none of the others. */
   onEnded: ((seq: number) => void) | undefined;
   /** Called for each message that is marked dead. */
@@ -76,9 +80,16 @@ export class Ledger {
     return maxDeliver > 0 && attempts >= maxDeliver;
   }
 
+  /** The attempts of the pending message at position `at`, without one that reached no client. */
+  attemptsMadeAt(at: number): number {
+    const { pending } = this.state;
+    return pending.attemptsAt(at) - (pending.witnessesAt(at) === NOT_RECEIVED ? 1 : 0);
+  }
+
   #isNextLast(seq: number): boolean {
     const { config, pending } = this.state;
-    return limitsWorkers(config) && pending.attempts(seq) + 1 === config.maxDeliver;
+    const at = pending.find(seq);
+    return limitsWorkers(config) && (at < 0 ? 0 : this.attemptsMadeAt(at)) + 1 === config.maxDeliver;
   }
 
   /**
@@ -102,13 +113,14 @@ export class Ledger {
   }
 
   /** Notes a first delivery. `messageUs`: when the message was stored, if known. */
-  deliver(seq: number, nowMs: number, messageUs = 0): void {
+  deliver(seq: number, nowMs: number, messageUs = 0, witnesses = NO_WITNESSES): void {
     const known = this.#countStep();
-    this.state.deliver(seq, nowMs, messageUs);
+    this.state.deliver(seq, nowMs, messageUs, witnesses);
     if (this.#unconfirmed !== undefined) {
       this.#unconfirmed.add(seq, nowMs);
       return;
     }
+    this.log.witnesses(witnesses);
     this.log.deliver(seq, nowMs);
     this.#delivered(1, nowMs, known);
   }
@@ -126,13 +138,35 @@ export class Ledger {
     this.#noted();
   }
 
-  /** Notes a further attempt for `seq`, which waits in the redelivery queue. */
-  redeliver(seq: number, attempts: number, nowMs: number): void {
+  /** Notes another delivery of `seq`, which waits in the redelivery queue. `attempts` includes this one. */
+  redeliver(seq: number, attempts: number, nowMs: number, witnesses: string): void {
     const known = this.#countStep();
     this.redelivery.delete(seq);
-    this.state.redeliver(seq, nowMs);
-    this.log.redeliver(seq, nowMs);
+    this.log.witnesses(witnesses);
+    if (attempts === this.state.pending.attempts(seq)) {
+      this.state.resend(seq, nowMs, witnesses);
+      this.log.resend(seq, nowMs);
+    } else {
+      this.state.redeliver(seq, nowMs, witnesses);
+      this.log.redeliver(seq, nowMs);
+    }
     this.#delivered(attempts, nowMs, known);
+  }
+
+  /** Notes other witnesses for the held delivery of `seq`. */
+  redirect(seq: number, witnesses: string): void {
+    this.state.redirect(seq, witnesses);
+    this.log.witnesses(witnesses);
+    this.log.redirect(seq);
+    this.#effects.record(0);
+  }
+
+  /** The latest delivery of the pending message `seq` reached no client: queues it for the same attempt. */
+  notReceived(seq: number): void {
+    this.state.redirect(seq, NOT_RECEIVED);
+    this.redelivery.delete(seq);
+    this.retry(seq);
+    this.#effects.turn = true;
   }
 
   /** Notes that message `seq` is done. Returns false if it was done before. */

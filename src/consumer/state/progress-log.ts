@@ -9,6 +9,7 @@
  * previous step.
  */
 import { ByteWriter, type ByteReader } from './compact-bytes.ts';
+import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
 import type { DeadReason } from '../types.ts';
 import { DEAD_REASONS } from './dead-messages.ts';
@@ -43,6 +44,10 @@ const STEP = {
   handOut: 20,
   giveBack: 21,
   explain: 22,
+  // The same for apply level 6.
+  witnesses: 23,
+  resend: 24,
+  redirect: 25,
 } as const;
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
@@ -69,6 +74,10 @@ export interface ProgressSteps {
   handOut(seq: number, worker: string): void;
   giveBack(seq: number, retryMs: number): void;
   explain(seq: number, detail: string): void;
+  /** Names the witnesses for the following steps of the entry. Before that, there are none. */
+  witnesses(list: string): void;
+  resend(seq: number, atMs: number): void;
+  redirect(seq: number): void;
 }
 
 type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finish | typeof STEP.defer;
@@ -83,6 +92,7 @@ export class ProgressLog {
   #openSeq = 0;
   #openCount = 0;
   #openMs = 0;
+  #witnesses = NO_WITNESSES;
 
   get empty(): boolean {
     return this.#openKind === 0 && this.#writer.length === 0;
@@ -210,18 +220,36 @@ export class ProgressLog {
     this.#writer.text(detail);
   }
 
+  /** Call it before each `deliver`, `redeliver`, `resend` and `redirect`. */
+  witnesses(list: string): void {
+    if (list === this.#witnesses) return;
+    this.#witnesses = list;
+    this.#step(STEP.witnesses);
+    this.#writer.text(list);
+  }
+
+  resend(seq: number, atMs: number): void {
+    this.#step(STEP.resend);
+    this.#seq(seq);
+    this.#ms(atMs);
+  }
+
+  redirect(seq: number): void {
+    this.#step(STEP.redirect);
+    this.#seq(seq);
+  }
+
   /** Moves all steps into `entry`, with their length first, and empties the log. */
   takeInto(entry: ByteWriter): void {
     this.#closeRange();
     entry.bytes(this.#writer.view());
-    this.#writer.clear();
-    this.#lastSeq = 0;
-    this.#lastMs = 0;
+    this.clear();
   }
 
   /** Drops all steps. */
   clear(): void {
     this.#openKind = 0;
+    this.#witnesses = NO_WITNESSES;
     this.#writer.clear();
     this.#lastSeq = 0;
     this.#lastMs = 0;
@@ -345,6 +373,15 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         break;
       case STEP.explain:
         steps.explain((lastSeq += reader.signed()), reader.text());
+        break;
+      case STEP.witnesses:
+        steps.witnesses(reader.text());
+        break;
+      case STEP.resend:
+        steps.resend((lastSeq += reader.signed()), (lastMs += reader.signed()));
+        break;
+      case STEP.redirect:
+        steps.redirect((lastSeq += reader.signed()));
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

@@ -12,6 +12,8 @@ export class ReplicatedClock {
   readonly #runtime: Runtime;
   #baseMs = 0;
   #monotonicAtBaseMs: number;
+  /** True if the clock may be wrong: it rests on the system clock, or the last entry was far behind it. */
+  #isDoubtful = false;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
@@ -29,11 +31,14 @@ export class ReplicatedClock {
   /**
    * Sets the clock by an entry that a leader stamped with `ms`, `ageMs` ago. The clock of the leader itself (`isOwn`)
    * never goes back. Other nodes go back only if they are far ahead, which happens when the age was computed from a
-   * wrong system clock.
+   * wrong system clock. One entry alone proves nothing: it may have waited for a majority during a long outage.
    */
   observe(ms: number, ageMs: number, isOwn = false): void {
     const aheadMs = this.nowMs() - (ms + ageMs);
-    if (aheadMs >= 0 && (isOwn || aheadMs < FAR_AHEAD_MS)) return;
+    const isFarAhead = !isOwn && aheadMs >= FAR_AHEAD_MS;
+    const follows = aheadMs < 0 || (isFarAhead && this.#isDoubtful);
+    this.#isDoubtful = ageMs >= FAR_AHEAD_MS || (isFarAhead && !follows);
+    if (!follows) return;
     this.#baseMs = ms + ageMs;
     this.#monotonicAtBaseMs = this.#runtime.monotonicMs();
   }

@@ -5,6 +5,7 @@
 import { META_GROUP } from '../../raft/index.ts';
 import { peersJson, replaceMember, shrinkTo } from '../../api/index.ts';
 import { AwaitedStreams } from './awaited-streams.ts';
+import { Witnesses } from './consume/witnesses.ts';
 import { RequestSide } from './request-side.ts';
 import type { JetStreamServiceOptions } from './service-parts.ts';
 import { StreamHolder } from './stream-holder.ts';
@@ -38,7 +39,8 @@ export class JetStreamService {
     });
     const advisories = new Advisories({ ...options, node, clusterName: cluster.clustered ? clusterName : '' });
     this.streams = new LocalStreams(cluster.catalogue, runtime);
-    const parts = { ...options, streams: this.streams, route, advisories };
+    const witnesses = cluster.clustered ? new Witnesses({ ...options, streams: this.streams }) : undefined;
+    const parts = { ...options, streams: this.streams, route, advisories, witnesses };
     this.holder = new StreamHolder(parts);
     awaited.onAwaited((group) => {
       this.holder.prefer(group);

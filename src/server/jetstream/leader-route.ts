@@ -207,12 +207,14 @@ export class LeaderRoute {
   #scheduleRetry(): void {
     if (this.#retryScheduled) return;
     this.#retryScheduled = true;
-    this.#runtime.after(RETRY_MS, () => {
+    const timer = this.#runtime.after(RETRY_MS, () => {
       this.#retryScheduled = false;
       for (const [group, lanes] of [...this.#lanes]) this.#review(group, lanes);
       for (const group of this.#lanes.keys()) if (this.leaderOf(group) === undefined) this.#awaited?.(group);
       if (this.#lanes.size > 0) this.#scheduleRetry();
     });
+    // Acks may wait for a leader that never comes.
+    timer.unref?.();
   }
 }
 

@@ -8,6 +8,7 @@ import type { AccountLimits, ServerLimits } from '../../api/index.ts';
 import type { RefusalCounts } from '../client/refusal-counts.ts';
 import type { TurnEnd } from '../router/index.ts';
 import type { Router } from '../router/types.ts';
+import type { Witnesses } from './consume/witnesses.ts';
 import type { Advisories } from './upkeep/advisories.ts';
 import type { LeaderRoute } from './leader-route.ts';
 import type { LocalStreams } from './local-streams.ts';
@@ -55,4 +56,6 @@ export interface SharedParts extends JetStreamServiceOptions {
   readonly streams: LocalStreams;
   readonly route: LeaderRoute;
   readonly advisories: Advisories;
+  /** Undefined on a single server. */
+  readonly witnesses: Witnesses | undefined;
 }

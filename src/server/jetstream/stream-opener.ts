@@ -20,7 +20,8 @@ import { StreamSourcing } from '../../sourcing/index.ts';
 import { assignedConfig, replicasJson, replicasOf, type ReplicaJson } from '../../api/index.ts';
 import type { Router } from '../router/types.ts';
 import { newestRulesAreKnown } from './apply-rules.ts';
-import { RouterOutlet, type TargetCount } from './consume/consumer-outlet.ts';
+import { RouterOutlet, type OutletShare } from './consume/consumer-outlet.ts';
+import type { Witnesses } from './consume/witnesses.ts';
 import type { LocalStreams } from './local-streams.ts';
 import { Republisher } from './publish/republisher.ts';
 import type { Advisories } from './upkeep/advisories.ts';
@@ -42,6 +43,7 @@ interface Options {
   readonly gate: (assignment: StreamAssignment) => StoreGate;
   readonly upstream: UpstreamNetwork;
   readonly deadLetters: (account: string) => DeadLetterPort;
+  readonly witnesses: Witnesses | undefined;
   readonly batchLimits: Partial<BatchLimits>;
   readonly memoryBudget: MemoryBudget;
   readonly advisories: Advisories;
@@ -55,11 +57,12 @@ export class StreamOpener {
   readonly #groups: HeldGroups;
   readonly #batches: BatchBudget;
   readonly #reads = new ReadBudget();
-  readonly #targets: TargetCount = { open: 0 };
+  readonly #outlets: OutletShare;
 
   constructor(options: Options) {
     this.#options = options;
     this.#streams = options.streams;
+    this.#outlets = { targets: 0, witnesses: options.witnesses };
     const { cluster, logger } = options;
     this.#groups = new HeldGroups({
       node: cluster.node,
@@ -99,7 +102,7 @@ export class StreamOpener {
   #createStream(assignment: StreamAssignment, group: Parameters<typeof createStream>[0]['group']): StateMachine {
     const { cluster, advisories, runtime, router, domain, replyLayout } = this.#options;
     const logger = this.#options.logger.child({ account: assignment.account, stream: assignment.name });
-    const outlet = new RouterOutlet(router, assignment.account, this.#options.memoryBudget, this.#targets);
+    const outlet = new RouterOutlet(router, assignment.account, this.#options.memoryBudget, this.#outlets);
     const deadLetters = this.#options.deadLetters(assignment.account);
     let consumers: ConsumerSet | undefined;
     let sourcing: StreamSourcing | undefined = undefined;
@@ -130,6 +133,7 @@ export class StreamOpener {
           runtime,
           outlet,
           deadLetters,
+          witnesses: this.#options.witnesses?.portFor(assignment.group),
           logger,
           domain,
           replyLayout,

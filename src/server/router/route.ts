@@ -1,9 +1,10 @@
 /** Owns an open route: a subject without wildcards in an account, and who receives messages to it. */
+import type { NodeId } from '../../base/brand.ts';
 import { unpooledCopy } from '../../base/bytes/byte-writing.ts';
 import type { AccountSubjects } from './account-subjects.ts';
 import { type MatchResult, takesStored } from './match/match-result.ts';
 import type { Members } from './interest.ts';
-import type { Source } from './source.ts';
+import { Source } from './source.ts';
 import { isStalled } from './subscription.ts';
 import type { RouteHandle } from './types.ts';
 
@@ -21,6 +22,7 @@ export class Route implements RouteHandle {
   #exactPlain = UNKNOWN;
   /** The route in another account that this one stands for. Its subscribers count for this route, too. */
   readonly #behind: RouteHandle | undefined;
+  #deliverySource: Source | undefined;
   #closed = false;
 
   /** `behind`: the route in another account that this one stands for. It is closed together with this one. */
@@ -46,6 +48,11 @@ export class Route implements RouteHandle {
     return this.#match;
   }
 
+  /** For tracked messages. The account's own source also serves the messages that their receivers publish meanwhile. */
+  get deliverySource(): Source {
+    return (this.#deliverySource ??= new Source('server', this.account));
+  }
+
   get interested(): boolean {
     return this.#behind?.interested ?? this.match.interested;
   }
@@ -62,6 +69,12 @@ export class Route implements RouteHandle {
 
   exactQueue(queue: string): number {
     return receiversIn(this.account.exact(this.subject)?.queues.get(queue));
+  }
+
+  lastNodes(): (NodeId | undefined)[] {
+    const { hops, targets } = this.match;
+    const nodes = hops.flatMap(({ peer }) => (peer.kind === 'node' ? peer.node : []));
+    return [...new Set(nodes), ...(targets > nodes.length ? [undefined] : [])];
   }
 
   pendingBytes(): number {

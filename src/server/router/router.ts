@@ -2,6 +2,7 @@
  * Owns the subject router of a node: its accounts and peers, and the ways in which the server and other nodes hand it
  * messages. All of them lead to message-path.ts. Subjects given as strings are byte strings (protocol/bytes.ts).
  */
+import type { DeliveryStamp, DeliveryTracking } from '../../base/delivery-stamp.ts';
 import { readUint32 } from '../../base/bytes/big-endian.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { REPLY_PREFIX_BYTES } from '../../base/reply-run.ts';
@@ -35,12 +36,14 @@ import type {
   RouteHandle,
   Router,
   ServiceHandler,
+  StampWatcher,
   StoredParts,
 } from './types.ts';
 import { Workers } from './workers.ts';
 
 /** Subscriptions of a lost node that are removed in one turn. */
 const DROPPED_PER_SLICE = 512;
+const UNTRACKED: DeliveryTracking = { wantsReceipt: false, stamp: undefined };
 const NO_NAMES: ServerNames = { server: '', cluster: '' };
 
 /** One import of an account. `account` is the exporting one. */
@@ -71,6 +74,7 @@ export class SubjectRouter implements Router {
   readonly #accounts = new Map<string, Source>();
   #lateReplies: LateReplies | undefined;
   #inboxWatcher: InboxWatcher | undefined;
+  #stampWatcher: StampWatcher | undefined;
   readonly #peers = new Map<NodeId, RoutePeer>();
   readonly #subscribers = new Map<number, Subscriber>();
   /** Ids of internal subscribers count down from -1. Those of connections count up from 1. */
@@ -198,27 +202,39 @@ export class SubjectRouter implements Router {
     this.#inboxWatcher = watcher;
   }
 
+  watchStamps(watcher: StampWatcher): void {
+    this.#stampWatcher = watcher;
+  }
+
   receiverHere(account: string, subject: string): ReturnType<Router['receiverHere']> {
     const asked = this.#serviceImports.openedReply(account, subject);
     if (asked !== undefined) return this.receiverHere(asked.account, asked.reply.toString('latin1'));
     return this.account(account).match(Buffer.from(subject, 'latin1'), 0, subject.length).receiverHere;
   }
 
-  deliver(route: RouteHandle, stored: StoredParts, reply: Buffer, replyBytes: number, wantsReceipt = false): boolean {
+  deliver(route: RouteHandle, stored: StoredParts, reply: Buffer, replyBytes: number, tracking = UNTRACKED): boolean {
     if (!(route instanceof Route) || route.match.empty) return false;
     const message = this.#takeMessage();
     message.setSubject(stored.buffer, stored.subjectStart, stored.headersStart);
     message.setReply(reply, 0, replyBytes);
     message.setBody(stored.buffer, stored.headersStart, stored.payloadStart, stored.end);
     message.setRoute(route.subjectBytes, 0, route.subjectBytes.length);
-    // This node only delivers while it leads, so the watcher withholds nothing.
-    passesWatcher(this.#inboxWatcher, route.account.name, message, undefined);
-    // The account's own source also serves the messages that receivers publish meanwhile, which need no receipt.
-    const taken = wantsReceipt
-      ? this.#deliverWithReceipt(new Source('server', route.account), route.match, message)
-      : this.path.deliver(route.source, route.match, message);
+    const { wantsReceipt, stamp } = tracking;
+    const source = wantsReceipt || stamp !== undefined ? route.deliverySource : route.source;
+    source.stamp = stamp;
+    let taken = this.#admits(route.account.name, message, stamp, undefined);
+    if (taken && wantsReceipt) taken = this.#deliverWithReceipt(source, route.match, message);
+    else if (taken) taken = this.path.deliver(source, route.match, message);
     this.#giveBack(message);
     return taken;
+  }
+
+  /** Shows a message to the watchers. Returns false if one withholds it. `sender` undefined: this node. */
+  #admits(account: string, message: Message, stamp: DeliveryStamp | undefined, sender: NodeId | undefined): boolean {
+    if (stamp !== undefined && this.#stampWatcher?.isCurrent(stamp) === false) return false;
+    if (!passesWatcher(this.#inboxWatcher, account, message, sender)) return false;
+    if (stamp !== undefined) this.#stampWatcher?.passed(stamp);
+    return true;
   }
 
   #deliverWithReceipt(source: Source, match: MatchResult, message: Message): boolean {
@@ -376,13 +392,17 @@ export class SubjectRouter implements Router {
     while (frames.next(message)) {
       statistics.inMessages++;
       statistics.inBytes += message.bodyBytes;
-      if (!passesWatcher(this.#inboxWatcher, frames.account, message, node)) continue;
+      if (frames.stamp !== undefined && source.match(this.path.map(source, message, false)).empty) {
+        this.#workers.unheard(this.#ownSource(frames.account), message);
+        continue;
+      }
+      if (!this.#admits(frames.account, message, frames.stamp, node)) continue;
       source.spokeCluster = frames.spokeCluster;
       responders?.arrived(message);
       if (frames.traced || frames.onlyTraces) this.traced.arrived(node, source, message, frames.onlyTraces);
       else if (frames.wantsReceipt)
         this.#deliverWithReceipt(source, source.match(this.path.map(source, message, false)), message);
-      else this.path.publish(source, message);
+      else this.path.publish(source, message, frames.stamp !== undefined);
       if (peer.slowReaders.samples(message))
         peer.nameSlowReaders(
           frames.account,

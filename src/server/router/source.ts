@@ -1,4 +1,5 @@
 /** Owns one sender of messages in an account, such as a connection or a link, and the facts about its last subject. */
+import type { DeliveryStamp } from '../../base/delivery-stamp.ts';
 import type { Message } from '../../protocol/index.ts';
 import type { AccountSubjects } from './account-subjects.ts';
 import type { MatchedGroup, MatchResult } from './match/match-result.ts';
@@ -31,6 +32,8 @@ export class Source implements Sender {
   trace: Trace | undefined;
   /** Notes the receivers of the current message. Undefined for nearly all messages. */
   receipts: Receipts | undefined;
+  /** Goes to other nodes with the current message, if a consumer delivers that. */
+  stamp: DeliveryStamp | undefined;
   /** Mapping for the subject of the current message. Undefined: there is none. */
   mapping: CompiledMapping | undefined;
   /** Whether `mapping` has chosen to lose the current message. */

@@ -2,6 +2,7 @@
  * Owns the kinds of receivers, what each gets with a message, and the subscription with which any of them shows
  * interest in a subject filter.
  */
+import type { DeliveryStamp } from '../../base/delivery-stamp.ts';
 import { unpooledCopy } from '../../base/bytes/byte-writing.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { SubjectTransform } from '../../base/matching/subject-transform.ts';
@@ -130,6 +131,7 @@ export interface Sender {
   readonly spokeCluster: string;
   readonly trace: Trace | undefined;
   readonly receipts: Receipts | undefined;
+  readonly stamp?: DeliveryStamp | undefined;
 }
 
 /** Notes the receivers of a message whose consumer wants a receipt: see `Workers`. */

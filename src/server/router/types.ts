@@ -1,4 +1,5 @@
 /** Owns the interface between the subject router and its users: connections, services and streams. */
+import type { DeliveryStamp, DeliveryTracking } from '../../base/delivery-stamp.ts';
 import type { SignedUser } from '../../base/signed-user.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
 import type { Message, Publication } from '../../protocol/index.ts';
@@ -95,6 +96,10 @@ export interface RouteHandle {
   /** Number of receivers of exactly this subject: without a queue group, or in a given group. */
   exactPlain(): number;
   exactQueue(queue: string): number;
+  /** The nodes that pass a message to its receivers. Undefined stands for this one. */
+  lastNodes(): (NodeId | undefined)[];
+  /** Stays the same object for as long as the receivers do. */
+  readonly match: object;
   /** Bytes pending at the slowest receiver of the subject. */
   pendingBytes(): number;
   close(): void;
@@ -122,6 +127,13 @@ export interface InboxWatcher {
   /** Both return false to withhold the message from its receivers. `sender` undefined: this node. */
   admitsDelivery(account: string, message: Message, sender: NodeId | undefined): boolean;
   admitsStatus(account: string, message: Message, headers: Buffer, sender: NodeId | undefined): boolean;
+}
+
+/** Sees the stamp of each message that a consumer delivers through this node. */
+export interface StampWatcher {
+  /** Returns false to withhold the message from its receivers. */
+  isCurrent(stamp: DeliveryStamp): boolean;
+  passed(stamp: DeliveryStamp): void;
 }
 
 /** A stored message: subject, headers and payload, next to each other in `buffer[subjectStart, end)`. */
@@ -164,12 +176,19 @@ export interface Router {
    * `reply` has `replyBytes` ASCII bytes. Everything is copied. Returns false if there was no receiver. With
    * `wantsReceipt`, the service of `reply` is told which worker got the message.
    */
-  deliver(route: RouteHandle, message: StoredParts, reply: Buffer, replyBytes: number, wantsReceipt?: boolean): boolean;
+  deliver(
+    route: RouteHandle,
+    message: StoredParts,
+    reply: Buffer,
+    replyBytes: number,
+    tracking?: DeliveryTracking,
+  ): boolean;
   /** Returns a route that is `interested` while the worker that a receipt has named is connected to any node. */
   watchWorker(worker: string, onChange: () => void): RouteHandle;
 
   /** Sets the node's only watcher. */
   watchInboxes(watcher: InboxWatcher): void;
+  watchStamps(watcher: StampWatcher): void;
   /** The kind of receiver to which this node passes the subject's messages, whichever node sends them. */
   receiverHere(account: string, subject: string): 'client' | 'spoke' | undefined;
 

@@ -7,7 +7,7 @@
  */
 import { randomToken } from '../../base/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { combinedWorker, NO_WORKER, RECEIPT_PREFIX, UNKNOWN_WORKER } from '../../base/worker-receipt.ts';
+import { combinedWorker, NO_WORKER, RECEIPT_PREFIX, UNHEARD, UNKNOWN_WORKER } from '../../base/worker-receipt.ts';
 import { Message } from '../../protocol/index.ts';
 import { AccountSubjects, type Announce } from './account-subjects.ts';
 import { Route } from './route.ts';
@@ -73,12 +73,20 @@ export class Workers implements Receipts, Flushable {
   routed(source: Source, message: Message, taken: boolean): void {
     const worker = this.#taker;
     this.#taker = NO_WORKER;
-    if (taken && worker === NO_WORKER) return;
+    if (!taken || worker !== NO_WORKER) this.#tellConsumer(source, message, RECEIPT_PREFIX + worker);
+  }
+
+  /** Another node has sent `message`, whose subscribers have left meanwhile. */
+  unheard(source: Source, message: Message): void {
+    this.#tellConsumer(source, message, UNHEARD);
+  }
+
+  #tellConsumer(source: Source, message: Message, payload: string): void {
     const { replyBuffer, replyStart, replyEnd } = message;
     const subjectBytes = replyEnd - replyStart;
-    const bytes = Buffer.allocUnsafe(subjectBytes + RECEIPT_PREFIX.length + worker.length);
+    const bytes = Buffer.allocUnsafe(subjectBytes + payload.length);
     replyBuffer.copy(bytes, 0, replyStart, replyEnd);
-    bytes.write(RECEIPT_PREFIX + worker, subjectBytes, 'latin1');
+    bytes.write(payload, subjectBytes, 'latin1');
     const receipt = new Message();
     receipt.setSubject(bytes, 0, subjectBytes);
     receipt.setReply(bytes, subjectBytes, subjectBytes);

@@ -1,14 +1,14 @@
 /**
  * Runs seeds of the simulation of whole servers, and prints a command that replays each failure:
  *
- *     npm run sim:servers -- [--seeds N] [--from M] [--verbose] [--traffic] [--devices] [--plant BUG]
+ *     npm run sim:servers -- [--seeds N] [--from M] [--verbose] [--traffic] [--devices] [--workers] [--plant BUG]
  *
- * With `--devices`, every seed has MQTT devices in place of its other workloads.
+ * With `--devices`, every seed has MQTT devices in place of its other workloads, and with `--workers` workers.
  * With `--plant`, the servers have one of the bugs in planted-bugs.ts, and the run ends at the first failure.
  */
 import { parseArgs } from 'node:util';
 import { PLANTED_BUGS, type PlantedBug, withBug } from './planted-bugs.ts';
-import { devicesPlanOf, planOf, simulateServers } from './simulation.ts';
+import { devicesPlanOf, planOf, simulateServers, workersPlanOf } from './simulation.ts';
 import type { World } from './world.ts';
 
 const PROGRESS_SEEDS = 100;
@@ -20,6 +20,7 @@ const { values } = parseArgs({
     from: { type: 'string', default: '1' },
     verbose: { type: 'boolean', default: false },
     devices: { type: 'boolean', default: false },
+    workers: { type: 'boolean', default: false },
     plant: { type: 'string' },
     traffic: { type: 'boolean', default: false },
   },
@@ -41,7 +42,7 @@ function prepare({ history }: World): void {
 }
 
 async function runSeed(seed: number): Promise<void> {
-  const plan = values.devices || bug?.needsDevices ? devicesPlanOf(seed) : planOf(seed);
+  const plan = (values.devices || bug?.needsDevices ? devicesPlanOf : values.workers ? workersPlanOf : planOf)(seed);
   const history = await simulateServers(plan, prepare);
   for (const [what, count] of history.counts) counts.set(what, (counts.get(what) ?? 0) + count);
   for (const [what, each] of history.durations) durations.set(what, [...(durations.get(what) ?? []), ...each]);
@@ -51,7 +52,7 @@ async function runSeed(seed: number): Promise<void> {
     failed.push(seed);
     console.log(`seed ${seed}: ${history.violations[0]}`);
     console.log(
-      `  replay: npm run sim:servers -- --seeds 1 --from ${seed} --verbose${values.devices ? ' --devices' : ''}${bug ? ` --plant ${values.plant}` : ''}`,
+      `  replay: npm run sim:servers -- --seeds 1 --from ${seed} --verbose${values.devices ? ' --devices' : ''}${values.workers ? ' --workers' : ''}${bug ? ` --plant ${values.plant}` : ''}`,
     );
   }
 }

@@ -16,6 +16,7 @@ import { jobQueue } from './workloads/job-queue.ts';
 import { newStream, passingStreams } from './workloads/new-streams.ts';
 import { observer } from './workloads/observer.ts';
 import { streams } from './workloads/streams.ts';
+import { workers } from './workloads/workers.ts';
 import { World } from './world.ts';
 
 const WORKLOADS = { streams, consumers, jobQueue, bucket, coreMessages, passingStreams };
@@ -26,6 +27,7 @@ const SETTLING_MS = 10_000;
 
 const SEEDS_PER_DEVICE_RUN = 7;
 const FIRST_DEVICE_SEED = 5;
+const SEEDS_PER_WORKER_RUN = 3;
 
 type FaultName = keyof typeof FAULTS;
 
@@ -38,6 +40,8 @@ export interface Plan {
   readonly workloads: readonly (keyof typeof WORKLOADS)[];
   /** Whether the nodes are MQTT brokers too, with the workload of devices. */
   readonly hasDevices: boolean;
+  /** Whether workers of several kinds are held to the deadline too. */
+  readonly hasWorkers: boolean;
   readonly drills: readonly DrillName[];
   /** The faults of a storm overlap. The next storm begins when they have ended. */
   readonly storms: readonly (readonly FaultName[])[];
@@ -60,6 +64,7 @@ export function planOf(seed: number): Plan {
     syncMs: random.pick([0.3, 2, 8]),
     workloads: some(namesOf(WORKLOADS), 1, 3),
     hasDevices: seed % SEEDS_PER_DEVICE_RUN === FIRST_DEVICE_SEED,
+    hasWorkers: seed % SEEDS_PER_WORKER_RUN === 0,
     // After a node has failed, the others are more patient with it for a while. So only one failure is timed.
     drills: random.pick<DrillName[]>([[], [], ['stepDown'], [failure], ['stepDown', 'stepDown', failure]]),
     storms: Array.from({ length: random.integer(1, 4) }, storm),
@@ -68,7 +73,12 @@ export function planOf(seed: number): Plan {
 
 /** The plan of the seed, with MQTT devices in place of its other workloads. */
 export function devicesPlanOf(seed: number): Plan {
-  return { ...planOf(seed), hasDevices: true, workloads: [] };
+  return { ...planOf(seed), hasDevices: true, hasWorkers: false, workloads: [] };
+}
+
+/** The same with workers. */
+export function workersPlanOf(seed: number): Plan {
+  return { ...planOf(seed), hasDevices: false, hasWorkers: true, workloads: [] };
 }
 
 /** `prepare` is called before the first event. */
@@ -88,6 +98,7 @@ async function play(stage: Stage, plan: Plan): Promise<void> {
   const drills = await Drills.setUp(stage);
   const workloads = [newStream, observer, ...plan.workloads.map((name) => WORKLOADS[name])];
   if (plan.hasDevices) workloads.push(devices);
+  if (plan.hasWorkers) workloads.push(workers);
   const checks = await Promise.all(workloads.map((start) => start(stage)));
   for (const name of plan.drills) await drills.run(name);
   const storm = new Storm(stage);

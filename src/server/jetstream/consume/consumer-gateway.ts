@@ -11,16 +11,18 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../../cluster/index.ts';
-import { parsePullRequest, requestTimeout, type ConsumerSet } from '../../../consumer/index.ts';
+import { ackKind, parsePullRequest, repeatedNak, requestTimeout, type ConsumerSet } from '../../../consumer/index.ts';
 import { META_GROUP, type GroupId } from '../../../raft/index.ts';
 import { noRespondersStatus } from '../../../protocol/index.ts';
 import type { Flushable, TurnEnd } from '../../router/index.ts';
 import type { Publisher, Router, ServiceHandler } from '../../router/types.ts';
+import { callLeader } from '../leader-call.ts';
 import type { Lane, LeaderRoute } from '../leader-route.ts';
 import { splitAckAndPull } from './ack-and-pull.ts';
 import { AddressReader, type ConsumerAddress } from './consumer-address.ts';
 import {
   ConsumerFrameWriter,
+  joinParts,
   messagesOf,
   type ConsumerMessage,
   type ForwardedParts,
@@ -285,6 +287,13 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     return this.#flushScheduled ? new Promise((resolve) => this.#awaitingFlush.push(resolve)) : undefined;
   }
 
+  /** Resolves when the messages that wait for the stream's leader are on their way to it, or after an election's time. */
+  async passed(group: GroupId): Promise<void> {
+    const lane = this.#waitingIn(this.#lanes, group);
+    if (lane !== undefined) await callLeader(lane, { bytes: 0, mayRepeat: true, ask: () => Promise.resolve(true) });
+    await this.sent();
+  }
+
   /** Sends the messages that were collected in this turn. */
   flush(): void {
     this.#flushScheduled = false;
@@ -314,7 +323,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
         const assignment = address && this.#cluster.catalogue.stream(message.account, address.stream);
         if (assignment === undefined || address!.kind === 'flowControl' || message.note?.isKept === true) continue;
         if (address!.kind === 'next' && ageMs > (silenceMs ?? Infinity) + RECORDING_MS) continue;
-        this.#laneFor(assignment.group, message).linkBroke(new WaitingMessage(message, address!, this.#outcomes));
+        const repeat = address!.kind === 'ack' ? { ...message, parts: asRepeat(message.parts) } : message;
+        this.#laneFor(assignment.group, message).linkBroke(new WaitingMessage(repeat, address!, this.#outcomes));
       }
     }
   }
@@ -374,4 +384,13 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     if (bytes === undefined) this.#accounts.set(account, (bytes = Buffer.from(account)));
     return bytes;
   }
+}
+
+/** Returns an ack in the form in which it does no harm if the leader has had it. */
+function asRepeat(ack: ForwardedParts): ForwardedParts {
+  const { buffer, subjectStart, subjectEnd, replyStart, replyEnd, payloadStart, payloadEnd } = ack;
+  if (ackKind(buffer, payloadStart, payloadEnd) !== 'nak') return ack;
+  const subject = buffer.toString('latin1', subjectStart, subjectEnd);
+  const reply = buffer.toString('latin1', replyStart, replyEnd);
+  return joinParts({ subject, reply, headers: '' }, repeatedNak(buffer, payloadStart, payloadEnd));
 }

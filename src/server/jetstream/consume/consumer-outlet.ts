@@ -3,10 +3,12 @@
  * consumer/.
  */
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
+import { type DeliveryTracking, NO_WITNESSES } from '../../../base/delivery-stamp.ts';
 import { invariant } from '../../../base/errors.ts';
 import type { DeliveryTarget, Outlet } from '../../../consumer/index.ts';
 import type { StoredMessage } from '../../../stream/index.ts';
 import type { RouteHandle, Router } from '../../router/types.ts';
+import type { Witnesses } from './witnesses.ts';
 
 /**
  * If more output than this waits for a subscriber, its consumer pauses. A client is disconnected only at a much larger
@@ -17,9 +19,12 @@ const CONGESTED_BYTES = 4 * 1024 * 1024;
 /** Part of the memory limit for each open target. A waiting pull request takes about 1 KiB of the heap. */
 const LIMIT_BYTES_PER_TARGET = 8 * 1024;
 
-/** Counts the targets of all outlets of a node. One frame can bring 100,000 pull requests, too fast for any measuring. */
-export interface TargetCount {
-  open: number;
+/** What all outlets of a node share. */
+export interface OutletShare {
+  /** The number of open targets. One frame can bring 100,000 pull requests, too fast for any measuring. */
+  targets: number;
+  /** Undefined on a single server. */
+  readonly witnesses: Witnesses | undefined;
 }
 
 interface TargetOptions {
@@ -32,11 +37,14 @@ class RoutedTarget implements DeliveryTarget {
   readonly route: RouteHandle;
   readonly #options: TargetOptions;
   /** Undefined once the target is closed. */
-  #count: TargetCount | undefined;
+  #share: OutletShare | undefined;
+  #witnesses = NO_WITNESSES;
+  /** The receivers for which `#witnesses` holds. */
+  #match: object | undefined;
 
-  constructor(route: RouteHandle, options: TargetOptions, count: TargetCount) {
-    count.open++;
-    this.#count = count;
+  constructor(route: RouteHandle, options: TargetOptions, share: OutletShare) {
+    share.targets++;
+    this.#share = share;
     this.subject = route.subject;
     this.route = route;
     this.#options = options;
@@ -47,9 +55,16 @@ class RoutedTarget implements DeliveryTarget {
     return this.#options.wildcards ? this.route.interested : this.route.exactPlain() > 0;
   }
 
+  get witnesses(): string {
+    const { match } = this.route;
+    if (match !== this.#match) this.#witnesses = this.#share?.witnesses?.along(this.route) ?? NO_WITNESSES;
+    this.#match = match;
+    return this.#witnesses;
+  }
+
   close(): void {
-    if (this.#count !== undefined) this.#count.open--;
-    this.#count = undefined;
+    if (this.#share !== undefined) this.#share.targets--;
+    this.#share = undefined;
     this.route.close();
   }
 }
@@ -58,10 +73,10 @@ export class RouterOutlet implements Outlet {
   readonly #router: Router;
   readonly #account: string;
   readonly #budget: MemoryBudget;
-  readonly #targets: TargetCount;
+  readonly #share: OutletShare;
 
-  constructor(router: Router, account: string, budget: MemoryBudget, targets: TargetCount) {
-    this.#targets = targets;
+  constructor(router: Router, account: string, budget: MemoryBudget, share: OutletShare) {
+    this.#share = share;
     this.#budget = budget;
     this.#router = router;
     this.#account = account;
@@ -69,11 +84,11 @@ export class RouterOutlet implements Outlet {
 
   get isShortOfMemory(): boolean {
     const { pressure, limitBytes } = this.#budget;
-    return pressure !== 'normal' || this.#targets.open * LIMIT_BYTES_PER_TARGET > limitBytes;
+    return pressure !== 'normal' || this.#share.targets * LIMIT_BYTES_PER_TARGET > limitBytes;
   }
 
   openTarget(subject: string, options: TargetOptions & { readonly onChange: () => void }): DeliveryTarget {
-    return new RoutedTarget(this.#router.openRoute(this.#account, subject, options.onChange), options, this.#targets);
+    return new RoutedTarget(this.#router.openRoute(this.#account, subject, options.onChange), options, this.#share);
   }
 
   watchWorker(worker: string, onChange: () => void): DeliveryTarget {
@@ -85,15 +100,15 @@ export class RouterOutlet implements Outlet {
     message: StoredMessage,
     reply: Buffer,
     replyBytes: number,
-    wantsReceipt: boolean,
+    tracking: DeliveryTracking,
   ): boolean {
-    return this.#router.deliver(routeOf(target), message, reply, replyBytes, wantsReceipt);
+    return this.#router.deliver(routeOf(target), message, reply, replyBytes, tracking);
   }
 
   deliverParts(
     target: DeliveryTarget,
     parts: { readonly subject: Buffer; readonly headers: Buffer; readonly payload: Buffer; readonly reply: string },
-    wantsReceipt: boolean,
+    tracking: DeliveryTracking,
   ): boolean {
     const { subject, headers, payload } = parts;
     const reply = Buffer.from(parts.reply, 'latin1');
@@ -104,7 +119,7 @@ export class RouterOutlet implements Outlet {
       payloadStart: subject.length + headers.length,
       end: subject.length + headers.length + payload.length,
     };
-    return this.#router.deliver(routeOf(target), message, reply, reply.length, wantsReceipt);
+    return this.#router.deliver(routeOf(target), message, reply, reply.length, tracking);
   }
 
   status(target: DeliveryTarget, headers: Buffer, reply?: string): boolean {

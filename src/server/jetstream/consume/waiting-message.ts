@@ -34,8 +34,8 @@ export class WaitingMessage extends LeaderTask {
     this.#message = { ...message, parts };
     this.#outcomes = outcomes;
     this.bytes = parts.buffer.length + OVERHEAD_BYTES;
-    // A pull request may have been served already, and a repeated `-NAK` would count as another one.
-    this.mayRepeat = kind !== 'next' && kind !== 'nak';
+    // A pull request may have been served already.
+    this.mayRepeat = kind !== 'next';
     this.outlastsOutage = kind !== 'next' && !message.relayed;
   }
 

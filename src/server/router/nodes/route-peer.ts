@@ -118,7 +118,8 @@ export class RoutePeer implements NodePeer, Flushable {
     this.#traffic.send(this.node, this.#builder.take());
   }
 
-  #add(message: Message, { spokeCluster: cluster, trace, receipts }: Sender, groups: Buffer[], plain: boolean): void {
+  #add(message: Message, source: Sender, groups: Buffer[], plain: boolean): void {
+    const { spokeCluster: cluster, trace, receipts, stamp } = source;
     if (cluster !== '') {
       if (cluster !== this.#spoke.cluster) this.#spoke = { cluster, key: spokeKey(cluster) };
       groups.push(this.#spoke.key);
@@ -134,6 +135,7 @@ export class RoutePeer implements NodePeer, Flushable {
       groups,
       traced: trace !== undefined,
       wantsReceipt: receipts !== undefined,
+      stamp,
     });
   }
 

@@ -3,7 +3,7 @@
  *
  * frame:  `u8 version | length account | record…`
  * record: `u8 flags | length subject | [length wireSubject] | [length reply] | [length headers] | length payload |
- *          [count | (length group)…] | subject | wireSubject | reply | groups | headers | payload`
+ *          [count | (length group)…] | [stamp] | subject | wireSubject | reply | groups | headers | payload`
  *
  * Lengths and counts are LEB128 varints. Parts in brackets are there if their flag is set. The message is
  * routed by `subject`; its receivers see `wireSubject`, where that differs. A group is `filter name`; the sender has
@@ -16,11 +16,12 @@
  * TRACED says that the message's sender has requested a trace of the message's path; nodes that don't know the flag
  * deliver the message like any other. Trace-only messages, which must not be delivered, travel in frames with a
  * separate version, which such nodes ignore. RECEIPT asks the node to tell the message's consumer which connection got it
- * (workers.ts).
+ * (workers.ts). A stamp is four varints (base/delivery-stamp.ts), and is sent only to nodes that know it.
  *
  * A frame of a third version holds a subject filter instead of records (slow-readers.ts).
  */
 import { copyBytes, enlarged, writeVarint } from '../../../base/bytes/byte-writing.ts';
+import { type DeliveryStamp, emptyStamp } from '../../../base/delivery-stamp.ts';
 import { equalBytes, type Message, NO_BYTES } from '../../../protocol/index.ts';
 
 const VERSION = 1;
@@ -34,11 +35,13 @@ const HEADERS = 8;
 const GROUPS = 16;
 const TRACED = 32;
 const RECEIPT = 64;
+const STAMP = 128;
 
 const INITIAL_FRAME_BYTES = 4 * 1024;
 const MAX_VARINT_BYTES = 5;
-/** Flags and six varints. */
-const RECORD_FRAMING_BYTES = 1 + 6 * MAX_VARINT_BYTES;
+const MAX_STAMP_NUMBER_BYTES = 8;
+/** Flags, six lengths and a stamp. */
+const RECORD_FRAMING_BYTES = 1 + 6 * MAX_VARINT_BYTES + 4 * MAX_STAMP_NUMBER_BYTES;
 
 const BLANK = 0x20;
 
@@ -82,6 +85,7 @@ export class FrameBuilder {
       readonly groups: readonly Buffer[];
       readonly traced: boolean;
       readonly wantsReceipt: boolean;
+      readonly stamp?: DeliveryStamp | undefined;
     },
   ): void {
     const wireBytes = message.subjectEnd - message.subjectStart;
@@ -102,7 +106,8 @@ export class FrameBuilder {
       (headerBytes > 0 ? HEADERS : 0) |
       (route.groups.length > 0 ? GROUPS : 0) |
       (route.traced ? TRACED : 0) |
-      (route.wantsReceipt ? RECEIPT : 0);
+      (route.wantsReceipt ? RECEIPT : 0) |
+      (route.stamp === undefined ? 0 : STAMP);
     if (route.subject !== undefined) at = writeVarint(frame, at, routeBytes);
     at = writeVarint(frame, at, wireBytes);
     if (replyBytes > 0) at = writeVarint(frame, at, replyBytes);
@@ -110,6 +115,7 @@ export class FrameBuilder {
     at = writeVarint(frame, at, payloadBytes);
     if (route.groups.length > 0) at = writeVarint(frame, at, route.groups.length);
     for (const group of route.groups) at = writeVarint(frame, at, group.length);
+    if (route.stamp !== undefined) at = writeStamp(frame, at, route.stamp);
 
     if (route.subject !== undefined) at = copyBytes(frame, at, route.subject, 0, routeBytes);
     at = copyBytes(frame, at, message.subjectBuffer, message.subjectStart, message.subjectEnd);
@@ -133,6 +139,11 @@ export class FrameBuilder {
   }
 }
 
+function writeStamp(frame: Buffer, start: number, { group, term, consumerId, consumerSeq }: DeliveryStamp): number {
+  const at = writeVarint(frame, writeVarint(frame, start, group), term);
+  return writeVarint(frame, writeVarint(frame, at, consumerId), consumerSeq);
+}
+
 /** Reads the messages in a frame. It comes from another server, so every length is checked against the frame's end. */
 export class RoutedFrameReader {
   /** The current frame and message, as the receiver sees them. */
@@ -142,6 +153,7 @@ export class RoutedFrameReader {
   plain = false;
   traced = false;
   wantsReceipt = false;
+  stamp: DeliveryStamp | undefined;
   /** Whether the messages of this frame must not be delivered. */
   onlyTraces = false;
   /** Defined if the frame is a notice of a slow reader, and has no messages. */
@@ -149,6 +161,7 @@ export class RoutedFrameReader {
   groupCount = 0;
   groupStarts: number[] = [];
   groupEnds: number[] = [];
+  readonly #stamp = emptyStamp();
   #frame: Buffer = NO_BYTES;
   #at = 0;
   #broken = true;
@@ -182,6 +195,7 @@ export class RoutedFrameReader {
     const headerBytes = (flags & HEADERS) === 0 ? 0 : this.#length();
     const payloadBytes = this.#length();
     this.#readGroupLengths((flags & GROUPS) === 0 ? 0 : this.#length());
+    this.stamp = (flags & STAMP) === 0 ? undefined : this.#readStamp();
     this.plain = (flags & PLAIN) !== 0;
     this.traced = (flags & TRACED) !== 0;
     this.wantsReceipt = (flags & RECEIPT) !== 0;
@@ -230,6 +244,15 @@ export class RoutedFrameReader {
     for (let i = 0; i < count && !this.#broken; i++) this.groupEnds[this.groupCount++] = this.#length();
   }
 
+  #readStamp(): DeliveryStamp {
+    const stamp = this.#stamp;
+    stamp.group = this.#length(MAX_STAMP_NUMBER_BYTES);
+    stamp.term = this.#length(MAX_STAMP_NUMBER_BYTES);
+    stamp.consumerId = this.#length(MAX_STAMP_NUMBER_BYTES);
+    stamp.consumerSeq = this.#length(MAX_STAMP_NUMBER_BYTES);
+    return stamp;
+  }
+
   #placeGroups(): void {
     for (let i = 0; i < this.groupCount; i++) {
       this.groupStarts[i] = this.#at;
@@ -253,10 +276,10 @@ export class RoutedFrameReader {
     return end;
   }
 
-  #length(): number {
+  #length(maxBytes = MAX_VARINT_BYTES): number {
     let value = 0;
     let factor = 1;
-    for (let i = 0; i < MAX_VARINT_BYTES; i++) {
+    for (let i = 0; i < maxBytes; i++) {
       const byte = this.#frame[this.#at++];
       if (byte === undefined) break;
       value += (byte & 0x7f) * factor;

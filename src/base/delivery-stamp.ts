@@ -1,0 +1,33 @@
+/**
+ * Owns the numbers that travel with a consumer's message to the node of its client. That node is the *witness* of the
+ * delivery: it can tell a later leader that the message never arrived.
+ */
+
+export interface DeliveryStamp {
+  /** The stream's Raft group, and the term of the leader that sent the message. */
+  group: number;
+  term: number;
+  /** Unique in the stream, also across a reset of the consumer. */
+  consumerId: number;
+  consumerSeq: number;
+}
+
+export function emptyStamp(): DeliveryStamp {
+  return { group: 0, term: 0, consumerId: 0, consumerSeq: 0 };
+}
+
+/** Separates the names of witnesses, if a message can reach clients through several nodes. */
+export const WITNESS_SEPARATOR = ' ';
+/** The list of witnesses of a delivery that no node can vouch for. */
+export const NO_WITNESSES = '';
+
+export function isOneWitness(list: string): boolean {
+  return list !== NO_WITNESSES && !list.includes(WITNESS_SEPARATOR);
+}
+
+/** What a consumer wants to learn about the arrival of a message. */
+export interface DeliveryTracking {
+  /** True if an ack that names the worker must follow (worker-receipt.ts). */
+  wantsReceipt: boolean;
+  stamp: DeliveryStamp | undefined;
+}

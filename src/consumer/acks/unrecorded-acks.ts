@@ -1,0 +1,49 @@
+/**
+ * Owns the acks that a leader has handled but not recorded. If it loses its majority they would end with its term, and
+ * their jobs would wait for the ack wait and run again. So it passes them on to the next leader.
+ */
+import type { Seq } from '../../base/brand.ts';
+import type { ConsumerEffects } from '../core/effects.ts';
+import type { CoreEnvironment } from '../core/environment.ts';
+import { AckReplyWriter, type AckTokens } from './ack-subject.ts';
+
+const NUMBERS = 3;
+/** Further acks are not kept. Only a stream that can't record gathers so many. */
+const MAX_ACKS = 16_384;
+const PLAIN_ACK = Buffer.alloc(0);
+
+export class UnrecordedAcks {
+  /** Attempt, sequence and consumer sequence of each ack, oldest first. */
+  readonly #numbers: number[] = [];
+  readonly #payloads: Buffer[] = [];
+  /** Number of acks in the progress entry that is being replicated. */
+  #inEntry = 0;
+
+  add({ attempts, seq, consumerSeq }: AckTokens, payload: Buffer = PLAIN_ACK): void {
+    if (this.#payloads.length === MAX_ACKS) return;
+    this.#numbers.push(attempts, seq, consumerSeq);
+    this.#payloads.push(payload);
+  }
+
+  beforeRecord(): void {
+    this.#inEntry = this.#payloads.length;
+  }
+
+  afterRecord(): void {
+    this.#numbers.splice(0, this.#inEntry * NUMBERS);
+    this.#payloads.splice(0, this.#inEntry);
+    this.#inEntry = 0;
+  }
+
+  /** Publishes the acks again, as their clients did. */
+  passOn(effects: ConsumerEffects, { replies, stream }: CoreEnvironment, consumer: string): void {
+    if (this.#payloads.length === 0) return;
+    const writer = new AckReplyWriter(replies.ack, consumer);
+    for (const [at, payload] of this.#payloads.entries()) {
+      const [attempts = 0, seq = 0, consumerSeq = 0] = this.#numbers.slice(at * NUMBERS, (at + 1) * NUMBERS);
+      const bytes = writer.write(attempts, seq, consumerSeq, stream.timeOf(seq as Seq), 0);
+      const subject = writer.buffer.toString('latin1', 0, bytes);
+      effects.publish(subject, payload);
+    }
+  }
+}

@@ -1,0 +1,53 @@
+/** Owns the doubt whether the deliveries of one consumer have arrived, and the verdict from its witnesses' answers. */
+import { NO_WITNESSES, WITNESS_SEPARATOR } from '../../base/delivery-stamp.ts';
+import { NOT_RECEIVED } from '../acks/ack-pending.ts';
+import type { Ledger } from '../state/ledger.ts';
+
+export class Doubt {
+  readonly consumerId: number;
+  /** The deliveries up to this consumer sequence had been sent, if at all, when the doubt arose. */
+  readonly through: number;
+  readonly unanswered = new Set<string>();
+  /** The highest consumer sequence that each witness has passed on. */
+  readonly #marks = new Map<string, number>();
+
+  /** Doubts the pending deliveries: all, or only those that went to the witness `only`. */
+  constructor({ state, held }: Ledger, only: string | undefined) {
+    const { pending } = state;
+    this.consumerId = state.id;
+    this.through = Math.min(state.deliveredConsumerSeq, held.firstConsumerSeq - 1);
+    const lists = new Set<string>();
+    for (let at = pending.head; at < pending.tail; at++)
+      if (this.#covers(state, at)) lists.add(pending.witnessesAt(at));
+    for (const list of lists) {
+      if (only !== undefined && list !== only) continue;
+      for (const witness of list.split(WITNESS_SEPARATOR)) this.unanswered.add(witness);
+    }
+  }
+
+  /** Notes the answer of a witness, and returns the messages that are now known to have reached no client. */
+  answered({ state }: Ledger, witness: string, mark: number): number[] {
+    const { pending } = state;
+    this.unanswered.delete(witness);
+    this.#marks.set(witness, mark);
+    const missing: number[] = [];
+    const markOfList = new Map<string, number>();
+    for (let at = pending.head; at < pending.tail; at++) {
+      if (!this.#covers(state, at)) continue;
+      const list = pending.witnessesAt(at);
+      if (!markOfList.has(list)) markOfList.set(list, this.#highestMark(list));
+      if (pending.lastDeliveryAt(at) > markOfList.get(list)!) missing.push(pending.seqAt(at));
+    }
+    return missing;
+  }
+
+  #covers({ pending }: Ledger['state'], at: number): boolean {
+    const list = pending.witnessesAt(at);
+    const isWitnessed = list !== NO_WITNESSES && list !== NOT_RECEIVED;
+    return pending.attemptsAt(at) > 0 && isWitnessed && pending.lastDeliveryAt(at) <= this.through;
+  }
+
+  #highestMark(list: string): number {
+    return Math.max(...list.split(WITNESS_SEPARATOR).map((witness) => this.#marks.get(witness) ?? Infinity));
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * Owns finding the deliveries that reached no client. They are in doubt when a leader begins, and when its link to a
+ * node has broken. The log names the witnesses of each (base/delivery-stamp.ts), and the leader asks them. If none of
+ * them has seen a delivery, it is made again as the same attempt. If one of them is gone, the ack wait decides.
+ */
+import { UnavailableError } from '../../base/errors.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type { Doubt } from '../delivery/doubts.ts';
+import type { WitnessPort } from '../types.ts';
+
+/** Longest time for which consumers deliver nothing, so that their missing messages go out before later ones. */
+const HOLD_MS = 500;
+const RETRY_MS = 100;
+
+export interface Doubting {
+  /** False if the doubt is settled, or no longer matters. */
+  hasDoubt(doubt: Doubt): boolean;
+  /** Stops deliveries until `release` was called as often. */
+  hold(): void;
+  release(): void;
+  /** `witness` has passed on no delivery of this consumer after the consumer sequence `mark`. */
+  testified(doubt: Doubt, witness: string, mark: number): void;
+}
+
+interface Question {
+  readonly consumer: Doubting;
+  readonly doubt: Doubt;
+}
+
+export class WitnessInquiry {
+  readonly #port: WitnessPort;
+  readonly #runtime: Runtime;
+  readonly #term: number;
+  /** The questions that are not on their way, by witness. */
+  readonly #unasked = new Map<string, Question[]>();
+
+  constructor(port: WitnessPort, runtime: Runtime, term: number) {
+    this.#port = port;
+    this.#runtime = runtime;
+    this.#term = term;
+  }
+
+  /** Call `ask` afterwards. */
+  add(consumer: Doubting, doubt: Doubt): void {
+    for (const witness of doubt.unanswered) this.#keep(witness, { consumer, doubt });
+  }
+
+  /** Asks all witnesses that can be reached now. */
+  ask(): void {
+    for (const [witness, all] of [...this.#unasked]) {
+      const questions = all.filter(({ consumer, doubt }) => consumer.hasDoubt(doubt));
+      const presence = this.#port.presenceOf(witness);
+      this.#unasked.delete(witness);
+      if (questions.length === 0) continue;
+      if (presence === 'away') this.#unasked.set(witness, questions);
+      else void this.#askOne(witness, questions, presence === 'responsive' ? questions : []);
+    }
+  }
+
+  async #askOne(witness: string, questions: readonly Question[], holding: readonly Question[]): Promise<void> {
+    const held = holding.map(({ consumer }) => consumer);
+    const release = (): void => {
+      for (const consumer of held.splice(0)) consumer.release();
+    };
+    for (const consumer of held) consumer.hold();
+    const timer = this.#runtime.after(HOLD_MS, release);
+    try {
+      const ids = questions.map(({ doubt }) => doubt.consumerId);
+      const marks = await this.#port.ask(witness, this.#term, ids);
+      for (const [at, { consumer, doubt }] of questions.entries()) consumer.testified(doubt, witness, marks[at]!);
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) throw error;
+      this.#runtime.after(RETRY_MS, () => {
+        for (const question of questions) this.#keep(witness, question);
+        this.ask();
+      });
+    } finally {
+      timer.cancel();
+      release();
+    }
+  }
+
+  #keep(witness: string, question: Question): void {
+    const questions = this.#unasked.get(witness);
+    if (questions === undefined) this.#unasked.set(witness, [question]);
+    else questions.push(question);
+  }
+}

@@ -1,0 +1,219 @@
+/** Busy workers of every kind, on a node that stays up, while their stream is away. */
+import assert from 'node:assert/strict';
+import type { Client } from '../clients/client.ts';
+import { api, type Delivery, deliveryOf, outcomeOf, type PubAck, settledMembers } from '../clients/jetstream.ts';
+import { isolate } from '../faults.ts';
+import { scenario } from '../scenario.ts';
+import type { ServerNode } from '../server-node.ts';
+import type { Stage } from '../stage.ts';
+import { Worker, WORKER_KINDS, type WorkerKind } from '../workloads/workers.ts';
+
+/** From the first publish that the stream accepts again, until every worker has that job. */
+const RESUME_MS = 2_000;
+const BACKLOG = 12;
+
+async function leaderOf(stage: Stage): Promise<ServerNode> {
+  const [name] = await stage.eventually('S is settled', () => settledMembers(stage.operator.admin, 'S'));
+  return stage.world.node(name!);
+}
+
+async function moveLeader(stage: Stage, node: ServerNode): Promise<void> {
+  await stage.eventually(`${node.name} leads`, async () => {
+    if ((await leaderOf(stage)) === node) return true;
+    await api(stage.operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: node.name } });
+    return false;
+  });
+}
+
+async function store(stage: Stage, client: Client): Promise<number> {
+  return stage.eventually('a job is stored', async () => {
+    const outcome = outcomeOf<PubAck>(await client.request('job', 'x', { timeoutMs: 500 }));
+    return outcome.kind === 'done' && outcome.value.seq;
+  });
+}
+
+interface Places {
+  readonly leader: ServerNode;
+  /** The node of the workers, and the one that is neither that nor the leader. */
+  readonly home: ServerNode;
+  readonly third: ServerNode;
+}
+
+/** Strikes, and resolves when the stream can work again. */
+type Outage = (stage: Stage, places: Places) => Promise<void> | void;
+
+async function killFor({ world }: Stage, nodes: readonly ServerNode[], durationMs: number): Promise<void> {
+  for (const node of nodes) node.kill();
+  await world.sleep(durationMs);
+  for (const node of nodes) node.start();
+}
+
+const OUTAGES: Record<string, readonly [replicas: number, outage: Outage]> = {
+  'their leader is killed': [3, (stage, { leader }) => void killFor(stage, [leader], 3_000)],
+  'their leader freezes': [3, (_stage, { leader }) => void leader.freeze(3_000)],
+  'the majority is killed for 10 s': [3, (stage, { leader, third }) => killFor(stage, [leader, third], 10_000)],
+  'the majority loses power for 45 s': [
+    3,
+    async ({ world }, { leader, third }) => {
+      for (const node of [leader, third]) node.cutPower();
+      await world.sleep(45_000);
+      for (const node of [leader, third]) node.start();
+    },
+  ],
+  'their own node leads, and loses its majority for 45 s': [
+    3,
+    (stage, { home }) =>
+      killFor(
+        stage,
+        stage.world.nodes.filter((node) => node !== home),
+        45_000,
+      ),
+  ],
+  'their node is cut off for 20 s': [
+    3,
+    async ({ world }, { home }) => {
+      const mend = isolate(world, [home]);
+      await world.sleep(20_000);
+      mend();
+    },
+  ],
+  'the only replica is killed for 45 s': [1, (stage, { leader }) => killFor(stage, [leader], 45_000)],
+  'the only replica restarts as planned': [
+    1,
+    async (stage, { leader }) => {
+      leader.beginStop('stop');
+      await stage.eventually('it has stopped', () => !leader.isRunning);
+      await stage.world.sleep(6_000);
+      leader.start();
+    },
+  ],
+};
+
+for (const [what, [replicas, outage]] of Object.entries(OUTAGES)) {
+  scenario(`workers go on at once, and lose no attempt, when ${what}`, { nodes: 3 }, async (stage) => {
+    const { world } = stage;
+    await stage.addStream('S', { subjects: ['job'], num_replicas: replicas });
+    const first = await leaderOf(stage);
+    const [home, third] = world.nodes.filter((node) => node !== first) as [ServerNode, ServerNode];
+    const leader = what.includes('own node leads') ? home : first;
+    const kinds = Object.keys(WORKER_KINDS) as WorkerKind[];
+    const crew = await Promise.all(kinds.map((kind) => Worker.start(stage, 'S', kind, home)));
+    const publisher = stage.client('publisher', { node: home, stays: true });
+    for (let round = 0; round < 2; round++) {
+      await stage.healthy();
+      await moveLeader(stage, leader);
+      const stored = await Promise.all(Array.from({ length: BACKLOG }, () => store(stage, publisher)));
+      await world.sleep(15 * stage.random.next());
+      await outage(stage, { leader, home, third });
+      const seqs = [...stored, await store(stage, publisher)];
+      const waiting = (): string[] =>
+        crew.filter(({ got }) => !seqs.every((seq) => got.has(seq))).map(({ client }) => client.name);
+      await world.within(
+        RESUME_MS,
+        () => `${waiting().join(', ')} get all jobs`,
+        () => waiting().length === 0,
+      );
+    }
+    assert.deepEqual(
+      crew.filter(({ highestAttempt }) => highestAttempt > 1).map(({ client }) => client.name),
+      [],
+    );
+  });
+}
+
+/** Creates the stream and a push consumer for one job at a time, and returns what a subscriber on a follower gets. */
+async function oneSubscriber(stage: Stage): Promise<Places & { readonly client: Client; readonly got: Delivery[] }> {
+  await stage.addStream('S', { subjects: ['job'] });
+  await stage.addConsumer('S.C', { deliver_subject: 'to', max_ack_pending: 1, max_deliver: 2 });
+  const leader = await leaderOf(stage);
+  const [home, third] = stage.world.nodes.filter((node) => node !== leader) as [ServerNode, ServerNode];
+  const client = stage.client('worker', { node: home, stays: true });
+  const got: Delivery[] = [];
+  client.subscribe('to', (message) => got.push(deliveryOf(message)));
+  await client.connected();
+  await stage.world.sleep(100);
+  return { leader, home, third, client, got };
+}
+
+const attemptsOf = (got: readonly Delivery[]): number[][] => got.map(({ seq, attempt }) => [seq, attempt]);
+
+scenario(
+  'a delivery that arrives after its witness has reported it missing is dropped',
+  { nodes: 3 },
+  async (stage) => {
+    const { world } = stage;
+    const { leader, home, third, got } = await oneSubscriber(stage);
+    const publisher = stage.client('publisher', { node: third, stays: true });
+    const mend = world.network.cut(leader.host, home.host);
+    await store(stage, publisher);
+    await world.sleep(100);
+    leader.freeze(2_000);
+    await world.within(2_000, 'the next leader delivers', () => got.length > 0);
+    mend();
+    await world.sleep(5_000);
+    assert.deepEqual(attemptsOf(got), [[1, 1]]);
+  },
+);
+
+scenario('a delivery that a broken link has lost is made again by the same leader', { nodes: 3 }, async (stage) => {
+  const { world } = stage;
+  const { leader, home, third, got } = await oneSubscriber(stage);
+  const publisher = stage.client('publisher', { node: third, stays: true });
+  await api(publisher, 'CONSUMER.CREATE.S.C', {
+    stream_name: 'S',
+    config: { durable_name: 'C', ack_policy: 'explicit', deliver_subject: 'to', max_deliver: 2, ack_wait: 3600e9 },
+  });
+  const mends = [world.network.cut(leader.host, home.host), world.network.cut(home.host, leader.host)];
+  await store(stage, publisher);
+  await world.sleep(70_000);
+  for (const mend of mends) mend();
+  await world.within(10_000, 'the job arrives', () => got.length > 0);
+  assert.deepEqual([attemptsOf(got), await leaderOf(stage)], [[[1, 1]], leader]);
+});
+
+scenario('a node that has restarted is no witness: the job waits for its ack wait', { nodes: 3 }, async (stage) => {
+  const { world } = stage;
+  const { leader, home, client, got } = await oneSubscriber(stage);
+  await store(stage, client);
+  await stage.eventually('the job arrives', () => got.length > 0);
+  await killFor(stage, [home, leader], 200);
+  await world.sleep(25_000);
+  assert.deepEqual(attemptsOf(got), [[1, 1]]);
+  await world.sleep(7_000);
+  assert.deepEqual(attemptsOf(got).slice(1), [[1, 2]]);
+});
+
+scenario(
+  'a job that has reached a worker which came after its record is not sent twice',
+  { nodes: 3 },
+  async (stage) => {
+    const { world } = stage;
+    const { leader, third, client, got } = await oneSubscriber(stage);
+    const late = stage.client('worker', { node: third, stays: true });
+    const publisher = stage.client('publisher', { node: third, stays: true });
+    await Promise.all([late.connected(), publisher.connected()]);
+    for (const node of world.nodes) node.volume.syncMs = 200;
+    await store(stage, publisher);
+    await world.sleep(5);
+    late.subscribe('to', (message) => got.push(deliveryOf(message)));
+    client.close();
+    await stage.eventually('the job arrives', () => got.length > 0);
+    for (const node of world.nodes) node.volume.syncMs = 1;
+    leader.kill();
+    await world.sleep(10_000);
+    assert.deepEqual(attemptsOf(got), [[1, 1]]);
+  },
+);
+
+scenario('a nak that a silent leader has swallowed counts once at the next one', { nodes: 3 }, async (stage) => {
+  const { world } = stage;
+  const { leader, client, got } = await oneSubscriber(stage);
+  await store(stage, client);
+  await stage.eventually('the job arrives', () => got.length > 0);
+  leader.cutPower();
+  client.publish(got[0]!.reply, '-NAK');
+  await world.within(3_000, 'the job comes again', () => got.length > 1);
+  await world.sleep(10_000);
+  const info = await api<{ num_ack_pending: number }>(client, 'CONSUMER.INFO.S.C');
+  assert.deepEqual([attemptsOf(got).slice(1), info?.num_ack_pending], [[[1, 2]], 1]);
+});
