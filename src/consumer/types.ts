@@ -55,6 +55,13 @@ export type OrderKey =
   | { readonly kind: 'tokens'; readonly positions: readonly number[] }
   | { readonly kind: 'header'; readonly name: string };
 
+/** The schedule of a replay at the original pace. Messages after `throughSeq` are live, and not delayed. */
+export interface ReplaySchedule {
+  readonly throughSeq: number;
+  /** The replicated time at which the message stored at `messageUs` was due. Undefined: the next one is due at once. */
+  readonly start: { readonly atMs: number; readonly messageUs: number } | undefined;
+}
+
 export interface SequencePair {
   readonly consumerSeq: ConsumerSeq;
   readonly streamSeq: Seq;

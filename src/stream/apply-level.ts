@@ -61,6 +61,8 @@ export const LEVEL_OF = {
   redrivesFit: 6,
   /** Consumers record the witnesses of a delivery, and repeat one that reached no client as the same attempt. */
   witnesses: 6,
+  /** Consumers record when their replay at the original pace began. */
+  replaySchedule: 6,
 } as const;
 
 /** The newest level that this version knows. */

@@ -44,7 +44,7 @@ import { RunningDigest } from '../../src/consumer/state/running-digest.ts';
 import { ByteReader, ByteWriter } from '../../src/consumer/state/compact-bytes.ts';
 import { replaySteps, type ProgressSteps } from '../../src/consumer/state/progress-log.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
-import { APPLY_LEVEL, type ConsumerMachine, LEVEL_OF } from '../../src/stream/index.ts';
+import { APPLY_LEVEL, type ConsumerMachine } from '../../src/stream/index.ts';
 import { parseCommand, type ScriptRun } from '../harness/golden-scripts.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
 import { consumerConfig } from './configs.ts';
@@ -131,8 +131,7 @@ export class ConsumerScript implements ScriptRun {
       congested: () => false,
       isShortOfMemory: () => false,
       watchWorker: (worker: string, onChange: () => void) => Object.assign(this.#target(worker), { onChange }),
-      knowsJobSteps: () => this.#stream.rulesAreKnown(LEVEL_OF.jobSteps),
-      knowsWitnesses: () => this.#stream.rulesAreKnown(LEVEL_OF.witnesses),
+      knows: (level: number) => this.#stream.rulesAreKnown(level),
       terminationsHeard: () => true,
     };
     const onReady = (): void => {
@@ -416,6 +415,7 @@ function stepTexts(steps: string[]): ProgressSteps {
     resend: (seq) => steps.push(`resend ${seq}`),
     witnesses: (list) => steps.push(`witnesses ${list}`),
     redirect: (seq) => steps.push(`redirect ${seq}`),
+    scheduleReplay: ({ throughSeq }) => steps.push(`schedule a replay through ${throughSeq}`),
     finish: range('finish'),
     finishThrough: (_, seq) => steps.push(`finish through ${seq}`),
     exhaust: (seq) => steps.push(`exhaust ${seq}`),

@@ -131,6 +131,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     resend: note('resend'),
     witnesses: note('witnesses'),
     redirect: note('redirect'),
+    scheduleReplay: note('scheduleReplay'),
     finish: note('finish'),
     finishThrough: note('finishThrough'),
     exhaust: note('exhaust'),

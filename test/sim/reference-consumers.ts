@@ -148,6 +148,7 @@ export class ReferenceConsumers {
       },
       witnesses: ignored,
       redirect: ignored,
+      scheduleReplay: ignored,
       touch: ignored,
       handOut: ignored,
       giveBack: ignored,

@@ -11,7 +11,7 @@
  *
  * The ledger is ahead of the replicated state. If a leader fails, the next one repeats the unrecorded work.
  */
-import { subjectFilter } from '../../stream/index.ts';
+import { LEVEL_OF, subjectFilter } from '../../stream/index.ts';
 import { expireAcks, lastAckMs } from '../acks/ack-deadlines.ts';
 import { AckSampling } from '../acks/ack-sampling.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
@@ -368,6 +368,8 @@ export class ConsumerCore {
     }
     if (before.pauseUntilUs !== config.pauseUntilUs) {
       this.#pause.set(config.pauseUntilUs);
+      // A replay does not make up for the time of a pause.
+      if (this.paused && state.replay !== undefined) ledger.scheduleReplay({ ...state.replay, start: undefined });
       this.#advisePause();
     }
     this.#priority.configured();
@@ -502,7 +504,7 @@ export class ConsumerCore {
     this.#acks.unrecorded?.beforeRecord();
     this.#priority.beforeRecord();
     if (!this.#hasFollowers() && state.waiting.size === 0) return;
-    recordInboxes(state.waiting, waitingList(this.#pulls.all, this.#environment.knowsJobSteps()), log);
+    recordInboxes(state.waiting, waitingList(this.#pulls.all, this.#environment.knows(LEVEL_OF.jobSteps)), log);
   }
 
   /** All steps that the log had at the last `beforeRecord` are recorded. */

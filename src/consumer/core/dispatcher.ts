@@ -18,7 +18,7 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { withReadableSource } from '../../base/headers/added-headers.ts';
-import { emptyStoredMessage, type StoredMessage } from '../../stream/index.ts';
+import { emptyStoredMessage, LEVEL_OF, type StoredMessage } from '../../stream/index.ts';
 import type { AckSampling } from '../acks/ack-sampling.ts';
 import { AckReplyWriter } from '../acks/ack-subject.ts';
 import type { EarlyAcks } from '../acks/early-acks.ts';
@@ -169,7 +169,7 @@ export class Dispatcher {
   /** True if a delivery that reached no client can be made again as the same attempt. */
   #canResend(): boolean {
     const { ackPolicy, direct } = this.#ledger.state.config;
-    return (ackPolicy === 'explicit' || ackPolicy === 'all') && !direct && this.#environment.knowsWitnesses();
+    return (ackPolicy === 'explicit' || ackPolicy === 'all') && !direct && this.#environment.knows(LEVEL_OF.witnesses);
   }
 
   /**
@@ -528,7 +528,7 @@ export class Dispatcher {
     const { stream, nowMs } = this.#environment;
     const { config } = this.#ledger.state;
     this.#pacing = Pacing.needed(config)
-      ? new Pacing(config, {
+      ? new Pacing(this.#ledger, {
           nowMs: nowMs(),
           lastSeq: stream.state().lastSeq,
           burstBytes: stream.config.maxMsgSize > 0 ? stream.config.maxMsgSize : DEFAULT_BURST_BYTES,
@@ -541,7 +541,7 @@ export class Dispatcher {
     const nowMs = this.#nowMs;
     const allowedAtMs = pacing.allowedAtMs(message, bytes, nowMs);
     if (allowedAtMs <= nowMs) {
-      pacing.sent(message, bytes, nowMs);
+      pacing.sent(message, bytes, nowMs, this.#found !== 'pending');
       return true;
     }
     this.#retryAt(Math.ceil(allowedAtMs));

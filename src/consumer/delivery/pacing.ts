@@ -1,34 +1,35 @@
 /**
  * Owns how fast messages may be delivered: the rate limit of push consumers, and the original pauses of `replay_policy:
- * original`.
+ * original`. A replay follows one schedule from its first message on, so lateness never adds up: after a late timer, a
+ * slow reader or a change of leader it catches up.
  */
+import type { Ledger } from '../state/ledger.ts';
 import type { ConsumerConfig } from '../types.ts';
 import type { StoredMessage } from '../../stream/index.ts';
 
 const BITS_PER_BYTE = 8;
 const US_PER_MS = 1000;
-/** Shorter pauses between the original messages are skipped. */
-const MIN_REPLAY_PAUSE_MS = 1;
 
 export class Pacing {
   readonly #bytesPerMs: number;
   readonly #burstBytes: number;
   #tokens: number;
   #refilledAtMs: number;
+  readonly #ledger: Ledger;
   /** Last sequence that is replayed with its original pauses; 0 if none. */
-  #replayThrough: number;
-  #previousUs = 0;
-  #previousSentMs = 0;
+  readonly #replayThrough: number;
 
   constructor(
-    config: ConsumerConfig,
+    ledger: Ledger,
     start: { readonly nowMs: number; readonly lastSeq: number; readonly burstBytes: number },
   ) {
+    const { config, replay } = ledger.state;
+    this.#ledger = ledger;
     this.#bytesPerMs = config.rateLimitBps / BITS_PER_BYTE / 1000;
     this.#burstBytes = start.burstBytes;
     this.#tokens = start.burstBytes;
     this.#refilledAtMs = start.nowMs;
-    this.#replayThrough = config.replayPolicy === 'original' ? start.lastSeq : 0;
+    this.#replayThrough = config.replayPolicy === 'original' ? (replay?.throughSeq ?? start.lastSeq) : 0;
   }
 
   static needed(config: ConsumerConfig): boolean {
@@ -40,20 +41,18 @@ export class Pacing {
     return Math.max(this.#replayAtMs(message), this.#rateAtMs(bytes, nowMs));
   }
 
-  sent(message: StoredMessage, bytes: number, nowMs: number): void {
+  /** `isNew`: the message was not delivered before. */
+  sent(message: StoredMessage, bytes: number, nowMs: number, isNew: boolean): void {
     this.#tokens -= bytes;
-    this.#previousUs = message.timestampUs;
-    this.#previousSentMs = nowMs;
+    if (!isNew || message.seq > this.#replayThrough || this.#ledger.state.replay?.start !== undefined) return;
+    const start = { atMs: nowMs, messageUs: message.timestampUs };
+    this.#ledger.scheduleReplay({ throughSeq: this.#replayThrough, start });
   }
 
-  #replayAtMs(message: StoredMessage): number {
-    if (message.seq > this.#replayThrough) {
-      this.#replayThrough = 0;
-      return 0;
-    }
-    if (this.#previousUs === 0) return 0;
-    const pauseMs = (message.timestampUs - this.#previousUs) / US_PER_MS;
-    return pauseMs > MIN_REPLAY_PAUSE_MS ? this.#previousSentMs + pauseMs : 0;
+  #replayAtMs({ seq, timestampUs }: StoredMessage): number {
+    const start = this.#ledger.state.replay?.start;
+    if (start === undefined || seq > this.#replayThrough) return 0;
+    return start.atMs + Math.round((timestampUs - start.messageUs) / US_PER_MS);
   }
 
   /** A message larger than the burst is sent when the token bucket is full, and leaves it with a negative balance. */

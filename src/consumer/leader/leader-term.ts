@@ -69,16 +69,14 @@ export class LeaderTerm {
   readonly #view = emptyStoredMessage();
   /** True while this node still leads but is about to hand over. */
   #leaving = false;
-  /** Once true, it stays so. A consumer's settings may prove it, also for a replica that is down. */
-  #knowsJobSteps = false;
-  #knowsWitnesses = false;
+  /** The highest apply level that all replicas were seen to know. */
+  #knownLevel = 0;
 
   constructor(number: Term, services: TermServices) {
     const { host, registry, outlet, deadLetters, witnesses, runtime, advisories, nowMs } = services;
     const answer = (reply: string): void => {
       outlet.publish(reply, EMPTY);
     };
-    const knowsJobSteps = (): boolean => (this.#knowsJobSteps ||= host.rulesAreKnown(LEVEL_OF.jobSteps));
     this.number = number;
     this.#services = services;
     this.#deadlines = new DeadlineQueue(runtime, nowMs);
@@ -103,8 +101,10 @@ export class LeaderTerm {
         congested: (target) => outlet.congested(target),
         isShortOfMemory: () => outlet.isShortOfMemory === true,
         watchWorker: (worker, onChange) => outlet.watchWorker(worker, onChange),
-        knowsJobSteps,
-        knowsWitnesses: () => (this.#knowsWitnesses ||= host.rulesAreKnown(LEVEL_OF.witnesses)),
+        knows: (level) => {
+          if (level > this.#knownLevel && host.rulesAreKnown(level)) this.#knownLevel = level;
+          return level <= this.#knownLevel;
+        },
         isInCluster: witnesses !== undefined,
         terminationsHeard: (consumer) => advisories.terminationsHeard(consumer),
       },
@@ -250,7 +250,7 @@ export class LeaderTerm {
         return;
       }
       case 'configured':
-        this.#knowsJobSteps ||= provesLevel5(config);
+        this.#noteSettings(config);
         this.#refiltered.add(registration);
         this.#consumers.get(registration)?.configure(config, rewoundTo);
         return;
@@ -313,12 +313,17 @@ export class LeaderTerm {
   }
 
   #lead(registration: Registration, isInherited = false): Consumer {
-    this.#knowsJobSteps ||= provesLevel5(registration.replicated.config);
+    this.#noteSettings(registration.replicated.config);
     const consumer = new Consumer(registration.replicated, this.#consumerServices);
     if (consumer.tracksAny) this.#refiltered.add(registration);
     this.#consumers.set(registration, consumer);
     consumer.start(isInherited);
     return consumer;
+  }
+
+  /** Job settings prove their level, also for a replica that is down. */
+  #noteSettings(config: ConsumerConfig): void {
+    if (provesLevel5(config)) this.#knownLevel = Math.max(this.#knownLevel, LEVEL_OF.jobSteps);
   }
 
   #deleteUnused({ name, id }: Consumer): void {

@@ -70,6 +70,9 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
     markDead: (seq, reason) => {
       if (stream.isLive(seq as Seq)) state.markDead(seq, reason);
     },
+    scheduleReplay: (replay) => {
+      state.replay = replay;
+    },
     explain: (seq, detail) => {
       state.jobs?.dead.explain(seq, detail);
     },

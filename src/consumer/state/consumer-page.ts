@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter } from './compact-bytes.ts';
 import { Custody } from './custody.ts';
 import { JobState } from './job-state.ts';
 import { ReplicatedConsumer } from './replicated-state.ts';
-import type { ConsumerConfig } from '../types.ts';
+import type { ConsumerConfig, ReplaySchedule } from '../types.ts';
 
 const VERSION = 2;
 /** Only the page of a consumer with job state has this version, so that earlier versions can read all others. */
@@ -22,6 +22,8 @@ const VERSION_WITH_WITNESSES = 5;
 const ACTIVITY = 'active ';
 /** Prefix of the text with the end of a reservation (sent-ahead.ts). */
 const RESERVED = 'reserved ';
+/** Prefix of the text with the schedule of a replay. */
+const REPLAY = 'replay ';
 /** Number of sequences of an initial list per page. */
 export const LIST_PAGE_SEQS = 16_384;
 
@@ -54,6 +56,7 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
   for (const text of state.sentTimes) writer.text(text);
   if (state.lastDeliveryUs + state.lastAckUs > 0) writer.text(`${ACTIVITY}${state.lastDeliveryUs} ${state.lastAckUs}`);
   if (state.reservedThrough > 0) writer.text(`${RESERVED}${state.reservedThrough}`);
+  if (state.replay !== undefined) writer.text(REPLAY + JSON.stringify(state.replay));
   return writer.copy();
 }
 
@@ -161,6 +164,8 @@ function decodeTexts(reader: ByteReader, state: ReplicatedConsumer): void {
       state.lastAckUs = Number(ackUs) as TimestampUs;
     } else if (text.startsWith(RESERVED)) {
       state.reservedThrough = Number(text.slice(RESERVED.length));
+    } else if (text.startsWith(REPLAY)) {
+      state.replay = JSON.parse(text.slice(REPLAY.length)) as ReplaySchedule;
     } else {
       state.sentTimes = [...state.sentTimes, text];
     }

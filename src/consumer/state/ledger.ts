@@ -5,6 +5,7 @@
  */
 import type { TimestampUs } from '../../base/brand.ts';
 import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
+import { LEVEL_OF } from '../../stream/index.ts';
 import { NOT_RECEIVED } from '../acks/ack-pending.ts';
 import { ackWaitMs, limitsWorkers } from '../config/attempt-rules.ts';
 import { DEFAULT_MAX_ACK_PENDING } from '../config/defaults.ts';
@@ -12,7 +13,7 @@ import { RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, type ConsumerEffects } 
 import type { CoreEnvironment } from '../core/environment.ts';
 import { HeldDeliveries } from '../delivery/held-deliveries.ts';
 import { Redeliveries } from '../delivery/redelivery.ts';
-import type { ConsumerConfig, DeadReason } from '../types.ts';
+import type { ConsumerConfig, DeadReason, ReplaySchedule } from '../types.ts';
 import { ProgressLog } from './progress-log.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 import { isConfirmedByFlow, UnconfirmedDeliveries } from './unconfirmed-deliveries.ts';
@@ -210,7 +211,7 @@ export class Ledger {
     this.log.markDead(seq, reason);
     if (detail !== '') {
       this.state.jobs?.dead.explain(seq, detail);
-      if (this.#environment.knowsJobSteps()) this.log.explain(seq, detail);
+      if (this.#environment.knows(LEVEL_OF.jobSteps)) this.log.explain(seq, detail);
     }
     this.redelivery.delete(seq);
     this.#noted();
@@ -231,7 +232,7 @@ export class Ledger {
   /** Notes that the pull request of `worker` got the pending message `seq`. Only limits need that in the log. */
   handOut(seq: number, worker: string): void {
     this.state.handOut(seq, worker);
-    if (limitsWorkers(this.state.config) && this.#environment.knowsJobSteps()) this.log.handOut(seq, worker);
+    if (limitsWorkers(this.state.config) && this.#environment.knows(LEVEL_OF.jobSteps)) this.log.handOut(seq, worker);
   }
 
   /** Queues the pending message `seq` for its next attempt, without a note: the next leader can tell that itself. */
@@ -244,7 +245,7 @@ export class Ledger {
   giveBack(seq: number, retryMs: number): void {
     const { state } = this;
     state.giveBack(seq, retryMs);
-    if (this.#environment.knowsJobSteps()) this.log.giveBack(seq, retryMs);
+    if (this.#environment.knows(LEVEL_OF.jobSteps)) this.log.giveBack(seq, retryMs);
     else this.log.touch(seq, retryMs - ackWaitMs(state.config, state.pending.attempts(seq)));
     this.#noted();
     this.#workerFreed();
@@ -303,6 +304,13 @@ export class Ledger {
   pin(id: string, sinceUs: TimestampUs): void {
     this.state.pin = { id, sinceUs };
     this.log.pin(id, sinceUs);
+    this.#noted();
+  }
+
+  scheduleReplay(replay: ReplaySchedule): void {
+    this.state.replay = replay;
+    if (!this.#environment.knows(LEVEL_OF.replaySchedule)) return;
+    this.log.scheduleReplay(replay);
     this.#noted();
   }
 

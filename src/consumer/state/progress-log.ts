@@ -11,7 +11,7 @@
 import { ByteWriter, type ByteReader } from './compact-bytes.ts';
 import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
-import type { DeadReason } from '../types.ts';
+import type { DeadReason, ReplaySchedule } from '../types.ts';
 import { DEAD_REASONS } from './dead-messages.ts';
 
 export const PROGRESS_VERSION = 1;
@@ -48,6 +48,7 @@ const STEP = {
   witnesses: 23,
   resend: 24,
   redirect: 25,
+  scheduleReplay: 26,
 } as const;
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
@@ -78,6 +79,7 @@ export interface ProgressSteps {
   witnesses(list: string): void;
   resend(seq: number, atMs: number): void;
   redirect(seq: number): void;
+  scheduleReplay(replay: ReplaySchedule): void;
 }
 
 type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finish | typeof STEP.defer;
@@ -239,6 +241,11 @@ export class ProgressLog {
     this.#seq(seq);
   }
 
+  scheduleReplay(replay: ReplaySchedule): void {
+    this.#step(STEP.scheduleReplay);
+    this.#writer.text(JSON.stringify(replay));
+  }
+
   /** Moves all steps into `entry`, with their length first, and empties the log. */
   takeInto(entry: ByteWriter): void {
     this.#closeRange();
@@ -382,6 +389,9 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         break;
       case STEP.redirect:
         steps.redirect((lastSeq += reader.signed()));
+        break;
+      case STEP.scheduleReplay:
+        steps.scheduleReplay(JSON.parse(reader.text()) as ReplaySchedule);
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

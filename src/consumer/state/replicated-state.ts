@@ -3,7 +3,7 @@
  * copy that is ahead, and notes each change in a log (progress-log.ts). The replicated copy makes the same changes when
  * they are committed.
  */
-import type { ConsumerConfig, DeadReason } from '../types.ts';
+import type { ConsumerConfig, DeadReason, ReplaySchedule } from '../types.ts';
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { NO_WITNESSES } from '../../base/delivery-stamp.ts';
 import { hasWildcards, isSubjectSubset } from '../../base/subjects.ts';
@@ -76,6 +76,8 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   jobs: JobState | undefined;
   /** Undefined until a message was handed to a known worker, or given back. */
   custody: Custody | undefined;
+  /** Undefined until a replay at the original pace has begun. */
+  replay: ReplaySchedule | undefined;
 
   constructor(identity: ConsumerIdentity, config: ConsumerConfig, startSeq: number) {
     this.id = identity.id;
@@ -418,6 +420,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     for (const [seq, attempts] of this.exhausted) copy.exhausted.set(seq, attempts);
     for (const inbox of this.waiting) copy.waiting.add(inbox);
     copy.pin = this.pin;
+    copy.replay = this.replay;
     copy.jobs = this.jobs?.clone();
     copy.custody = this.custody?.clone();
     return copy;
