@@ -122,7 +122,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
       this.#repeatSent(node);
     });
     this.#cluster.onStall((node, isStalled) => {
-      if (!isStalled) this.#cluster.send(node, TRAFFIC.pullsInDoubt, NO_PAYLOAD);
+      if (isStalled) this.#repeatSent(node);
+      else this.#cluster.send(node, TRAFFIC.pullsInDoubt, NO_PAYLOAD);
     });
     this.#cluster.onTraffic(TRAFFIC.pullsInDoubt, (from) => {
       this.#pulls?.doubt(from);

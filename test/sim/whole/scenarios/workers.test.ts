@@ -50,7 +50,12 @@ async function killFor({ world }: Stage, nodes: readonly ServerNode[], durationM
 
 const OUTAGES: Record<string, readonly [replicas: number, outage: Outage]> = {
   'their leader is killed': [3, (stage, { leader }) => void killFor(stage, [leader], 3_000)],
-  'their leader freezes': [3, (_stage, { leader }) => void leader.freeze(3_000)],
+  'their leader freezes': [
+    3,
+    (_stage, { leader }) => {
+      leader.freeze(3_000);
+    },
+  ],
   'the majority is killed for 10 s': [3, (stage, { leader, third }) => killFor(stage, [leader, third], 10_000)],
   'the majority loses power for 45 s': [
     3,

@@ -129,7 +129,10 @@ export const workers: Workload = async (stage) => {
 
   return async () => {
     await published();
-    if (!isReplicated && stage.hasLostNode) return;
+    if (!isReplicated && stage.hasLostNode) {
+      for (const each of [client, ...crew.map((worker) => worker.client)]) each.close();
+      return;
+    }
     await stage.eventually('WORK stores a new job', async () => (await publish()).seq);
     for (const worker of crew) {
       const lacking = (): number | undefined => publishes.acknowledged().find(({ seq }) => !worker.got.has(seq!))?.seq;
