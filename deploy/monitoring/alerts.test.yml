@@ -213,6 +213,22 @@ tests:
             exp_annotations:
               summary: 'The order window of consumer C of S is 95% full'
               runbook_url: docs/operations.md#an-order-window-is-full
+  - name: MillraceMirrorStopped
+    interval: 1m
+    input_series:
+      - {
+          series: 'millrace_stream_origin_diverged{instance="n1", account="A", stream="S", kind="mirror", origin="O"}',
+          values: '0 0 1 1',
+        }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: MillraceMirrorStopped, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: MillraceMirrorStopped
+        exp_alerts:
+          - exp_labels: { severity: critical, account: A, stream: S, origin: O }
+            exp_annotations:
+              summary: 'Mirror S has stopped, and may have the only copy of what O lost'
+              runbook_url: docs/operations.md#a-mirror-has-stopped
   - name: MillraceMirrorFailing
     interval: 1m
     input_series:

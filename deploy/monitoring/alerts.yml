@@ -130,6 +130,13 @@ groups:
           summary: 'The order window of consumer {{ $labels.consumer }} of {{ $labels.stream }} is {{ $value | humanizePercentage }} full'
           runbook_url: docs/operations.md#an-order-window-is-full
 
+      - alert: MillraceMirrorStopped
+        expr: max by (account, stream, origin) (millrace_stream_origin_diverged) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: 'Mirror {{ $labels.stream }} has stopped, and may have the only copy of what {{ $labels.origin }} lost'
+          runbook_url: docs/operations.md#a-mirror-has-stopped
+
       - alert: MillraceMirrorFailing
         expr: max by (account, stream, origin) (millrace_stream_origin_failing) == 1
         for: 5m

@@ -20,7 +20,12 @@ export function envelope(responseType: string, answer: Answer, failureFields?: o
         progress,
       };
     case 'error':
-      return { kind: 'json', body: encodeError(responseType, answer.error, failureFields), progress };
+      return {
+        kind: 'json',
+        body: encodeError(responseType, answer.error, failureFields),
+        headers: answer.headers,
+        progress,
+      };
   }
 }
 

@@ -17,7 +17,7 @@ export type Answer =
       readonly headers?: Buffer | undefined;
       readonly progress?: StreamProgress;
     }
-  | { readonly kind: 'error'; readonly error: ApiError; readonly progress?: StreamProgress }
+  | { readonly kind: 'error'; readonly error: ApiError; readonly headers?: Buffer; readonly progress?: StreamProgress }
   /** A complete answer, for example one from another node's API. */
   | { readonly kind: 'raw'; readonly response: ApiResponse };
 
@@ -97,8 +97,8 @@ export function success(body: object, headers?: Buffer): Answer {
   return { kind: 'success', body, headers };
 }
 
-export function failure(error: ApiError): Answer {
-  return { kind: 'error', error };
+export function failure(error: ApiError, headers?: Buffer): Answer {
+  return { kind: 'error', error, ...(headers && { headers }) };
 }
 
 export type BodyResult<F extends Fields> =

@@ -4,10 +4,10 @@
  */
 import { apiError, type ApiError } from '../base/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
-import { headerValue } from '../base/headers/header-block.ts';
 import { parseObject } from '../base/json-fields.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
 import type { StreamSource } from '../stream/index.ts';
+import { copiedLines, readOriginFacts, type Copied, type OriginFacts } from './history-headers.ts';
 import { filtersOf, type OriginKind, type Taker } from './origin.ts';
 
 const API_PREFIX = '$JS.API';
@@ -17,7 +17,6 @@ const HEARTBEAT_MS = 1000;
 /** Time after which the origin deletes a consumer without subscribers. */
 const INACTIVE_MS = 10_000;
 const REQUIRED_LEVEL = { mirror: 4, source: 5 } as const;
-const IDENTITY_HEADER = 'Nats-Stream-Identity';
 const NO_BYTES = Buffer.alloc(0);
 
 /** First message to request from the origin. */
@@ -39,8 +38,7 @@ export interface CreateOptions {
   readonly name: string;
   readonly deliverSubject: string;
   readonly start: OriginStart;
-  /** Identity of the stream that messages were taken from so far; empty if none were taken. */
-  readonly identity: string;
+  readonly copied: Copied;
   /** False for older servers, which don't support consumers for sourcing. */
   readonly sourcing: boolean;
 }
@@ -68,14 +66,25 @@ export function createRequest(options: CreateOptions): ConsumerRequest {
   const only = filters.length === 1 ? `.${name}.${filters[0]!}` : sourcing ? '' : `.${name}`;
   return {
     subject: apiSubject(source, `CONSUMER.CREATE.${source.name}${only}`),
-    headers: sourcing ? requestHeaders(kind, options.identity) : NO_BYTES,
+    headers: sourcing ? requestHeaders(kind, options.copied) : NO_BYTES,
     body: Buffer.from(JSON.stringify({ stream_name: source.name, config, action: '' })),
   };
 }
 
 /** Restarts a consumer that the user created. */
-export function resetRequest(source: StreamSource, name: string): ConsumerRequest {
-  return { subject: apiSubject(source, `CONSUMER.RESET.${source.name}.${name}`), headers: NO_BYTES, body: NO_BYTES };
+export function resetRequest(source: StreamSource, name: string, copied: Copied): ConsumerRequest {
+  const headers = copied.end === undefined ? NO_BYTES : Buffer.from(`NATS/1.0\r\n${copiedLines(copied)}\r\n`);
+  return { subject: apiSubject(source, `CONSUMER.RESET.${source.name}.${name}`), headers, body: NO_BYTES };
+}
+
+export function infoRequest(source: StreamSource): ConsumerRequest {
+  return { subject: apiSubject(source, `STREAM.INFO.${source.name}`), headers: NO_BYTES, body: NO_BYTES };
+}
+
+/** True if the answer to `infoRequest` describes a memory stream. */
+export function describesMemoryStream(payload: Buffer): boolean {
+  const json: { readonly config?: { readonly storage?: unknown } | null } | undefined = parseObject(payload);
+  return json?.config?.storage === 'memory';
 }
 
 export function deleteRequest(source: StreamSource, name: string): ConsumerRequest {
@@ -111,9 +120,8 @@ function metadataOf(kind: OriginKind, { stream, account, domain }: Taker): Reado
   };
 }
 
-function requestHeaders(kind: OriginKind, identity: string): Buffer {
-  const identityLine = kind === 'source' ? `${IDENTITY_HEADER}: ${identity}\r\n` : '';
-  return Buffer.from(`NATS/1.0\r\nNats-Required-Api-Level: ${REQUIRED_LEVEL[kind]}\r\n${identityLine}\r\n`);
+function requestHeaders(kind: OriginKind, copied: Copied): Buffer {
+  return Buffer.from(`NATS/1.0\r\nNats-Required-Api-Level: ${REQUIRED_LEVEL[kind]}\r\n${copiedLines(copied)}\r\n`);
 }
 
 /** Result of a request. */
@@ -121,7 +129,7 @@ export type ConsumerAnswer =
   | {
       readonly kind: 'made';
       readonly name: string;
-      readonly identity: string;
+      readonly origin: OriginFacts;
       readonly pending: number;
       /**
        * Sequence after which the consumer starts; 0 if it starts at the beginning, or has already delivered messages.
@@ -129,7 +137,7 @@ export type ConsumerAnswer =
       readonly behind: number;
       readonly acksByFlowControl: boolean;
     }
-  | { readonly kind: 'refused'; readonly error: ApiError };
+  | { readonly kind: 'refused'; readonly error: ApiError; readonly origin: OriginFacts };
 
 interface AnswerJson {
   readonly error?: { readonly code?: unknown; readonly err_code?: unknown; readonly description?: unknown };
@@ -146,15 +154,16 @@ export function readAnswer(answer: { readonly headers: Buffer; readonly payload:
   const { error, name, num_pending: pending, delivered, config } = json;
   // Messages that the consumer has already delivered are on their way, and no gap.
   const behind = delivered?.consumer_seq === 0 ? delivered.stream_seq : 0;
+  const origin = readOriginFacts(answer.headers);
   if (error !== undefined) {
     const { code, err_code: errCode, description } = error;
-    return { kind: 'refused', error: apiError(Number(code), Number(errCode), String(description)) };
+    return { kind: 'refused', error: apiError(Number(code), Number(errCode), String(description)), origin };
   }
   if (typeof name !== 'string') return undefined;
   return {
     kind: 'made',
     name,
-    identity: headerValue(answer.headers, IDENTITY_HEADER, 'latin1') ?? '',
+    origin,
     pending: typeof pending === 'number' ? pending : 0,
     behind: Number.isSafeInteger(behind) ? (behind as number) : 0,
     acksByFlowControl: config?.ack_policy === 'flow_control',

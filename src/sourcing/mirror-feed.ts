@@ -2,9 +2,9 @@
  * Owns the storage of a mirror's messages, with the same sequences and times as in the origin. The mirror's last
  * sequence says where to continue; messages that arrive twice are ignored.
  *
- * If the origin is another stream now (it was deleted and created again, or lost its memory), its sequences have a new
- * meaning. Then the mirror starts again, but only when it has a message to copy: until then it may hold the only copy
- * of the old messages.
+ * If the origin has another history now (it was created again, restored, or lost its memory), its sequences have a new
+ * meaning, and the mirror may hold the only copy of the old messages. So it starts again only where `mayFollow` allows
+ * that, and only when it has a message to copy.
  */
 import type { Seq } from '../base/brand.ts';
 import { NoRoomError, UnavailableError, ignoreLostLeadership } from '../base/errors.ts';
@@ -19,6 +19,7 @@ import {
 import type { AckReply } from './ack-reply.ts';
 import type { OriginStart } from './consumer-request.ts';
 import { mirroredHeaders } from './header-lines.ts';
+import type { Copied, OriginFacts } from './history-headers.ts';
 import type { SubjectPath } from './origin.ts';
 import { StorePipeline, type BatchOutcome } from './store-pipeline.ts';
 import type { UpstreamDelivery } from './types.ts';
@@ -76,24 +77,37 @@ export class MirrorFeed implements UpstreamSink {
     return optStartTimeUs === undefined ? { kind: 'all' } : { kind: 'time', timeUs: optStartTimeUs, sentTimes };
   }
 
-  /**
-   * Always empty: the mirror compares identities itself, because it may have learned the origin's identity only
-   * recently.
-   */
-  identity(): string {
-    return '';
+  copied(): Copied {
+    const stream = this.#stream;
+    const { lastSeq } = stream.state();
+    const newestSeq = stream.lastSeqOf(undefined);
+    // A mirror that starts at a later sequence skips the earlier ones, also before the origin has reached them.
+    const end = {
+      lastSeq: lastSeq < this.#source.optStartSeq ? newestSeq : lastSeq,
+      newestSeq,
+      newestUs: stream.timeOf(newestSeq),
+    };
+    return { identity: stream.originIdentity, end };
   }
 
-  isOtherStream(identity: string): boolean {
+  isOtherStream({ identity, storage }: OriginFacts): boolean {
     const { originIdentity, mayStartAgain } = this.#stream;
-    if (identity === '' || originIdentity === '' || !mayStartAgain) return false;
-    return identity !== originIdentity;
+    const hasOriginChecked = storage !== undefined;
+    return (
+      !hasOriginChecked && mayStartAgain && identity !== '' && originIdentity !== '' && identity !== originIdentity
+    );
+  }
+
+  mayFollow(isMemoryStream: boolean): boolean {
+    const stream = this.#stream;
+    const isEmpty = stream.state().messages === 0 && this.pendingBytes === 0;
+    return stream.mayStartAgain && (isEmpty || isMemoryStream || stream.config.followsNewOrigin === true);
   }
 
   begin(identity: string, behind: number): void {
     this.#pipeline.clear();
     if (this.#pendingRestartIdentity !== undefined) this.#pendingRestartIdentity = identity;
-    else if (identity !== '' && this.#stream.originIdentity === '') this.#remember(identity);
+    else if (identity !== '' && identity !== this.#stream.originIdentity) this.#remember(identity);
     const lastSeq = this.#pendingRestartIdentity === undefined ? this.#stream.state().lastSeq : 0;
     // Messages that the origin has removed, or that this mirror skips at the start, form a gap, which is stored even
     // without a message after it.

@@ -68,6 +68,7 @@ export class OriginLinks {
       activeMs: upstream.activeMs,
       seq: feed instanceof SourceFeed ? feed.seq : 0,
       error: upstream.error,
+      isStopped: upstream.isDiverged,
     }));
   }
 
@@ -75,7 +76,7 @@ export class OriginLinks {
   mirrorProgress(): MirrorProgress {
     const link = this.#links.values().next().value;
     if (link === undefined) return 'unknown';
-    if (link.upstream.lag >= MIN_BEHIND) return 'behind';
+    if (link.upstream.isDiverged || link.upstream.lag >= MIN_BEHIND) return 'behind';
     return link.upstream.isRunning ? 'caughtUp' : 'unknown';
   }
 

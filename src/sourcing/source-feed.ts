@@ -7,6 +7,7 @@ import type { Runtime } from '../base/runtime.ts';
 import { leastTtl, type StreamInstance, type StreamSource, type SubmissionOutcome } from '../stream/index.ts';
 import type { AckReply } from './ack-reply.ts';
 import type { OriginStart } from './consumer-request.ts';
+import type { Copied } from './history-headers.ts';
 import { indexName, mappingWords, originWord, type SubjectPath } from './origin.ts';
 import { SourcedBatchWriter, type SourcedMessages } from './sourced-batch.ts';
 import { StorePipeline, type BatchOutcome } from './store-pipeline.ts';
@@ -81,13 +82,18 @@ export class SourceFeed implements UpstreamSink {
     return firstSeq > 1 && lastTimestampUs > 0 ? { kind: 'time', timeUs: lastTimestampUs } : { kind: 'all' };
   }
 
-  identity(): string {
-    return this.#stream.sourcePosition(this.#index)?.identity ?? '';
+  copied(): Copied {
+    return { identity: this.#stream.sourcePosition(this.#index)?.identity ?? '' };
   }
 
   /** Always false: the origin itself compares identities. */
   isOtherStream(): false {
     return false;
+  }
+
+  /** Always true: the messages of another stream are added to the stored ones. */
+  mayFollow(): true {
+    return true;
   }
 
   begin(identity: string): void {

@@ -70,6 +70,8 @@ export interface OriginInfo {
   /** For sources: last sequence taken from the origin; 0 if none. */
   readonly seq: number;
   readonly error: ApiError | undefined;
+  /** True if a mirror copies nothing, because its origin has another history. */
+  readonly isStopped: boolean;
 }
 
 /** Progress of a mirror. `unknown`: this node doesn't lead the mirror, or has no connection to its origin. */

@@ -24,6 +24,8 @@ import { Attempts } from './attempts.ts';
 import {
   createRequest,
   deleteRequest,
+  describesMemoryStream,
+  infoRequest,
   readAnswer,
   resetRequest,
   type ConsumerAnswer,
@@ -32,6 +34,7 @@ import {
 } from './consumer-request.ts';
 import { EarlyDeliveries } from './early-deliveries.ts';
 import { FlowStall } from './flow-stall.ts';
+import type { Copied, OriginFacts } from './history-headers.ts';
 import type { OriginKind, Taker } from './origin.ts';
 import type { UpstreamDelivery, DeliveryReceiver, ReceiverWatch, UpstreamPort } from './types.ts';
 
@@ -42,11 +45,22 @@ const MAX_TIMEOUT_MS = 80_000;
 /** A session with this much silence has missed heartbeats. */
 const SUSPECT_MS = 2_500;
 const UNAVAILABLE = 503;
-const DELETE_TIMEOUT_MS = 2_000;
+/** For requests without whose answer copying can do. */
+const SHORT_TIMEOUT_MS = 2_000;
+/** How often a stopped mirror looks whether it was purged or has opted in. */
+const STOPPED_CHECK_MS = 1_000;
 const LEVEL_REQUIRED = 10185;
 const INVALID_JSON = 10025;
 const IDENTITY_MISMATCH = 10225;
 const NO_BYTES = Buffer.alloc(0);
+const NOTHING_COPIED: Readonly<Record<OriginKind, Copied>> = {
+  source: { identity: '' },
+  mirror: { identity: '', end: { lastSeq: 0, newestSeq: 0, newestUs: 0 } },
+};
+const MIRROR_STOPPED = mirrorConsumerFailed(
+  'the mirror has stopped, and keeps its messages, because its origin has another history now: ' +
+    'promote, purge or recreate the mirror',
+);
 
 /** Stores an origin's messages in the stream. */
 export interface UpstreamSink {
@@ -57,15 +71,16 @@ export interface UpstreamSink {
    * current origin.
    */
   start(isOtherStream: boolean): OriginStart;
-  /** Identity of the stream that the stored messages come from. */
-  identity(): string;
+  copied(): Copied;
   /**
    * A new consumer session starts after sequence `behind` of the origin. Received messages that were not proposed yet
    * are invalid.
    */
   begin(identity: string, behind: number): void;
   /** True if the stored messages come from a stream with another identity. Not called if that is already known. */
-  isOtherStream(identity: string): boolean;
+  isOtherStream(origin: OriginFacts): boolean;
+  /** True if the messages of an origin with another history may be stored. */
+  mayFollow(isMemoryStream: boolean): boolean;
   /** Handles the next message. */
   take(delivery: UpstreamDelivery, at: AckReply): void;
   /** `stored` is called when all messages received so far are stored, unless `begin` or `end` is called first. */
@@ -110,8 +125,10 @@ export class Upstream implements DeliveryReceiver {
   #sourcing = true;
   /** True if the origin is no longer the stream that the stored messages come from. */
   #isOtherStream = false;
+  /** Runs while a mirror keeps its messages instead of following an origin with another history. */
+  #stoppedCheck: Timer | undefined;
+  #error: ApiError | undefined;
   lag = 0;
-  error: ApiError | undefined;
 
   constructor(options: UpstreamOptions) {
     this.#options = options;
@@ -126,6 +143,15 @@ export class Upstream implements DeliveryReceiver {
 
   get isRunning(): boolean {
     return this.#state === 'running';
+  }
+
+  /** True while a mirror copies nothing, because its origin has another history. */
+  get isDiverged(): boolean {
+    return this.#stoppedCheck !== undefined;
+  }
+
+  get error(): ApiError | undefined {
+    return this.isDiverged ? MIRROR_STOPPED : this.#error;
   }
 
   /** Milliseconds since the last message; undefined if there was none. */
@@ -151,17 +177,21 @@ export class Upstream implements DeliveryReceiver {
     this.#unwatch = undefined;
     this.#way?.close();
     this.#attempts.cancel();
+    this.#endDivergence();
     this.#endSession();
     this.#options.sink.end();
   }
 
   /** The stream no longer uses this origin: deletes the consumer, unless the user created it. */
   retire(): void {
-    const { source, name, port } = this.#options;
-    const consumer = this.#consumer === '' ? name : this.#consumer;
     this.stop();
+    this.#deleteConsumer();
+  }
+
+  #deleteConsumer(): void {
+    const { source, name, port } = this.#options;
     if (source.consumer !== undefined) return;
-    const request = { ...deleteRequest(source, consumer), timeoutMs: DELETE_TIMEOUT_MS };
+    const request = { ...deleteRequest(source, this.#consumer || name), timeoutMs: SHORT_TIMEOUT_MS };
     port.request(request, () => undefined);
   }
 
@@ -216,7 +246,7 @@ export class Upstream implements DeliveryReceiver {
 
   /** Shows a problem that the origin can't report itself. */
   #report(text: string): void {
-    this.error = this.#options.kind === 'mirror' ? mirrorConsumerFailed(text) : sourceConsumerFailed(text);
+    this.#error = this.#options.kind === 'mirror' ? mirrorConsumerFailed(text) : sourceConsumerFailed(text);
   }
 
   /** An attempt has brought nothing in time. */
@@ -230,9 +260,9 @@ export class Upstream implements DeliveryReceiver {
 
   #request(deliverSubject: string, start: OriginStart): ConsumerRequest {
     const { source, sink, name, runtime, kind, taker } = this.#options;
-    if (source.consumer !== undefined) return resetRequest(source, source.consumer.name);
+    const copied = this.#isOtherStream ? NOTHING_COPIED[kind] : sink.copied();
+    if (source.consumer !== undefined) return resetRequest(source, source.consumer.name, copied);
     const unique = this.#sourcing ? name : `${name}-${randomToken(runtime)}`;
-    const identity = this.#isOtherStream ? '' : sink.identity();
     return createRequest({
       kind,
       taker,
@@ -240,7 +270,7 @@ export class Upstream implements DeliveryReceiver {
       name: unique,
       deliverSubject,
       start,
-      identity,
+      copied,
       sourcing: this.#sourcing,
     });
   }
@@ -253,17 +283,18 @@ export class Upstream implements DeliveryReceiver {
       return;
     }
     if (answer.kind === 'refused') {
-      this.#refused(answer.error);
+      this.#refused(answer.error, answer.origin);
       return;
     }
     const { source, kind, sink } = this.#options;
     if (source.consumer !== undefined && !answer.acksByFlowControl) {
-      this.error = kind === 'mirror' ? MIRROR_NEEDS_FLOW_CONTROL : SOURCE_NEEDS_FLOW_CONTROL;
-      this.#failed(this.error.description);
+      this.#error = kind === 'mirror' ? MIRROR_NEEDS_FLOW_CONTROL : SOURCE_NEEDS_FLOW_CONTROL;
+      this.#failed(this.#error.description);
       return;
     }
-    if (!this.#isOtherStream && sink.isOtherStream(answer.identity)) {
-      this.#beginAtOther();
+    if (!this.#isOtherStream && sink.isOtherStream(answer.origin)) {
+      this.#consumer = answer.name;
+      this.#foundOtherHistory(answer.origin);
       return;
     }
     this.#state = 'running';
@@ -272,9 +303,10 @@ export class Upstream implements DeliveryReceiver {
     this.#streamSeq = 0;
     this.#isOtherStream = false;
     this.lag = this.#pendingAtFirst = answer.pending;
-    this.error = undefined;
+    this.#error = undefined;
+    this.#endDivergence();
     this.#attempts.succeeded();
-    sink.begin(answer.identity, answer.behind);
+    sink.begin(answer.origin.identity, answer.behind);
     this.#quietSinceMs = this.#options.runtime.monotonicMs();
     this.#watchSilence();
     for (const delivery of this.#heldOfThisSession()) if (this.isRunning) this.#process(delivery);
@@ -291,14 +323,64 @@ export class Upstream implements DeliveryReceiver {
     return first < 0 ? [] : held.slice(first);
   }
 
-  #refused(error: ApiError): void {
-    this.error = error;
+  #refused(error: ApiError, origin: OriginFacts): void {
+    this.#error = error;
     // An older server doesn't support consumers for sourcing. It accepts a request that any client may send.
     if (this.#sourcing && (error.errCode === LEVEL_REQUIRED || error.errCode === INVALID_JSON)) this.#sourcing = false;
-    if (error.errCode === IDENTITY_MISMATCH && !this.#isOtherStream) this.#beginAtOther();
+    if (error.errCode === IDENTITY_MISMATCH && !this.#isOtherStream) this.#foundOtherHistory(origin);
     // An external origin without a leader has one again soon, and this node is not notified of that.
     else if (error.code === UNAVAILABLE && this.#way !== undefined) this.#lost(error.description);
     else this.#failed(error.description);
+  }
+
+  /** Follows an origin that lacks the history of the stored messages, or stops. */
+  #foundOtherHistory({ storage }: OriginFacts): void {
+    const { sink, port, source } = this.#options;
+    const decide = (isMemoryStream: boolean): void => {
+      if (sink.mayFollow(isMemoryStream)) this.#beginAtOther();
+      else this.#diverge();
+    };
+    if (storage !== undefined || sink.mayFollow(false)) {
+      decide(storage === 'memory');
+      return;
+    }
+    // Other servers and earlier versions name their storage only in the stream's info.
+    this.#endSession();
+    this.#endSubscription = port.request({ ...infoRequest(source), timeoutMs: SHORT_TIMEOUT_MS }, (answer) => {
+      decide(answer !== undefined && describesMemoryStream(answer.payload));
+    });
+  }
+
+  /** Stops copying. The origin is still asked now and then, because it may be restored from a better backup. */
+  #diverge(): void {
+    const { logger, source, taker } = this.#options;
+    if (!this.isDiverged) {
+      const reason = MIRROR_STOPPED.description;
+      logger.error({ account: taker.account, stream: taker.stream, origin: source.name, reason }, 'mirror.stopped');
+      this.#checkStoppedLater();
+    }
+    this.lag = 0;
+    this.#failed('upstream has another history');
+    // A work queue or interest stream would keep its messages for the consumer, which a restore may have brought back.
+    this.#deleteConsumer();
+    this.#consumer = '';
+  }
+
+  #checkStoppedLater(): void {
+    const { runtime, sink } = this.#options;
+    this.#stoppedCheck = runtime.after(STOPPED_CHECK_MS, () => {
+      if (!sink.mayFollow(false)) {
+        this.#checkStoppedLater();
+        return;
+      }
+      this.#endDivergence();
+      this.#beginAtOther();
+    });
+  }
+
+  #endDivergence(): void {
+    this.#stoppedCheck?.cancel();
+    this.#stoppedCheck = undefined;
   }
 
   /** The origin is another stream of the same name, so all of its messages are new. */
@@ -345,7 +427,7 @@ export class Upstream implements DeliveryReceiver {
       this.#lost('a delivery is missing');
       return;
     }
-    this.error = undefined;
+    this.#error = undefined;
     this.#deliverySeq = reply.deliverySeq;
     this.#streamSeq = reply.seq;
     // The next message counts as received, as in the reference server.
@@ -368,8 +450,8 @@ export class Upstream implements DeliveryReceiver {
     }
     const stalled = headerValue(headers, 'Nats-Consumer-Stalled', 'latin1');
     this.#maxWaitMs = TIMEOUT_MS;
-    if (!this.#stall.isStalled(stalled, this.#options.runtime.monotonicMs())) this.error = undefined;
-    else if (this.error === undefined) this.#reportStall();
+    if (!this.#stall.isStalled(stalled, this.#options.runtime.monotonicMs())) this.#error = undefined;
+    else if (this.#error === undefined) this.#reportStall();
     if (stalled !== undefined) this.#answerFlowControl(stalled);
   }
 

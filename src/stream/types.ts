@@ -19,6 +19,8 @@ export interface StreamConfig extends ConfigOf<typeof STREAM_FIELDS> {
   readonly linearizableReads?: boolean;
   /** True if consumers of the account may store their dead letters here (`millrace.accept_dead_letters`). */
   readonly acceptsDeadLetters?: boolean;
+  /** True if a mirror drops its messages to follow an origin with another history (`millrace.follow_new_origin`). */
+  readonly followsNewOrigin?: boolean;
   /** True while the stream is restored from an archive. Until then it captures nothing, and clients don't see it. */
   readonly restoring?: true;
 }

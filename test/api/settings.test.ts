@@ -133,7 +133,11 @@ test("a stream's settings are checked against the rest of its configuration", ()
   assert.equal(outcome({ reads: 'linearizable', accept_dead_letters: 'true' }), 'accept_dead_letters,reads');
   assert.equal(outcome({ accept_dead_letters: 'false', closed: '{}' }), '');
   assert.equal(outcome({ reads: 'fast' }), 'millrace.reads must be linearizable, not "fast"');
-  assert.match(outcome({ order_by: 'subject' }), /allowed are millrace\.accept_dead_letters, millrace\.reads$/);
+  assert.match(
+    outcome({ order_by: 'subject' }),
+    /allowed are millrace\.accept_dead_letters, millrace\.follow_new_origin, millrace\.reads$/,
+  );
+  assert.match(outcome({ follow_new_origin: 'true' }), /requires a mirror/);
   assert.match(outcome({ accept_dead_letters: 'true' }, { duplicateWindowMs: 0 }), /requires a duplicate window/);
   assert.match(outcome({ accept_dead_letters: 'true' }, { allowMsgCounter: true }), /counter/);
   assert.match(outcome({ accept_dead_letters: 'true' }, { subjects: [] }), /requires a stream with subjects/);

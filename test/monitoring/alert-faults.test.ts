@@ -108,6 +108,13 @@ test('alerts of a single server: room, limits, consumers, mirrors and logins', a
 
     await jsm.streams.add({ name: 'COPY', mirror: { name: 'MISSING' } });
     await mustFire(prometheus, 'MillraceMirrorFailing');
+    await jsm.streams.add({ name: 'GONE' });
+    await js.publish('GONE');
+    await jsm.streams.add({ name: 'KEPT', mirror: { name: 'GONE' } });
+    await waitFor('the copy', async () => (await jsm.streams.info('KEPT')).state.messages === 1);
+    await jsm.streams.delete('GONE');
+    await jsm.streams.add({ name: 'GONE' });
+    await mustFire(prometheus, 'MillraceMirrorStopped');
 
     const smallJsm = await small.jetstreamManager(PATIENT);
     await smallJsm.streams.add({ name: 'S', subjects: ['s'] });

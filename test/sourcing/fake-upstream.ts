@@ -28,6 +28,7 @@ export class FakeUpstream implements UpstreamPort {
   /** The message at index i has sequence i + 1; undefined if it was deleted. */
   messages: (UpstreamMessage | undefined)[] = [];
   identity = 'IDENTITY';
+  storage = 'file';
   /** If set, requests get this error. */
   refusal: { readonly code: number; readonly err_code: number; readonly description: string } | undefined;
   readonly requests: (UpstreamRequest & { readonly json: Readonly<Record<string, unknown>> })[] = [];
@@ -126,7 +127,11 @@ export class FakeUpstream implements UpstreamPort {
     this.#send({ subject: this.#consumer?.deliverSubject ?? '', payload: '', headers, reply });
   }
 
-  #answer({ headers: asked, body }: UpstreamRequest, answered: Answered): void {
+  #answer({ subject, headers: asked, body }: UpstreamRequest, answered: Answered): void {
+    if (!subject.includes('.CONSUMER.CREATE.')) {
+      answered({ headers: NO_BYTES, payload: Buffer.from(JSON.stringify({ config: { storage: this.storage } })) });
+      return;
+    }
     const [, expected = ''] = /Nats-Stream-Identity: (\S*)\r\n/.exec(asked.toString()) ?? [];
     const isOther = expected !== '' && expected !== this.identity;
     const refusal = this.refusal ?? (isOther ? MISMATCH : undefined);

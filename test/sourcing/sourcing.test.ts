@@ -109,8 +109,8 @@ test('a mirror also creates a new consumer if a heartbeat reveals a loss, or if 
   assert.equal(upstream.requests.length, 3);
 });
 
-test('if its origin is replaced by another stream of the same name, a mirror starts again once that has messages', async () => {
-  const taking = mirroring();
+test('if its origin is replaced by another stream of the same name, a mirror that opts in starts again once that has messages', async () => {
+  const taking = mirroring({ followsNewOrigin: true });
   const { upstream, stream, pass, consumerMachine } = taking;
   upstream.messages = numbered(5);
   await pass(20);
@@ -136,6 +136,26 @@ test('if its origin is replaced by another stream of the same name, a mirror sta
   await pass(20);
   assert.equal(stream.state().lastSeq, 9);
 });
+
+for (const storage of ['file', 'memory'] as const) {
+  test(`a mirror asks an origin that knows only identities for its storage, and follows only memory: ${storage}`, async () => {
+    const taking = mirroring();
+    const { upstream, pass, sourcing: mirrored } = taking;
+    upstream.messages = numbered(2);
+    await pass(20);
+    upstream.deliver(10);
+    await pass(20);
+    Object.assign(upstream, { identity: 'ANOTHER', storage, messages: numbered(3, 101) });
+    upstream.changeLeader();
+    await pass(3000);
+    upstream.deliver(10);
+    await pass(20);
+    const isStopped = storage === 'file';
+    assert.deepEqual(payloads(taking), isStopped ? ['1', '2'] : ['101', '102', '103']);
+    assert.equal(mirrored.info()[0]?.isStopped, isStopped);
+    assert.equal(upstream.requests.at(-1)?.subject.includes('CONSUMER.DELETE.UP'), isStopped);
+  });
+}
 
 test('a flow control request is answered only when all earlier messages are stored', async () => {
   const { upstream, pass, runtime, group } = mirroring();

@@ -15,12 +15,10 @@ import {
   FILTER_MISMATCH,
   INSUFFICIENT_RESOURCES,
   STREAM_NAME_MISMATCH,
-  streamIdentityMismatch,
   SUBJECT_FILTER_WITH_MANY,
 } from '../../base/api-errors.ts';
 import type { ApiError } from '../../base/api-errors.ts';
 import type { Seq } from '../../base/brand.ts';
-import { headerValue } from '../../base/headers/header-block.ts';
 import { NOTHING_HELD } from '../../base/setting-keys.ts';
 import {
   checkConsumerUpdate,
@@ -46,14 +44,13 @@ import { describeConsumer } from './consumer-answers.ts';
 import { ifMemoryAllows, requestedBytes } from './consumer-memory.ts';
 import { CONSUMER_CREATE_REQUEST, sentTimesOf, toConsumerConfigRequest } from './consumer-wire.ts';
 import type { ConsumerConfigJson } from './consumer-wire.ts';
+import { sharedHistory, UNCHECKED } from './shared-history.ts';
 
 const GENERATED_NAME_LENGTH = 8;
 const NAME_ALPHABET = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
 type CreateRequest = Decoded<(typeof CONSUMER_CREATE_REQUEST)['fields']>;
 type Form = 'ephemeral' | 'named' | 'filtered' | 'durable';
-
-const IDENTITY_HEADER = 'Nats-Stream-Identity';
 
 function endpoint(subject: string, form: Form): Endpoint {
   return {
@@ -126,14 +123,6 @@ function startOf(
   return { optStartTimeUs: isCut ? config.optStartTimeUs : optStartTimeUs };
 }
 
-/** Up to which sequence this stream equals the one that a source has read so far. Undefined: they are unrelated. */
-function lastSharedSeq({ request, stream }: StreamCall, identity: string): number | undefined {
-  const expected = headerValue(request.headers, IDENTITY_HEADER) || identity;
-  // A stream that began as a mirror has the messages and sequences of its origin, and takes its place after a move.
-  if (expected === identity || expected === stream.originIdentity) return Infinity;
-  return stream.lineage().ancestors.find(([ancestor]) => ancestor === expected)?.[1];
-}
-
 async function create(call: StreamCall): Promise<Answer> {
   const body = decodeBody(call, CONSUMER_CREATE_REQUEST);
   if (!body.ok) return failure(body.error);
@@ -141,9 +130,9 @@ async function create(call: StreamCall): Promise<Answer> {
   const sent = toConsumerConfigRequest(body.value.config ?? {}, identityOf(call, body.value));
   const sentTimes = sentTimesOf(body.value.config ?? {});
   const sourcing = isSourcing(sent);
-  const identity = sourcing ? await call.stream.identity() : '';
-  const sharedSeq = sourcing ? lastSharedSeq(call, identity) : Infinity;
-  if (sharedSeq === undefined) return failure(streamIdentityMismatch(identity));
+  const history = sourcing ? await sharedHistory(call) : UNCHECKED;
+  if (!history.ok) return history.refusal;
+  const { lastSharedSeq: sharedSeq, headers } = history;
   // A source that was ahead of the backup must not skip the messages that were stored after the restore.
   const asked = sent.optStartSeq > sharedSeq ? { ...sent, optStartSeq: (sharedSeq + 1) as Seq } : sent;
   const action = body.value.action ?? '';
@@ -163,7 +152,7 @@ async function create(call: StreamCall): Promise<Answer> {
   const refusal = checkAction(action, existing, normalised.config);
   if (refusal !== undefined) return failure(refusal);
   // The consumer exists exactly as requested, so no log entry is needed.
-  if (existing !== undefined && action === 'create') return success(describeConsumer(call, existing));
+  if (existing !== undefined && action === 'create') return success(describeConsumer(call, existing), headers);
   const crowded = checkSharing(normalised.config, surroundings);
   if (crowded !== undefined) return failure(crowded);
   const change = (): Promise<ConsumerResult<ConsumerInfo>> => consumers.create(normalised.config, action, sentTimes);
@@ -171,7 +160,6 @@ async function create(call: StreamCall): Promise<Answer> {
   if (result === undefined) return failure(INSUFFICIENT_RESOURCES);
   if (!result.ok) return failure(result.error);
   if (!sourcing) return success(describeConsumer(call, result.value));
-  const headers = Buffer.from(`NATS/1.0\r\n${IDENTITY_HEADER}: ${identity}\r\n\r\n`);
   return success(describeConsumer(call, (await restarted(call, existing)) ?? result.value), headers);
 }
 

@@ -1,13 +1,15 @@
 /**
  * Owns CONSUMER.RESET: the consumer delivers again from `seq` on, or, without one, from the message after its ack
- * floor.
+ * floor. A mirror that reads through a user's consumer begins each session with this call.
  */
 import { decodeRequest, uint64 } from '../../base/api-decoder.ts';
 import { invalidJson } from '../../base/api-errors.ts';
 import { plainJsonError } from '../../base/json.ts';
+import { readCopied } from '../../sourcing/index.ts';
 import { failure, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';
+import { sharedHistory, UNCHECKED } from './shared-history.ts';
 
 const REQUEST = { rootType: 'JSApiConsumerResetRequest', fields: { seq: uint64 } } as const;
 
@@ -26,9 +28,12 @@ async function reset(call: StreamCall): Promise<Answer> {
   if (call.consumers.info(name) === undefined) return { kind: 'raw', response: { kind: 'none' } };
   const body = decodeRequest(call.request.body, REQUEST, false);
   if (!body.ok) return failure(invalidJson(plainJsonError(body.error)));
+  const isMirror = readCopied(call.request.headers).end !== undefined;
+  const history = isMirror ? await sharedHistory(call) : UNCHECKED;
+  if (!history.ok) return history.refusal;
   const result = await call.consumers.reset(name, body.value.seq ?? 0);
   if (!result.ok) return failure(result.error);
   const info = call.consumers.info(name);
   if (info === undefined) return { kind: 'raw', response: { kind: 'none' } };
-  return success({ ...describeConsumer(call, info), reset_seq: result.value });
+  return success({ ...describeConsumer(call, info), reset_seq: result.value }, history.headers);
 }

@@ -95,7 +95,7 @@ function prepare(call: Call): Prepared {
   const request = toStreamConfigRequest({ ...json, name });
   const plain = normaliseStreamConfig(request, configLimits(call.backend, call.account, request.numReplicas), false);
   if (!plain.ok) return plain;
-  return withStreamSettings(plain.config, heldInBackup(json.metadata), () => call.backend.knowsSettings());
+  return withStreamSettings(plain.config, heldInBackup(json.metadata), (level) => call.backend.knowsSettings(level));
 }
 
 async function findMirror({ backend, account, args }: Call): Promise<Begun> {

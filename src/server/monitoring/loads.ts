@@ -124,6 +124,8 @@ export interface OriginLoad {
   /** Time since the last message from the origin. Undefined: there was none. */
   readonly silentMs: number | undefined;
   readonly error: string | undefined;
+  /** True if a mirror copies nothing, because its origin has another history. */
+  readonly isStopped?: boolean;
 }
 
 export interface ConsumerLoad {

@@ -186,12 +186,13 @@ function followerLoads(cluster: ClusterNode, { peers }: GroupStatus): FollowerLo
 function originLoads({ instance, sourcing }: LocalStream): readonly OriginLoad[] {
   const { mirror, sources } = instance.config;
   if (mirror === undefined && sources.length === 0) return NO_ORIGINS;
-  return sourcing.info().map(({ source, lag, activeMs, error }) => ({
+  return sourcing.info().map(({ source, lag, activeMs, error, isStopped }) => ({
     kind: mirror === undefined ? 'source' : 'mirror',
     name: source.name,
     lag,
     silentMs: activeMs,
     error: error?.description,
+    isStopped,
   }));
 }
 

@@ -1,22 +1,31 @@
-/** Owns the settings of a stream in its metadata: `millrace.reads` and `millrace.accept_dead_letters`. */
+/** Owns the settings of a stream in its metadata, whose keys begin with `millrace.`. */
 import { invalidStreamConfig } from '../../base/api-errors.ts';
 import { SettingKeys, type Features, type HeldSettings } from '../../base/setting-keys.ts';
+import { LEVEL_OF } from '../apply-level.ts';
 import type { StreamConfig } from '../types.ts';
 import type { StreamConfigResult } from './config.ts';
 
 const READS = 'reads';
 const ACCEPT_DEAD_LETTERS = 'accept_dead_letters';
-const FEATURES: Features = [[ACCEPT_DEAD_LETTERS], [READS]];
+const FOLLOW_NEW_ORIGIN = 'follow_new_origin';
+const FEATURES: Features = [[ACCEPT_DEAD_LETTERS], [FOLLOW_NEW_ORIGIN], [READS]];
 
 /** Adds the settings that the metadata of a normalised configuration asks for, or refuses them. */
 export function withStreamSettings(
   config: StreamConfig,
   held: HeldSettings,
-  rulesAreKnown: () => boolean,
+  rulesAreKnown: (level: number) => boolean,
 ): StreamConfigResult {
-  const keys = new SettingKeys(config.metadata, FEATURES, held, rulesAreKnown);
+  const keys = new SettingKeys(config.metadata, FEATURES, held, (name) =>
+    rulesAreKnown(name === FOLLOW_NEW_ORIGIN ? LEVEL_OF.mirrorStops : LEVEL_OF.settingsInMetadata),
+  );
   const linearizable = keys.read(READS, 'linearizable', (text) => text === 'linearizable' || undefined) ?? false;
   const accepts = keys.read(ACCEPT_DEAD_LETTERS, 'true or false', parseBoolean) ?? false;
+  const follows = keys.read(FOLLOW_NEW_ORIGIN, 'true or false', parseBoolean) ?? false;
+  // A mirror that is promoted may keep the key, which is then dormant.
+  if (follows && config.mirror === undefined && !held.active.includes(FOLLOW_NEW_ORIGIN)) {
+    keys.refuse(FOLLOW_NEW_ORIGIN, 'requires a mirror');
+  }
   if (linearizable && config.mirror !== undefined) {
     keys.refuse(READS, 'is not allowed on a mirror, which lags behind its origin');
   }
@@ -30,6 +39,7 @@ export function withStreamSettings(
       ...config,
       ...(linearizable && { linearizableReads: true }),
       ...(accepts && { acceptsDeadLetters: true }),
+      ...(follows && config.mirror !== undefined && { followsNewOrigin: true }),
     },
   };
 }
@@ -39,9 +49,11 @@ function parseBoolean(text: string): boolean | undefined {
 }
 
 /** The stream's metadata and the features in force. */
-export function streamSettingsOf({ metadata, acceptsDeadLetters, linearizableReads }: StreamConfig): HeldSettings {
+export function streamSettingsOf(config: StreamConfig): HeldSettings {
+  const { metadata, acceptsDeadLetters, followsNewOrigin, linearizableReads } = config;
   const active: string[] = [];
   if (acceptsDeadLetters === true) active.push(ACCEPT_DEAD_LETTERS);
+  if (followsNewOrigin === true) active.push(FOLLOW_NEW_ORIGIN);
   if (linearizableReads === true) active.push(READS);
   return { metadata, active };
 }

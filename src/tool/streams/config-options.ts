@@ -84,6 +84,7 @@ export const STREAM_CONFIG_OPTIONS = {
   }),
   reads: READS,
   acceptDeadLetters: toggle('Let consumers store their dead letters here'),
+  followNewOrigin: toggle('Let a mirror drop its messages if its origin is created again or loses some'),
   metadata: pairs('Metadata to store with it', '='),
   pedantic: flag('Refuse values that the server would otherwise adjust'),
   defaults: UNASKED,

@@ -150,6 +150,7 @@ function settings({ metadata }: StreamConfig): readonly Fact[] {
   return [
     ['Reads', settingInForce(metadata, 'reads')],
     ['Dead letters', settingInForce(metadata, 'accept_dead_letters') && 'accepted'],
+    ['New origin', settingInForce(metadata, 'follow_new_origin') && 'followed'],
   ];
 }
 

@@ -121,8 +121,13 @@ function parts(config: StreamDocument, input: StreamConfigInput): StreamDocument
   return changed;
 }
 
-function settingsOf({ reads, acceptDeadLetters: accepts }: StreamConfigInput): SettingChanges {
-  return { ...readsSetting(reads), accept_dead_letters: accepts === false ? OFF : accepts?.toString() };
+function settingsOf({ reads, acceptDeadLetters, followNewOrigin }: StreamConfigInput): SettingChanges {
+  const switched = (isOn: boolean | undefined): SettingChanges[string] => (isOn === false ? OFF : isOn?.toString());
+  return {
+    ...readsSetting(reads),
+    accept_dead_letters: switched(acceptDeadLetters),
+    follow_new_origin: switched(followNewOrigin),
+  };
 }
 
 const LIMITS = ['max_msgs', 'max_bytes', 'max_age', 'max_msgs_per_subject'] as const;

@@ -68,11 +68,13 @@ export class DirectMirrors {
     if (mirror === undefined || instance.state().lastSeq === 0) return false;
     const progress = sourcing.mirrorProgress();
     if (progress === 'behind') return false;
-    return (progress === 'caughtUp' && isWhole(mirror)) || !this.#originAnswers(instance.account, mirror.name);
+    const origin = this.#catalogue.stream(instance.account, mirror.name);
+    if (progress === 'caughtUp') return isWhole(mirror) || !this.#originAnswers(origin);
+    // Only the leader knows that a mirror has stopped. One without a message of the present origin may have.
+    return instance.state().lastTimestampUs >= (origin?.createdUs ?? 0) && !this.#originAnswers(origin);
   }
 
-  #originAnswers(account: string, origin: string): boolean {
-    const assignment = this.#catalogue.stream(account, origin);
+  #originAnswers(assignment: StreamAssignment | undefined): boolean {
     if (assignment === undefined || !assignedConfig(assignment).allowDirect) return false;
     return this.#cluster.nodes().some(({ node, up }) => up && assignment.members.includes(node));
   }

@@ -26,8 +26,9 @@ export function streamConditions({ leader, replica }: StreamLoad): Condition[] {
     if (isOffline) conditions.push({ severity: 'warn', label: `${name} offline` });
     else if (!keepsUp) conditions.push({ severity: 'warn', label: `${name} behind by ${lag}` });
   }
-  for (const { kind, name, error } of replica?.origins ?? []) {
-    if (error !== undefined) conditions.push({ severity: 'bad', label: `${kind} ${name} fails`, advice: error });
+  for (const { kind, name, error, isStopped } of replica?.origins ?? []) {
+    const label = `${kind} ${name} ${isStopped === true ? 'stopped' : 'fails'}`;
+    if (error !== undefined) conditions.push({ severity: 'bad', label, advice: error });
   }
   if (replica?.refusesWhenFull === true) {
     const { bytes, maxBytes, messages, maxMessages } = replica;

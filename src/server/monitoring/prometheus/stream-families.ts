@@ -116,6 +116,11 @@ export const STREAM_FAMILIES: readonly Family[] = [
     '1 while a mirror or source gets errors from its origin, or has received nothing from it yet.',
     ({ error, silentMs }) => (error !== undefined || silentMs === undefined ? 1 : 0),
   ),
+  perOrigin(
+    'millrace_stream_origin_diverged',
+    '1 while a mirror has stopped, because its origin has another history.',
+    ({ isStopped }) => (isStopped === true ? 1 : 0),
+  ),
   single(
     'gauge',
     'millrace_streams_without_series',

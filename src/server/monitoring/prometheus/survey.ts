@@ -28,7 +28,7 @@ const SERIES_FOR_DEAD_LETTERS = 4;
 const SMALL_REST_BYTES = 2 * 1024;
 const MAX_ORIGINS = 20;
 /** Estimated length for the names of origins and their labels. */
-const ORIGIN_BYTES = 2 * (SERIES_BYTES + 40);
+const ORIGIN_BYTES = 3 * (SERIES_BYTES + 40);
 /** A stream that is this full gets a series before it refuses messages. */
 const HIGH_FULLNESS = 0.8;
 /** A consumer that makes no progress for a shorter time may only have no client that fetches messages at the moment. */
@@ -259,7 +259,7 @@ function streamBytes(labels: string, replica: ReplicaLoad): number {
   const origin = Math.min(origins.length, MAX_ORIGINS);
   const names = origins.reduce((most, { name }) => Math.max(most, Buffer.byteLength(name)), 0);
   return (
-    seriesBytes(labels, SERIES_PER_STREAM + limits + 2 * troubled + 2 * origin) + origin * (ORIGIN_BYTES + 2 * names)
+    seriesBytes(labels, SERIES_PER_STREAM + limits + 2 * troubled + 3 * origin) + origin * (ORIGIN_BYTES + 3 * names)
   );
 }
 

@@ -1,0 +1,32 @@
+/** Owns an origin's check of a mirror or source that asks for messages: how much of its history do the two share? */
+import { streamIdentityMismatch } from '../../base/api-errors.ts';
+import { originHeaders, readCopied } from '../../sourcing/index.ts';
+import { continuesCopy } from '../../stream/index.ts';
+import { failure, type Answer, type StreamCall } from '../call.ts';
+
+export type SharedHistory =
+  /** Up to `lastSharedSeq`, this stream equals the one that was copied. `headers` are for the answer. */
+  | { readonly ok: true; readonly lastSharedSeq: number; readonly headers: Buffer | undefined }
+  | { readonly ok: false; readonly refusal: Answer };
+
+/** The result for a client that copies nothing. */
+export const UNCHECKED: SharedHistory = { ok: true, lastSharedSeq: Infinity, headers: undefined };
+
+/**
+ * A source may continue from an earlier sequence, because it assigns its own. A mirror has the origin's sequences, so
+ * it is refused unless it shares them all. @throws {UnavailableError}
+ */
+export async function sharedHistory({ request, stream }: StreamCall): Promise<SharedHistory> {
+  const { identity: copied, end } = readCopied(request.headers);
+  const identity = await stream.identity();
+  const headers = originHeaders({ identity, storage: end && stream.config.storage });
+  // A stream that began as a mirror has the messages and sequences of its origin, and takes its place after a move.
+  const isSame = copied === '' || copied === identity || copied === stream.originIdentity;
+  const lastSharedSeq = isSame ? Infinity : stream.lineage().ancestors.find(([ancestor]) => ancestor === copied)?.[1];
+  // A leader that was replaced, and doesn't know it yet, may lack messages that the mirror has.
+  if (end !== undefined && end.lastSeq > stream.state().lastSeq) await stream.readBarrier();
+  const isShared =
+    lastSharedSeq !== undefined && (end === undefined || (end.lastSeq <= lastSharedSeq && continuesCopy(stream, end)));
+  if (isShared) return { ok: true, lastSharedSeq, headers };
+  return { ok: false, refusal: failure(streamIdentityMismatch(identity), end && headers) };
+}

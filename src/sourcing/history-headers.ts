@@ -1,0 +1,53 @@
+/**
+ * Owns the headers with which a mirror or source and its origin find out whether they still share a history. The
+ * reference server knows only the identity.
+ */
+import { headerValue } from '../base/headers/header-block.ts';
+import type { CopyEnd, StreamConfig } from '../stream/index.ts';
+
+const IDENTITY = 'Nats-Stream-Identity';
+/** In a mirror's request: `<last sequence> <sequence of its newest message> <time of that, in microseconds>`. */
+const MIRROR_END = 'Millrace-Mirror-End';
+/** In the answer of an origin that has checked the mirror's end. */
+const STORAGE = 'Millrace-Origin-Storage';
+
+/** What a mirror or source has copied so far. */
+export interface Copied {
+  /** Identity of the stream that the messages come from; empty if unknown. */
+  readonly identity: string;
+  /** Only for a mirror. */
+  readonly end?: CopyEnd | undefined;
+}
+
+/** What an origin says about itself. */
+export interface OriginFacts {
+  /** Empty if the origin names none. */
+  readonly identity: string;
+  /** Undefined if the origin has not checked the mirror's end: it is nats-server, or Millrace before 0.3. */
+  readonly storage: StreamConfig['storage'] | undefined;
+}
+
+export function copiedLines({ identity, end }: Copied): string {
+  const endLine = end === undefined ? '' : `${MIRROR_END}: ${end.lastSeq} ${end.newestSeq} ${end.newestUs}\r\n`;
+  return `${IDENTITY}: ${identity}\r\n${endLine}`;
+}
+
+export function readCopied(headers: Buffer): Copied {
+  const numbers = /^(\d{1,16}) (\d{1,16}) (\d{1,16})$/.exec(headerValue(headers, MIRROR_END) ?? '');
+  const [, lastSeq = 0, newestSeq = 0, newestUs = 0] = numbers?.map(Number) ?? [];
+  const end = numbers === null ? undefined : { lastSeq, newestSeq, newestUs };
+  return { identity: headerValue(headers, IDENTITY) ?? '', end };
+}
+
+export function originHeaders({ identity, storage }: OriginFacts): Buffer {
+  const storageLine = storage === undefined ? '' : `${STORAGE}: ${storage}\r\n`;
+  return Buffer.from(`NATS/1.0\r\n${IDENTITY}: ${identity}\r\n${storageLine}\r\n`);
+}
+
+export function readOriginFacts(headers: Buffer): OriginFacts {
+  const storage = headerValue(headers, STORAGE);
+  return {
+    identity: headerValue(headers, IDENTITY, 'latin1') ?? '',
+    storage: storage === 'file' || storage === 'memory' ? storage : undefined,
+  };
+}
