@@ -134,6 +134,11 @@ export interface SnapshotRequest {
   readonly withConsumers: boolean;
   /** Messages before this sequence are left out. */
   readonly startSeq: number;
+  /**
+   * Undefined for a plain snapshot. Otherwise the cut follows the archive: the stream's state at the `start`, or at the
+   * `end` of an archive that continues until it has all messages of such a state.
+   */
+  readonly cut: 'start' | 'end' | undefined;
   readonly chunkBytes: number;
   /** The most bytes that may be sent without being acknowledged. */
   readonly windowBytes: number;

@@ -16,3 +16,4 @@ export { peerId } from './wire.ts';
 export type * from './backend.ts';
 export { findEndpoint, mayRepeat, routed, type RoutedRequest } from './routes.ts';
 export { NO_USAGE, sumOfUsage, tierName } from './account-tiers.ts';
+export { archivedConfigJson } from './streams/stream-snapshot.ts';

@@ -7,8 +7,9 @@ import type { Lineage } from './lineage.ts';
 import { FreeRoom } from './publish/free-room.ts';
 import type { StreamRoles } from './stream-roles.ts';
 import type { SourcePosition } from './source-positions.ts';
+import { LiveRuns } from './store/live-runs.ts';
 import { StreamReads, type ReadOptions } from './stream-reads.ts';
-import type { OperationResult, Room, StreamInstance, StreamOperation, Submission } from './types.ts';
+import type { LiveSequences, OperationResult, Room, StreamInstance, StreamOperation, Submission } from './types.ts';
 
 export interface AccessOptions extends ReadOptions {
   readonly waiters: AppliedWaiters;
@@ -75,6 +76,10 @@ export class StreamAccess extends StreamReads implements StreamInstance {
 
   freeRoom(): Room {
     return new FreeRoom(this.roles.replica.state);
+  }
+
+  liveSequences(): LiveSequences {
+    return new LiveRuns(() => this.store.table.blocks);
   }
 
   async execute(operation: StreamOperation): Promise<OperationResult> {

@@ -207,6 +207,14 @@ export type StreamOperation =
 export type OperationResult =
   { readonly kind: 'done'; readonly purged: number } | { readonly kind: 'error'; readonly error: ApiError };
 
+export interface LiveSequences {
+  /**
+   * Returns the present ones as runs (base/bytes/sequence-runs.ts). Undefined: that is too much work for this turn, so
+   * call again in a later one.
+   */
+  now(): readonly Buffer[] | undefined;
+}
+
 export interface RoomRequest {
   readonly subject: Buffer;
   readonly headers: Buffer;
@@ -235,6 +243,7 @@ export interface StreamInstance extends StreamReader {
   submit(submission: Submission): void;
   /** Returns the room below the stream's limits. Use it in this turn. */
   freeRoom(): Room;
+  liveSequences(): LiveSequences;
   /** Resolves when this node, as leader, has applied the operation. @throws {UnavailableError} */
   execute(operation: StreamOperation): Promise<OperationResult>;
   /**

@@ -765,6 +765,11 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
+    what: 'A mirror whose origin is created again, or loses messages, stops and keeps what it has.',
+    why: 'The reference server later mixes both histories.',
+  },
+  {
+    topic: 'Streams',
     what: 'A backup is restored whole, also with messages that its limits no longer allow.',
     why: 'The reference server refuses a backup with a message above the present `max_msg_size`.',
   },

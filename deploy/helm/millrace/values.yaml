@@ -199,6 +199,8 @@ podTemplate:
 backup:
   enabled: false
   schedule: '17 2 * * *'
+  # Every run within this time can be restored. Empty: nothing is ever deleted.
+  keep: 30d
   # With `access`, the user app. Otherwise: NATS_USER, NATS_PASSWORD and the like, as for container.env.
   env: {}
   pvc: { size: 10Gi, storageClassName: '', existingClaim: '' }

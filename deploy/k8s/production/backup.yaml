@@ -1,5 +1,5 @@
 # All streams of the account APP, every night: what is new since the last time. The volume should lie elsewhere than those
-# of the nodes, and snapshots of it keep older states.
+# of the nodes. Every run of the last 30 days can be restored.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -34,7 +34,7 @@ spec:
           containers:
             - name: backup
               image: millrace
-              args: [server, backup, /backup]
+              args: [server, backup, /backup, --keep=30d]
               env:
                 - { name: NATS_URL, value: 'tls://millrace:4222' }
                 - { name: NATS_CA, value: /etc/millrace-tls/ca.crt }

@@ -1,12 +1,11 @@
 /**
  * Owns the import from a backup: a directory of `account backup`, of this or the `nats` tool, or of a single stream.
  */
-import { readdir } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
 import type { Context } from '../context.ts';
 import { ToolError } from '../failure.ts';
+import { chainsIn, hasChain, leftOut, runAt } from '../streams/backup-chains.ts';
 import { keptMessages } from '../streams/backup-content.ts';
-import { holdsBackup, readBackup, type Backup } from '../streams/backup-files.ts';
+import { holdsBackup, type Backup } from '../streams/backup-files.ts';
 import { isClosed, reopen } from '../streams/closed-stream.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { restore } from '../streams/restore.ts';
@@ -31,7 +30,7 @@ export async function planRestores(
   selection: { readonly streams: readonly string[]; readonly replicas: number | undefined },
   context: Context,
 ): Promise<readonly SavedStream[]> {
-  const saved = await readBackups(directory);
+  const saved = await readBackups(directory, selection.streams, context);
   const api = await context.api();
   const here = await streamsOf(api);
   const problems: string[] = [];
@@ -52,16 +51,18 @@ export async function planRestores(
 
 type Found = Pick<SavedStream, 'directory' | 'backup' | 'config'>;
 
-async function readBackups(directory: string): Promise<readonly Found[]> {
-  const names = (await holdsBackup(directory)) ? [basename(directory)] : await readdir(directory);
-  const parent = (await holdsBackup(directory)) ? dirname(directory) : directory;
+/** @throws {ToolError} if there is none, or the backup of a chosen stream is unfinished or unreadable */
+async function readBackups(directory: string, chosen: readonly string[], context: Context): Promise<readonly Found[]> {
+  const isSingle = await holdsBackup(directory);
+  const all = isSingle ? new Map([[directory, { directory, ended: [] }]]) : await chainsIn(directory);
   const found: Found[] = [];
-  for (const name of names.sort()) {
-    const path = join(parent, name);
-    // Skips unfinished and replaced backups.
-    if (/\.(new|old)$/.test(name) || !(await holdsBackup(path))) continue;
-    const backup = await readBackup(path);
-    found.push({ directory: path, backup, config: backup.parts.at(-1)!.config });
+  for (const [name, chains] of all) {
+    if (!(await hasChain(chains))) continue;
+    const run = await runAt(chains, Infinity).catch((error: unknown) => {
+      if (isSingle || chosen.length === 0 || chosen.includes(name)) throw error;
+    });
+    if (run?.isGone === true) context.note(leftOut(name, run));
+    else if (run !== undefined) found.push({ ...run, config: run.backup.parts.at(-1)!.config });
   }
   if (found.length === 0) throw new ToolError(`${directory} holds no backup`);
   return found;

@@ -36,7 +36,7 @@ function isOrdered({ config }: ConsumerInfo): boolean {
 async function archivedConsumers(api: ApiClient, name: string): Promise<readonly BackupConsumer[] | undefined> {
   const consumers: BackupConsumer[] = [];
   const { chunks } = await openSnapshot(api, name, { consumers: true, windowBytes: WINDOW_BYTES });
-  const messages = archivedMessages(chunks, `the snapshot of ${name}`, consumers);
+  const messages = archivedMessages(chunks, `the snapshot of ${name}`, { consumers });
   try {
     await messages.next();
     return consumers;

@@ -1,21 +1,26 @@
 /** Owns `account backup` and `account restore`: all streams of an account, with one directory for each. */
-import type { Dirent } from 'node:fs';
-import { readdir } from 'node:fs/promises';
+import { mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
-import { describe, ToolError } from '../failure.ts';
+import { apiCode, describe, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
+import { inTurns } from '../import/turns.ts';
 import type { Column } from '../output/index.ts';
 import { argument, flag } from '../parameters/index.ts';
-import { backUp } from '../streams/backup.ts';
-import { readBackup } from '../streams/backup-files.ts';
-import { restore } from '../streams/restore.ts';
+import { applyKeep, backUp, checkKeep, KEEP, withChainLock, type BackupOptions } from '../streams/backup.ts';
+import { finishRenames, leftOut, runAt, setAside, streamChainsIn, type Run } from '../streams/backup-chains.ts';
+import { holdsBackup, readBackup } from '../streams/backup-files.ts';
+import { withLock } from '../streams/backup-lock.ts';
+import { streamInfo } from '../streams/configure.ts';
+import { Rehearsal } from '../streams/restore-rehearsal.ts';
+import { restore, RESTORE_OPTIONS, timeOf } from '../streams/restore.ts';
 import { formatCount } from '../units.ts';
 
 interface Row {
   readonly stream: string;
   readonly messages?: number;
-  readonly error?: string;
+  readonly error?: string | undefined;
 }
 
 const COLUMNS: readonly Column<Row>[] = [
@@ -24,99 +29,187 @@ const COLUMNS: readonly Column<Row>[] = [
   { title: 'Problem', cell: ({ error }) => error ?? '' },
 ];
 
-/** Runs `work` for each stream, and continues after a failure. @throws {ToolError} at the end, if one failed */
-async function forEach(
-  names: readonly string[],
-  context: Context,
-  work: (name: string) => Promise<number>,
-): Promise<void> {
-  const rows: Row[] = [];
-  for (const stream of names) {
+/** The outcome for each stream. One that fails doesn't hold up the others. */
+class Report {
+  readonly #context: Context;
+  readonly #rows: Row[] = [];
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  add(row: Row): void {
+    this.#rows.push(row);
+  }
+
+  /** Runs `work`. If that fails, the stream gets a row with the problem, and the result is undefined. */
+  async attempt<T>(stream: string, work: () => Promise<T>): Promise<T | undefined> {
     try {
-      rows.push({ stream, messages: await work(stream) });
+      return await work();
     } catch (error) {
-      if (context.brokenOff) throw error;
-      rows.push({ stream, error: describe(error) });
+      if (this.#context.brokenOff) throw error;
+      this.add({ stream, error: describe(error) });
+      return undefined;
     }
   }
-  await context.output.document(rows, () => context.output.table(COLUMNS, rows, 'No streams.'));
-  const failed = rows.filter(({ error }) => error !== undefined).length;
-  if (failed > 0) throw new ToolError(`${failed} of ${rows.length} streams failed`);
+
+  get failed(): ReadonlySet<string> {
+    return new Set(this.#rows.filter(({ error }) => error !== undefined).map(({ stream }) => stream));
+  }
+
+  /** @throws {ToolError} if a stream failed */
+  async show(): Promise<void> {
+    const { output } = this.#context;
+    const rows = this.#rows.sort((a, b) => (a.stream < b.stream ? -1 : 1));
+    await output.document(rows, () => output.table(COLUMNS, rows, 'No streams.'));
+    if (this.failed.size > 0) throw new ToolError(`${this.failed.size} of ${rows.length} streams failed`);
+  }
 }
+
+const BACKUP_PARAMETERS = {
+  directory: argument('DIRECTORY', 'Directory of the backup; it is created if it does not exist'),
+  check: flag('Let the server verify all messages first'),
+  keep: KEEP,
+} as const;
 
 export const BACKUP = command({
   summary: 'Back up all streams of the account with their consumers',
-  parameters: {
-    directory: argument('DIRECTORY', 'Directory of the backup; it is created if it does not exist'),
-    check: flag('Let the server verify all messages first'),
-    incremental: flag('Add new messages to the backup in the directory'),
-  },
+  parameters: { ...BACKUP_PARAMETERS, incremental: flag('Add new messages to the backup in the directory') },
   examples: ['account backup ./backup', 'account backup ./backup --incremental'],
-  run: (input, context) => backUpAccount(input, context),
+  run: (input, context) => backUpAccount({ ...input, verifies: input.keep !== undefined }, context),
 });
 
-/** Unlike `account backup`, this also reads the backup again to verify it. */
+/** Unlike `account backup`, this always reads the backup again to verify it. */
 export const VERIFIED_BACKUP = command({
   summary: 'Back up the changes of all streams of the account since the last backup, and verify it',
-  details: 'Fails if anything is damaged or missing. For other accounts, run it with a user of each.',
-  parameters: {
-    directory: argument('DIRECTORY', 'Directory of the backup; it is created if it does not exist'),
-    check: flag('Let the server verify all messages first'),
-  },
-  examples: ['server backup ./backup'],
-  run: (input, context) => backUpAccount({ ...input, incremental: true, readBack: true }, context),
+  details:
+    'Fails if anything is damaged or missing. Earlier backups stay, unless --keep is given. For other accounts, run it with a user and a directory for each.',
+  parameters: BACKUP_PARAMETERS,
+  examples: ['server backup ./backup', 'server backup ./backup --keep 30d'],
+  run: (input, context) => backUpAccount({ ...input, incremental: true, verifies: true }, context),
 });
 
-interface AccountBackup {
-  readonly directory: string;
-  readonly check: boolean;
-  readonly incremental: boolean;
-  readonly readBack?: boolean;
-}
+type AccountBackup = Omit<BackupOptions, 'consumers'> & { readonly keep: number | undefined };
 
 async function backUpAccount(input: AccountBackup, context: Context): Promise<void> {
-  const names = await (await context.api()).list<string>('STREAM.NAMES', 'streams');
-  await forEach(names, context, async (stream) => {
-    const directory = join(input.directory, stream);
-    const { state } = await backUp({ ...input, stream, directory, consumers: true }, context);
-    return input.readBack === true ? await messagesIn(directory) : state.messages;
+  const { directory, keep } = input;
+  checkKeep(input);
+  const api = await context.api();
+  await mkdir(directory, { recursive: true });
+  await withLock(join(directory, '.lock'), async () => {
+    const report = new Report(context);
+    const listed = await api.list<string>('STREAM.NAMES', 'streams');
+    // A list in pages can skip a stream while others are deleted, so each one with a backup is asked for by name.
+    const saved = input.incremental ? [...(await streamChainsIn(directory)).keys()] : [];
+    const infos = await inTurns([...new Set([...listed, ...saved])], (name) =>
+      report.attempt(name, () => infoOrSetAside(name, directory, context)),
+    );
+    const streams = mirrorsFirst(infos.filter((info) => info !== undefined));
+    for (const info of streams) {
+      const stream = info.config.name;
+      const options = { ...input, directory: join(directory, stream), consumers: true };
+      const result = await report.attempt(stream, () => backUp(info, options, context));
+      if (result !== undefined) report.add({ stream, messages: result.messages, error: result.damage });
+    }
+    if (keep !== undefined && streams.length === 0)
+      context.note('The account has no streams, so --keep deletes nothing.');
+    else if (keep !== undefined) await keepOnly(directory, keep, report.failed, context);
+    await report.show();
   });
 }
 
-async function messagesIn(directory: string): Promise<number> {
-  const { checkBackup } = await import('../streams/backup-content.ts');
-  return checkBackup(directory, await readBackup(directory));
+/** Undefined: the stream no longer exists. Its chain then ends, so that a restore doesn't bring it back unasked. */
+async function infoOrSetAside(stream: string, parent: string, context: Context): Promise<StreamInfo | undefined> {
+  const directory = join(parent, stream);
+  // Not every name of a directory can be part of a subject.
+  if (/[\s*>]/.test(stream)) return undefined;
+  try {
+    return await streamInfo(await context.api(), stream);
+  } catch (error) {
+    if (apiCode(error) !== STREAM_NOT_FOUND) throw error;
+  }
+  await withChainLock(directory, async () => {
+    await finishRenames(directory);
+    if (!(await holdsBackup(directory))) {
+      // A first backup that failed has left its directory empty. Any other is not ours, and stays.
+      await rmdir(directory).catch(() => undefined);
+      return;
+    }
+    // A user may keep the backup of a single stream here under another name.
+    const name = (await readBackup(directory).catch(() => undefined))?.parts[0].config.name ?? stream;
+    if (name !== stream) return;
+    context.note(`${stream} no longer exists; kept its backup as ${await setAside(directory, Date.now())}`);
+  });
+  return undefined;
 }
 
-/**
- * No stream has a dot in its name, unlike an unfinished backup or a file system's `.snapshot`. A stream may be called
- * `lost+found`, but at the root of a volume that directory is the file system's, and empty or unreadable.
- */
-async function isBackup(directory: string, entry: Dirent): Promise<boolean> {
-  if (!entry.isDirectory() || entry.name.includes('.')) return false;
-  if (entry.name !== 'lost+found') return true;
-  const files = await readdir(join(directory, entry.name)).catch(() => []);
-  // Files that fsck has recovered are named after their inodes: #1234.
-  return files.some((name) => !name.startsWith('#'));
+/** A mirror that is saved after its origin may be ahead of it, and would stop after a restore of both. */
+function mirrorsFirst(streams: readonly StreamInfo[]): readonly StreamInfo[] {
+  const origins = new Map(streams.map(({ config }) => [config.name, config.mirror?.name]));
+  const depthOf = ({ config }: StreamInfo): number => {
+    const way = new Set<string>();
+    for (let name: string | undefined = config.name; name !== undefined && !way.has(name); name = origins.get(name))
+      way.add(name);
+    return way.size;
+  };
+  return streams.toSorted((a, b) => depthOf(b) - depthOf(a));
+}
+
+async function keepOnly(
+  directory: string,
+  keepMs: number,
+  failed: ReadonlySet<string>,
+  context: Context,
+): Promise<void> {
+  for (const [name, chains] of await streamChainsIn(directory))
+    if (!failed.has(name)) await applyKeep(chains, keepMs, context);
 }
 
 export const RESTORE = command({
   summary: 'Restore all streams of an account',
-  details: 'Streams that already exist are reported as failures, and not changed.',
-  parameters: {
-    directory: argument('DIRECTORY', 'Directory with the backup'),
-    dryRun: flag('Only verify the backup'),
-  },
+  details:
+    'Streams that already exist are reported as failures, and not changed. Those that no longer existed at the time of the backup are left out, and named.',
+  parameters: { directory: argument('DIRECTORY', 'Directory with the backup'), ...RESTORE_OPTIONS },
   examples: ['account restore ./backup', 'account restore ./backup --dry-run'],
-  run: async ({ directory, dryRun }, context) => {
-    const entries = await readdir(directory, { withFileTypes: true });
-    const names: string[] = [];
-    for (const entry of entries) if (await isBackup(directory, entry)) names.push(entry.name);
-    await forEach(names.sort(), context, async (name) => {
-      const path = join(directory, name);
-      if (dryRun) return messagesIn(path);
-      const backup = await readBackup(path);
-      return (await restore(backup.parts.at(-1)!.config, backup, path, context)).state.messages;
-    });
+  run: async ({ directory, at, dryRun }, context) => {
+    const report = new Report(context);
+    const runs = await runsAt(directory, at, report, context);
+    const rehearsal = dryRun ? await Rehearsal.begin(context) : undefined;
+    for (const [stream, run] of runs) {
+      const { config } = run.backup.parts.at(-1)!;
+      const messages = await report.attempt(stream, async () =>
+        rehearsal === undefined
+          ? (await restore(config, run.backup, run.directory, context)).state.messages
+          : rehearsal.restore(config, run),
+      );
+      if (messages !== undefined) report.add({ stream, messages });
+    }
+    await report.show();
+    rehearsal?.end();
   },
 });
+
+/**
+ * Returns the runs to restore, newest first: versions before 0.3 left the backup of a deleted stream in place, and it
+ * must not take the subjects of its successor. @throws {ToolError} if all streams are left out
+ */
+async function runsAt(
+  directory: string,
+  at: string | undefined,
+  report: Report,
+  context: Context,
+): Promise<readonly (readonly [string, Run])[]> {
+  const all = await streamChainsIn(directory);
+  const runs: (readonly [string, Run])[] = [];
+  for (const [name, chains] of all) {
+    await report.attempt(name, async () => {
+      const run = await runAt(chains, at === undefined ? Infinity : Date.parse(at));
+      if (run === undefined) context.note(`Left out ${name}, which has only later backups.`);
+      else if (run.isGone) context.note(leftOut(name, run));
+      else runs.push([name, run]);
+    });
+  }
+  if (all.size > 0 && runs.length + report.failed.size === 0)
+    throw new ToolError('the backup of that time has no streams; --at names another time');
+  return runs.sort(([, a], [, b]) => Date.parse(timeOf(b)) - Date.parse(timeOf(a)));
+}

@@ -24,23 +24,32 @@ export interface BackupConsumer {
   readonly json: object;
 }
 
+/** What an archive has before its messages. */
+export interface ArchiveHead {
+  readonly consumers: BackupConsumer[];
+  /** Lets mirrors and sources continue after a restore. Only Millrace writes it. */
+  lineage?: object | undefined;
+}
+
 export type Messages = AsyncIterable<readonly ArchivedMessage[]>;
 
 /**
- * Yields the messages of an archive. `name` is used in errors. `consumers` is complete before the first message.
+ * Yields the messages of an archive. `name` is used in errors. `head` is complete before the first message.
  * @throws {ToolError} if the archive is damaged or incomplete
  */
 export async function* archivedMessages(
   chunks: AsyncIterable<Uint8Array>,
   name: string,
-  consumers: BackupConsumer[] = [],
+  head: ArchiveHead = { consumers: [] },
 ): AsyncGenerator<readonly ArchivedMessage[]> {
   let found: ArchivedMessage[] = [];
   const reader = new ArchiveReader(
     {
-      state: () => undefined,
+      state: (json) => {
+        head.lineage = (JSON.parse(json.toString()) as ArchiveHead).lineage;
+      },
       consumer: (consumer, json) => {
-        consumers.push({ name: consumer, json: JSON.parse(json.toString()) as object });
+        head.consumers.push({ name: consumer, json: JSON.parse(json.toString()) as object });
       },
       message: (message) => found.push(message),
     },
@@ -65,14 +74,15 @@ export async function* archivedMessages(
 
 export interface ArchiveContent {
   readonly state: StreamState;
+  readonly lineage?: object | undefined;
   readonly consumers: readonly BackupConsumer[];
   readonly messages: Messages;
 }
 
 /** Yields an archive in the form that servers restore. */
-export async function* encodeArchive({ state, consumers, messages }: ArchiveContent): AsyncGenerator<Buffer> {
+export async function* encodeArchive({ state, lineage, consumers, messages }: ArchiveContent): AsyncGenerator<Buffer> {
   const [encoder, writer] = [new S2Encoder(), new ArchiveWriter()];
-  writer.state({ ...state, consumer_count: consumers.length });
+  writer.state({ ...state, consumer_count: consumers.length, lineage });
   for (const { name, json } of consumers) writer.consumer(name, json);
   for await (const some of messages) {
     for (const message of some) {

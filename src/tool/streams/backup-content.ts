@@ -3,29 +3,40 @@
  * into one archive. Loaded when a backup is verified, has several parts, or is not restored unchanged.
  */
 import type { ArchivedMessage } from '../../archive/index.ts';
-import { archivedMessages, encodeArchive, withoutOrigin, type BackupConsumer } from './archives.ts';
-import { readPart, type Backup, type BackupPart } from './backup-files.ts';
+import type { Context } from '../context.ts';
+import { ToolError } from '../failure.ts';
+import { formatCount } from '../units.ts';
+import { archivedMessages, encodeArchive, withoutOrigin, type ArchiveHead } from './archives.ts';
+import { readPart, removedAt, type Backup, type BackupPart, type Range } from './backup-files.ts';
 import { openConfig } from './closed-stream.ts';
 
-/** Verifies a backup. Returns the number of messages that it restores. @throws {ToolError} if it is damaged */
-export async function checkBackup(directory: string, backup: Backup): Promise<number> {
+/**
+ * Verifies a backup, and returns the number of messages that it restores.
+ * @throws {ToolError} if it is damaged, or differs from its cut
+ */
+export async function checkBackup(directory: string, backup: Backup, context: Context): Promise<number> {
   let messages = 0;
   for await (const kept of keptMessages(directory, backup)) messages += kept.length;
+  const { state, exact, config } = backup.parts.at(-1)!;
+  if (messages === state.messages) return messages;
+  const problem = `the backup of ${config.name!} has ${formatCount(messages)} messages, and the stream had ${formatCount(state.messages)}`;
+  if (exact !== undefined) throw new ToolError(problem);
+  context.note(`Incomplete: ${problem}. It changed meanwhile, and only Millrace 0.3 or later can make up for that.`);
   return messages;
 }
 
 function messagesOf(
   directory: string,
   part: BackupPart,
-  consumers?: BackupConsumer[],
+  head?: ArchiveHead,
 ): AsyncGenerator<readonly ArchivedMessage[]> {
-  return archivedMessages(readPart(directory, part), part.file, consumers);
+  return archivedMessages(readPart(directory, part), part.file, head);
 }
 
 /** Yields the messages of all parts, without those removed from the stream before the last backup. */
 export async function* keptMessages(directory: string, { parts }: Backup): AsyncGenerator<readonly ArchivedMessage[]> {
-  const { state, removed } = parts.at(-1)!;
-  const isKept = keeper(parts.length === 1 ? 0 : state.first_seq, removed);
+  const newest = parts.at(-1)!;
+  const isKept = keeper(parts.length === 1 ? 0 : newest.state.first_seq, await removedAt(directory, newest));
   let last = 0;
   for (const part of parts) {
     for await (const messages of messagesOf(directory, part)) {
@@ -37,11 +48,12 @@ export async function* keptMessages(directory: string, { parts }: Backup): Async
 }
 
 /** Returns a function that tells whether a sequence still existed at the last backup. Call it in ascending order. */
-function keeper(first: number, removed: BackupPart['removed']): (seq: number) => boolean {
-  let at = 0;
+function keeper(first: number, removed: Iterable<Range>): (seq: number) => boolean {
+  const ranges: Iterator<Range, unknown> = removed[Symbol.iterator]();
+  let next = ranges.next();
   return (seq) => {
-    while (at < removed.length && removed[at]![1] < seq) at += 1;
-    return seq >= first && !(at < removed.length && removed[at]![0] <= seq);
+    while (next.done !== true && next.value[1] < seq) next = ranges.next();
+    return seq >= first && (next.done === true || seq < next.value[0]);
   };
 }
 
@@ -52,14 +64,18 @@ export function hasSources({ parts }: Backup): boolean {
 /** Yields one archive with the content of all parts, in the form that servers restore. */
 export async function* joinParts(directory: string, backup: Backup): AsyncGenerator<Buffer> {
   const newest = backup.parts.at(-1)!;
-  const consumers: BackupConsumer[] = [];
-  // The archive starts with the consumers.
-  const reading = messagesOf(directory, newest, consumers);
+  const head: ArchiveHead = { consumers: [] };
+  const reading = messagesOf(directory, newest, head);
   await reading.next();
   await reading.return(undefined);
   const kept = keptMessages(directory, backup);
   const messages = hasSources(backup) ? withoutOrigins(kept) : kept;
-  yield* encodeArchive({ state: newest.state, consumers, messages });
+  yield* encodeArchive({
+    state: newest.state,
+    lineage: newest.lineage ?? head.lineage,
+    consumers: head.consumers,
+    messages,
+  });
 }
 
 async function* withoutOrigins(

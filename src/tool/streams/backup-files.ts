@@ -1,34 +1,53 @@
 /**
- * Owns the files of a backup. `backup.json` and `stream.tar.s2` are a full backup, in the format of the `nats` tool.
- * `increments.json` lists the files of later incremental backups: each has the new messages, all consumers, and a list
- * of removed messages. The checksum of each file is stored.
+ * Owns the files of one chain: a full backup and its increments. `backup.json` and `stream.tar.s2` are the full backup,
+ * in the format of the `nats` tool. `increments.json` lists the files of the increments: each has the new messages and
+ * all consumers, and a second file says which messages were live. The checksum of each file is stored.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { stat, writeFile } from 'node:fs/promises';
+import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import type { StreamState } from '@nats-io/jetstream';
+import { gapsBetween } from '../../base/bytes/sequence-runs.ts';
 import { replaceDurably } from '../../base/durable-files.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { readJsonFile } from '../config-file.ts';
 import { ToolError } from '../failure.ts';
 import type { StreamDocument } from './stream-config.ts';
 
-const CONFIG_FILE = 'backup.json';
+export const CONFIG_FILE = 'backup.json';
 /** Name that the `nats` tool expects. */
 export const DATA_FILE = 'stream.tar.s2';
-const INCREMENTS_FILE = 'increments.json';
+export const INCREMENTS_FILE = 'increments.json';
+const READ_BYTES = 128 * 1024;
+/** Without the list, version 0.2 fails to restore a chain. With a longer one, reading the chain takes much memory. */
+const MOST_LISTED_RANGES = 500_000;
 
-/** An archive, with configuration and state of the stream at the time of the backup. */
-export interface BackupPart {
+/** First and last sequence. */
+export type Range = readonly [number, number];
+
+export interface BackupFile {
   readonly file: string;
-  readonly config: StreamDocument;
-  readonly state: StreamState;
   /** Checksum of the file; undefined in backups of other tools. */
   readonly sha256: string | undefined;
+}
+
+/** An archive, with configuration and state of the stream at its cut. Versions before 0.3 wrote no optional field. */
+export interface BackupPart extends BackupFile {
+  readonly config: StreamDocument;
+  readonly state: StreamState;
   readonly bytes: number | undefined;
-  /** Ranges of removed sequences between the first and the last message, both ends included. */
-  readonly removed: readonly (readonly [number, number])[];
+  /** When the part was complete, in RFC 3339. If it names none, when its file was last changed. */
+  readonly time: string;
+  /** The next three are from the cut, if the server has sent one (archive/cut.ts). */
+  readonly identity?: string | undefined;
+  readonly lineage?: object | undefined;
+  readonly exact?: boolean | undefined;
+  /** The sequences that were live at the cut of an increment. */
+  readonly live?: BackupFile | undefined;
+  /** The gaps between them, as versions before 0.3 write and read them. Only the last part needs them for that. */
+  readonly removed?: readonly Range[] | undefined;
 }
 
 export interface Backup {
@@ -38,47 +57,73 @@ export interface Backup {
   readonly parts: readonly [BackupPart, ...BackupPart[]];
 }
 
-interface WholeDocument {
-  readonly config: StreamDocument;
-  readonly state: StreamState;
-  readonly created?: string;
-  readonly sha256?: string;
-  readonly bytes?: number;
-}
+type StoredPart = Omit<BackupPart, 'time'> & { readonly time?: string };
 
-export async function holdsBackup(directory: string): Promise<boolean> {
+export function holdsBackup(directory: string): Promise<boolean> {
   return isThere(join(directory, CONFIG_FILE));
 }
 
-async function isThere(path: string): Promise<boolean> {
-  return (await stat(path).catch(() => undefined)) !== undefined;
+/** @throws if the answer is unknown, for example for lack of permission */
+export async function isThere(path: string): Promise<boolean> {
+  try {
+    await stat(path);
+    return true;
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return false;
+    throw error;
+  }
 }
 
 /** @throws {ToolError} if its files are invalid */
 export async function readBackup(directory: string): Promise<Backup> {
-  const whole = (await readJsonFile(join(directory, CONFIG_FILE))) as WholeDocument;
-  const { config, state, created, sha256, bytes } = whole;
-  if (typeof config !== 'object') throw new ToolError(`${join(directory, CONFIG_FILE)} describes no stream`);
+  const document = (await readJsonFile(join(directory, CONFIG_FILE))) as StoredPart & Pick<Backup, 'created'>;
+  const { created, ...whole } = document;
+  if (typeof whole.config !== 'object') throw new ToolError(`${join(directory, CONFIG_FILE)} describes no stream`);
   const increments = join(directory, INCREMENTS_FILE);
-  const later = (await isThere(increments)) ? ((await readJsonFile(increments)) as readonly BackupPart[]) : [];
-  return { created, parts: [{ file: DATA_FILE, config, state, sha256, bytes, removed: [] }, ...later] };
+  const later = (await isThere(increments)) ? ((await readJsonFile(increments)) as readonly StoredPart[]) : [];
+  const dated = async (part: StoredPart): Promise<BackupPart> => ({
+    ...part,
+    time: part.time ?? (await stat(join(directory, part.file))).mtime.toISOString(),
+  });
+  return { created, parts: [await dated({ ...whole, file: DATA_FILE }), ...(await Promise.all(later.map(dated)))] };
 }
 
 /** Writes `backup.json`. Call it last: this file makes the directory a backup. */
 export async function writeWhole(directory: string, { created, parts: [part] }: Backup): Promise<void> {
-  const { config, state, sha256, bytes } = part;
-  await writeFile(
-    join(directory, CONFIG_FILE),
-    `${JSON.stringify({ config, state, created, sha256, bytes } satisfies { [K in keyof WholeDocument]: unknown }, null, 2)}\n`,
-  );
+  const document = { ...part, file: undefined, created };
+  await replaceDurably(systemFiles, join(directory, CONFIG_FILE), `${JSON.stringify(document, null, 2)}\n`);
 }
 
 export async function writeIncrements(directory: string, { parts: [, ...later] }: Backup): Promise<void> {
-  await replaceDurably(systemFiles, join(directory, INCREMENTS_FILE), `${JSON.stringify(later, null, 2)}\n`);
+  const last = later.at(-1);
+  if (last === undefined) return;
+  const listed = later.map((part) => (part.live === undefined ? part : { ...part, removed: undefined }));
+  const removed: Range[] = [];
+  for (const range of await removedAt(directory, last)) if (removed.push(range) > MOST_LISTED_RANGES) break;
+  if (removed.length <= MOST_LISTED_RANGES) listed[listed.length - 1] = { ...last, removed };
+  const lines = listed.map((part) => JSON.stringify(part));
+  await replaceDurably(systemFiles, join(directory, INCREMENTS_FILE), `[\n${lines.join(',\n')}\n]\n`);
+}
+
+/** Names the files of the part at `position` of a chain. */
+export function filesOfPart(position: number): { readonly archive: string; readonly live: string } {
+  const stem = `increment-${position}`;
+  return { archive: position === 0 ? DATA_FILE : `${stem}.s2`, live: `${stem}.live` };
+}
+
+/** Removes the files of a part that its chain doesn't list. */
+export async function discardPart(directory: string, position: number): Promise<void> {
+  for (const file of Object.values(filesOfPart(position))) await rm(join(directory, file), { force: true });
+}
+
+/** Returns the sequences after the first message that were not live at the part's cut, ascending. */
+export async function removedAt(directory: string, { live, removed, state }: BackupPart): Promise<Iterable<Range>> {
+  if (live === undefined) return removed ?? [];
+  return gapsBetween(await buffer(readPart(directory, live)), { firstSeq: state.first_seq, lastSeq: state.last_seq });
 }
 
 /** Yields the content of a backup file. @throws {ToolError} at the end, if its checksum is wrong */
-export async function* readPart(directory: string, { file, sha256 }: BackupPart): AsyncGenerator<Buffer> {
+export async function* readPart(directory: string, { file, sha256 }: BackupFile): AsyncGenerator<Buffer> {
   const path = join(directory, file);
   const hash = createHash('sha256');
   for await (const chunk of createReadStream(path, { highWaterMark: READ_BYTES }) as AsyncIterable<Buffer>) {
@@ -89,5 +134,3 @@ export async function* readPart(directory: string, { file, sha256 }: BackupPart)
     throw new ToolError(`${path} is damaged: its checksum is wrong`);
   }
 }
-
-const READ_BYTES = 128 * 1024;

@@ -1,30 +1,35 @@
-/** Owns `stream backup`. A file gets its final name only when it is complete. */
-import { createHash } from 'node:crypto';
-import { mkdir, open, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
-import type { StreamInfo, StreamState } from '@nats-io/jetstream';
+/** Owns `stream backup`, and the course of one stream's backup: it adds to the current chain, or begins a new one. */
+import { access, constants, mkdir, rm } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
-import { ToolError } from '../failure.ts';
-import { argument, flag } from '../parameters/index.ts';
+import { describe, ToolError, UsageError } from '../failure.ts';
+import { argument, duration, flag } from '../parameters/index.ts';
 import { formatBytes, formatCountOf } from '../units.ts';
+import { chainsOf, finishRenames, removeOlder, succeed, type Chains } from './backup-chains.ts';
 import {
   DATA_FILE,
+  discardPart,
   holdsBackup,
+  INCREMENTS_FILE,
+  isThere,
   readBackup,
   writeIncrements,
   writeWhole,
   type Backup,
-  type BackupPart,
 } from './backup-files.ts';
+import { withLock } from './backup-lock.ts';
+import { receiveIncrement, receiveWhole, type Wanted } from './backup-transfer.ts';
 import { NAME, streamInfo } from './configure.ts';
-import { openSnapshot, type Snapshot } from './snapshot.ts';
-import { runsOf } from './state.ts';
+import type { Snapshot } from './snapshot.ts';
 
-/** With more removed messages, a new full backup is smaller than their list. */
-const MOST_REMOVED = 100_000;
-/** After this many parts, the next backup is a full one, because a restore reads all parts. */
+/** After this many parts, the next backup begins a new chain, because a restore reads all parts. */
 const MOST_PARTS = 100;
+
+export const KEEP = duration('Delete the chains that were set aside longer ago than this (default: keep all)', {
+  placeholder: 'AGE',
+});
 
 export const BACKUP = command({
   summary: 'Back up a stream to a directory',
@@ -34,144 +39,155 @@ export const BACKUP = command({
     consumers: flag('Include consumers with their positions'),
     check: flag('Let the server verify all messages first'),
     incremental: flag('Add new messages to the backup in the directory'),
+    keep: KEEP,
   },
   examples: ['stream backup ORDERS ./orders-backup --consumers', 'stream backup ORDERS ./orders-backup --incremental'],
   run: async (input, context) => {
-    const { directory } = input;
-    const { bytes, added, ...snapshot } = await backUp(input, context);
-    await context.output.document({ ...snapshot, bytes, directory }, () => {
-      const what = formatCountOf(snapshot.state.messages, 'message');
+    const { directory, keep } = input;
+    checkKeep(input);
+    const info = await streamInfo(await context.api(), input.stream);
+    const options = { ...input, directory: resolve(directory), verifies: keep !== undefined };
+    const { config, state, bytes, added, damage } = await backUp(info, options, context);
+    await context.output.document({ config, state, bytes, directory }, () => {
+      const what = formatCountOf(state.messages, 'message');
       const how = added ? `Added the new messages to ${directory}: it has ${input.stream}` : `Wrote ${input.stream}`;
       return `${how} with ${what}${added ? '' : ` to ${directory}`} (${formatBytes(bytes)}).\n`;
     });
+    if (damage !== undefined) throw new ToolError(damage);
+    if (keep !== undefined) await applyKeep(await chainsOf(options.directory), keep, context);
   },
 });
+
+/** @throws {UsageError} */
+export function checkKeep({
+  keep,
+  incremental,
+}: {
+  readonly keep: number | undefined;
+  readonly incremental: boolean;
+}): void {
+  if (keep !== undefined && !incremental) throw new UsageError('--keep needs --incremental');
+  if (keep !== undefined && keep < 0) throw new UsageError('--keep must not be negative');
+}
+
+export async function applyKeep(chains: Chains, keepMs: number, context: Context): Promise<void> {
+  for (const directory of await removeOlder(chains, keepMs)) context.note(`Deleted ${directory}.`);
+}
+
+export interface BackupOptions extends Omit<Wanted, 'stream'> {
+  /** Ends with its own name, not with a slash or dot. */
+  readonly directory: string;
+  readonly incremental: boolean;
+  /** Reads the backup again. A chain that has increments, or replaces another, is read in any case. */
+  readonly verifies: boolean;
+}
 
 interface BackupResult extends Snapshot {
   /** Bytes written by this backup. */
   readonly bytes: number;
-  /** True: it was added to an existing backup. */
+  /** Number of messages that a restore gives. */
+  readonly messages: number;
+  /** True: it was added to an existing chain. */
   readonly added: boolean;
+  /** Set if the former chain was damaged. The new one is sound, but the run fails, so that a person learns of it. */
+  readonly damage?: string | undefined;
 }
+
+/** Why the current chain can't be continued. */
+interface ChainEnd {
+  readonly reason: string;
+  readonly isDamage?: true;
+}
+
+type Job = BackupOptions & Wanted & Pick<StreamInfo, 'created'>;
 
 /** Backs up one stream. @throws {ToolError} if the directory has a backup, and --incremental is not given */
-export async function backUp(input: BackupInput, context: Context): Promise<BackupResult> {
-  const { directory } = input;
-  const { created } = await streamInfo(await context.api(), input.stream);
-  if (!(await holdsBackup(directory))) return backUpWhole(input, created, context);
-  if (!input.incremental) throw new ToolError(`${directory} already has a backup; --incremental adds to it`);
-  const added = await addTo(await readBackup(directory), input, created, context);
-  if (added !== undefined) return added;
-  // The old backup is kept until the new one is complete.
-  const [next, former] = [`${directory}.new`, `${directory}.old`];
-  await rm(next, { recursive: true, force: true });
-  const result = await backUpWhole({ ...input, directory: next }, created, context);
-  await rm(former, { recursive: true, force: true });
-  await rename(directory, former);
-  await rename(next, directory);
-  await rm(former, { recursive: true });
-  return result;
+export function backUp(
+  { config, created }: StreamInfo,
+  options: BackupOptions,
+  context: Context,
+): Promise<BackupResult> {
+  const job = { ...options, stream: config.name, created };
+  const { directory } = job;
+  return withChainLock(directory, async () => {
+    if (job.incremental) await finishRenames(directory);
+    const isUsed =
+      (await holdsBackup(directory)) || (await isThere(join(directory, job.incremental ? DATA_FILE : INCREMENTS_FILE)));
+    if (!isUsed) return beginChain(job, context);
+    if (!job.incremental) throw new ToolError(`${directory} already has a backup; --incremental adds to it`);
+    const outcome = await addToChain(job, context);
+    return 'reason' in outcome ? replaceChain(job, outcome, context) : outcome;
+  });
 }
 
-async function backUpWhole(input: BackupInput, created: string, context: Context): Promise<BackupResult> {
-  const { directory } = input;
+/** The lock lies beside the directory, which may be renamed. Where that is impossible, it lies inside. */
+export async function withChainLock<T>(directory: string, work: () => Promise<T>): Promise<T> {
+  await mkdir(dirname(directory), { recursive: true });
+  const isBeside = await access(dirname(directory), constants.W_OK).then(
+    () => true,
+    () => false,
+  );
+  if (!isBeside) await mkdir(directory, { recursive: true });
+  return withLock(isBeside ? `${directory}.lock` : join(directory, '.lock'), work);
+}
+
+/** Writes a full backup. If messages were removed before it had read them, an increment makes it equal to a later cut. */
+async function beginChain(job: Job, context: Context): Promise<BackupResult> {
+  const { directory, created } = job;
   await mkdir(directory, { recursive: true });
-  const { snapshot, bytes, sha256 } = await receiveInto(directory, DATA_FILE, { ...input, startSeq: 0 }, context);
-  const { config, state } = snapshot;
-  const backup: Backup = { created, parts: [{ file: DATA_FILE, config, state, sha256, bytes, removed: [] }] };
-  await writeWhole(directory, backup);
-  return { ...snapshot, bytes, added: false };
-}
-
-/** Adds an increment. Undefined: a new full backup is needed. */
-async function addTo(
-  backup: Backup,
-  input: BackupInput,
-  created: string,
-  context: Context,
-): Promise<BackupResult | undefined> {
-  const { directory, stream } = input;
-  const last = backup.parts.at(-1)!;
-  // nats-server always sends the whole stream.
-  const { isOurs } = await context.api();
-  if (!isOurs || backup.created !== created || backup.parts.length >= MOST_PARTS) return undefined;
-  const file = `increment-${backup.parts.length}.s2`;
-  const wanted = { ...input, startSeq: last.state.last_seq + 1 };
-  const { snapshot, bytes, sha256 } = await receiveInto(directory, file, wanted, context);
-  const { config, state } = snapshot;
-  const removed = await removedFrom(stream, state, context);
-  if (removed === undefined || state.last_seq < last.state.last_seq) {
-    await rm(join(directory, file));
-    return undefined;
-  }
-  const part: BackupPart = { file, config, state, sha256, bytes, removed };
-  await writeIncrements(directory, { created, parts: [...backup.parts, part] });
-  return { ...snapshot, bytes, added: true };
-}
-
-/** Returns the ranges of removed sequences. Undefined: there are too many. */
-async function removedFrom(
-  stream: string,
-  { first_seq: first, last_seq: last, ...state }: StreamState,
-  context: Context,
-): Promise<BackupPart['removed'] | undefined> {
-  const { num_deleted: count = 0 } = state as { readonly num_deleted?: number };
-  if (count === 0) return [];
-  if (count > MOST_REMOVED) return undefined;
-  const api = await context.api();
-  const info = await api.request<StreamInfo>(`STREAM.INFO.${stream}`, { deleted_details: true });
-  const { deleted = [] } = info.state as { readonly deleted?: readonly number[] };
-  const within = deleted.filter((seq) => seq >= first && seq <= last);
-  return runsOf(within).map((run) => [run.first, run.last]);
-}
-
-interface BackupInput {
-  readonly stream: string;
-  readonly directory: string;
-  readonly consumers: boolean;
-  readonly check: boolean;
-  readonly incremental: boolean;
-}
-
-interface Received {
-  readonly snapshot: Snapshot;
-  readonly bytes: number;
-  readonly sha256: string;
-}
-
-type Wanted = BackupInput & { readonly startSeq: number };
-
-/** Receives a snapshot into a file, which gets its final name when it is complete. */
-async function receiveInto(directory: string, file: string, wanted: Wanted, context: Context): Promise<Received> {
-  const partial = join(directory, `${file}.part`);
+  await rm(join(directory, INCREMENTS_FILE), { force: true });
+  let backup: Backup;
+  let messages: number;
   try {
-    const received = await receive(wanted, context, partial);
-    await rename(partial, join(directory, file));
-    return received;
+    const whole = await receiveWhole(directory, job, context);
+    backup = { created, parts: [whole] };
+    const rest = whole.exact === false ? await receiveIncrement(directory, backup, job, context) : undefined;
+    if (typeof rest === 'string') throw new ToolError(`${job.stream} changed during its backup, and ${rest}`);
+    if (rest !== undefined) backup = { created, parts: [whole, rest] };
+    const verifies = job.verifies || rest !== undefined;
+    messages = verifies ? await verify(directory, backup, context) : whole.state.messages;
+    await writeIncrements(directory, backup);
   } catch (error) {
-    await rm(partial, { force: true });
+    for (const position of [0, 1]) await discardPart(directory, position);
     throw error;
   }
+  await writeWhole(directory, backup);
+  const { config, state } = backup.parts.at(-1)!;
+  return { config, state, messages, bytes: backup.parts.reduce((sum, part) => sum + part.bytes!, 0), added: false };
 }
 
-async function receive(wanted: Wanted, context: Context, path: string): Promise<Received> {
-  const { stream } = wanted;
-  const file = await open(path, 'w');
-  try {
-    const { snapshot, chunks } = await openSnapshot(await context.api(), stream, wanted);
-    const progress = context.progress({ label: stream, total: snapshot.state.bytes, unit: 'bytes' });
-    const hash = createHash('sha256');
-    let bytes = 0;
-    for await (const chunk of chunks) {
-      await file.writeFile(chunk);
-      bytes += chunk.length;
-      hash.update(chunk);
-      progress.add(chunk.length);
-    }
-    progress.end();
-    await file.sync();
-    return { snapshot, bytes, sha256: hash.digest('hex') };
-  } finally {
-    await file.close();
+async function addToChain(job: Job, context: Context): Promise<BackupResult | ChainEnd> {
+  const { directory, created } = job;
+  const damaged = (error: unknown): ChainEnd => ({ reason: describe(error), isDamage: true });
+  if (!(await holdsBackup(directory))) return { reason: 'it is unfinished' };
+  const before = await readBackup(directory).catch(damaged);
+  if ('reason' in before) return before;
+  if (before.created !== created) return { reason: 'the stream was created again' };
+  if (before.parts.length >= MOST_PARTS) return { reason: `it has ${MOST_PARTS} parts` };
+  const part = await receiveIncrement(directory, before, job, context);
+  if (typeof part === 'string') return { reason: part };
+  const backup: Backup = { created, parts: [...before.parts, part] };
+  const messages = await verify(directory, backup, context).catch(damaged);
+  if (typeof messages !== 'number') {
+    await discardPart(directory, before.parts.length);
+    return messages;
   }
+  await writeIncrements(directory, backup);
+  return { config: part.config, state: part.state, messages, bytes: part.bytes!, added: true };
+}
+
+/** The former chain stays the current one until its successor is complete. */
+async function replaceChain(job: Job, { reason, isDamage }: ChainEnd, context: Context): Promise<BackupResult> {
+  const { directory, stream } = job;
+  const { isOurs } = await context.api();
+  // The archives of older versions of nats-server can't be read here.
+  const result = await beginChain({ ...job, directory: `${directory}.new`, verifies: job.verifies || isOurs }, context);
+  const aside = await succeed(directory);
+  context.note(`${stream}: began a new chain, and kept the former one as ${aside!}: ${reason}`);
+  return { ...result, damage: isDamage && `the former chain is damaged: ${reason}` };
+}
+
+export async function verify(directory: string, backup: Backup, context: Context): Promise<number> {
+  const { checkBackup } = await import('./backup-content.ts');
+  return checkBackup(directory, backup, context);
 }

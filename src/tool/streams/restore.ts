@@ -1,12 +1,17 @@
 /** Owns `stream restore`: sends a backup in chunks. Each chunk is a request, whose answer allows the next one. */
+import { resolve } from 'node:path';
 import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import { readConfigFile } from '../config-file.ts';
 import { parseAnswer, type ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
-import { argument, count, list, text } from '../parameters/index.ts';
-import { readBackup, readPart, type Backup } from './backup-files.ts';
+import { ToolError } from '../failure.ts';
+import { argument, count, flag, list, text, time } from '../parameters/index.ts';
+import { formatCountOf } from '../units.ts';
+import { chainsOf, runAt, type Run } from './backup-chains.ts';
+import { readPart, type Backup } from './backup-files.ts';
 import { PLACEMENT_OPTIONS } from './config-options.ts';
+import { Rehearsal } from './restore-rehearsal.ts';
 import { placementOf, type StreamDocument } from './stream-config.ts';
 import { streamText } from './info-text.ts';
 
@@ -14,6 +19,11 @@ const CHUNKS_IN_FLIGHT = 8;
 const CHUNK_TIMEOUT_MS = 30_000;
 /** Longest wait for the last answer, as the server first builds the stream. */
 const END_TIMEOUT_MS = 10 * 60_000;
+
+export const RESTORE_OPTIONS = {
+  at: time('Take the last backup before this time, or before this long ago (default: the newest)'),
+  dryRun: flag('Only verify the backup, and look for what the server would refuse'),
+} as const;
 
 export const RESTORE = command({
   summary: 'Create a stream from a backup',
@@ -23,11 +33,13 @@ export const RESTORE = command({
     subjects: list('New subjects of the stream', { placeholder: 'SUBJECT' }),
     replicas: count('Number of servers with a copy', { short: 'r' }),
     config: text('JSON file with a new configuration', { placeholder: 'FILE' }),
+    ...RESTORE_OPTIONS,
     ...PLACEMENT_OPTIONS,
   },
   examples: ['stream restore ./orders-backup', 'stream restore ./orders-backup --replicas 3'],
   run: async (input, context) => {
-    const backup = await readBackup(input.directory);
+    const run = await chosenRun(input, context);
+    const { directory, backup } = run;
     const { config: before } = backup.parts.at(-1)!;
     const { name, subjects, replicas } = input;
     const config =
@@ -42,10 +54,39 @@ export const RESTORE = command({
       ...(replicas !== undefined && { num_replicas: replicas }),
       ...(placement !== undefined && { placement }),
     };
-    const info = await restore(wanted, backup, input.directory, context);
+    if (input.dryRun) {
+      await rehearse(wanted, run, context);
+      return;
+    }
+    const info = await restore(wanted, backup, directory, context);
     await context.output.document(info, () => `Restored.\n\n${streamText(info, context.output)}`);
   },
 });
+
+/** Says which run it has chosen, unless that is simply the newest. @throws {ToolError} if there is none */
+async function chosenRun(
+  { directory, at }: { readonly directory: string; readonly at: string | undefined },
+  context: Context,
+): Promise<Run> {
+  const run = await runAt(await chainsOf(resolve(directory)), at === undefined ? Infinity : Date.parse(at));
+  if (run === undefined) throw new ToolError(`${directory} has no backup from before ${at!}`);
+  if (at !== undefined || run.isGone) context.note(`Taking the backup of ${timeOf(run)} from ${run.directory}.`);
+  return run;
+}
+
+export function timeOf({ backup }: Run): string {
+  return backup.parts.at(-1)!.time;
+}
+
+async function rehearse(config: StreamDocument, run: Run, context: Context): Promise<void> {
+  const rehearsal = await Rehearsal.begin(context);
+  const messages = await rehearsal.restore(config, run);
+  await context.output.document(
+    { stream: config.name, messages, time: timeOf(run) },
+    () => `The backup of ${timeOf(run)} has ${config.name!} with ${formatCountOf(messages, 'message')}.\n`,
+  );
+  rehearsal.end();
+}
 
 /** Restores one stream. */
 export async function restore(

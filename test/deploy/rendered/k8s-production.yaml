@@ -344,6 +344,7 @@ spec:
             - server
             - backup
             - /backup
+            - --keep=30d
             env:
             - name: NATS_URL
               value: tls://millrace:4222

@@ -24,7 +24,7 @@ spec:
           containers:
             - name: backup
               {{- include "millrace.image" (dict "root" . "image" .Values.container.image) | nindent 14 }}
-              args: [server, backup, /backup]
+              args: [server, backup, /backup{{ with .Values.backup.keep }}, --keep={{ . }}{{ end }}]
               env:
                 - name: NATS_URL
                   value: {{ ternary "tls" "nats" (not (empty $usesTls)) }}://{{ include "millrace.serviceName" . }}:{{ .Values.config.nats.port }}

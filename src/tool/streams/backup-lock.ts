@@ -1,0 +1,86 @@
+/**
+ * Owns the lock that keeps a second run out of a backup. It is a file that names its process and is touched all the
+ * time, so that the lock of a killed run expires, even if that ran on another machine.
+ */
+import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { ToolError } from '../failure.ts';
+
+const TOUCH_MS = 1000;
+/** How long the lock of a run on another machine lasts without being touched. */
+const LEASE_MS = 20_000;
+/** The same for a process that still exists here. It may be suspended, or be another program with a reused id. */
+const LOCAL_LEASE_MS = 3_600_000;
+
+/** The locks of this process. In a container, a killed run had the same process id. */
+const held = new Set<string>();
+
+/** Runs `work` while it holds the lock in `file`. @throws {ToolError} if another run has it */
+export async function withLock<T>(file: string, work: () => Promise<T>): Promise<T> {
+  const path = resolve(file);
+  if (held.has(path)) throw inUse(file);
+  held.add(path);
+  try {
+    await acquire(file);
+    const toucher = setInterval(() => {
+      // If this fails, so will the backup's own writes.
+      utimes(path, new Date(), new Date()).catch(() => undefined);
+    }, TOUCH_MS).unref();
+    try {
+      return await work();
+    } finally {
+      clearInterval(toucher);
+      await rm(path, { force: true });
+    }
+  } finally {
+    held.delete(path);
+  }
+}
+
+function inUse(file: string): ToolError {
+  return new ToolError(`another backup is writing to this directory, and holds the lock ${file}`);
+}
+
+async function acquire(file: string): Promise<void> {
+  for (;;) {
+    try {
+      await writeFile(file, `${process.pid} ${hostname()}\n`, { flag: 'wx' });
+      return;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    }
+    const touchedMs = await lastTouch(file);
+    if (touchedMs === undefined) continue;
+    if (await isHeld(file, touchedMs)) throw inUse(file);
+    // Another run may have taken the expired lock meanwhile.
+    if ((await lastTouch(file)) === touchedMs) await rm(file, { force: true });
+  }
+}
+
+/** Undefined: the lock was released. */
+async function lastTouch(file: string): Promise<number | undefined> {
+  return (await stat(file).catch(() => undefined))?.mtimeMs;
+}
+
+async function isHeld(file: string, touchedMs: number): Promise<boolean> {
+  const [, pid, host] = /^(\d+) (.*)\n$/.exec(await readFile(file, 'utf8').catch(() => '')) ?? [];
+  const ageMs = Math.max(0, Date.now() - touchedMs);
+  if (host === hostname() && Number(pid) !== process.pid) return ageMs < LOCAL_LEASE_MS && exists(Number(pid));
+  for (let leftMs = LEASE_MS - ageMs; leftMs > 0; leftMs -= TOUCH_MS) {
+    await delay(TOUCH_MS);
+    const latestMs = await lastTouch(file);
+    if (latestMs !== touchedMs) return latestMs !== undefined;
+  }
+  return false;
+}
+
+function exists(pid: number): boolean {
+  try {
+    // Signal 0 is not sent: it only asks for the process.
+    return process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
+  }
+}

@@ -1,0 +1,99 @@
+/** Owns the dry run of a restore: it finds what the server would refuse, and changes nothing. */
+import type { JetStreamAccountStats, StreamInfo } from '@nats-io/jetstream';
+import { SubjectOverlap } from '../../base/matching/subject-overlap.ts';
+import { noAnswerFrom } from '../connection/index.ts';
+import type { Context } from '../context.ts';
+import { describe, ToolError } from '../failure.ts';
+import { formatBytes } from '../units.ts';
+import type { Run } from './backup-chains.ts';
+import { verify } from './backup.ts';
+import type { StreamDocument } from './stream-config.ts';
+
+/** The server as the restore would find it. */
+interface Target {
+  readonly streams: readonly StreamInfo[];
+  readonly silent: readonly string[];
+  readonly isCluster: boolean;
+  readonly account: JetStreamAccountStats;
+}
+
+export class Rehearsal {
+  readonly #context: Context;
+  readonly #target: Target | undefined;
+  /** The streams that the restore would have created so far, and their sizes. */
+  readonly #restored: { readonly config: StreamDocument; readonly bytes: number }[] = [];
+  /** Streams that the backup was made of, and that still exist. */
+  readonly #originals: string[] = [];
+
+  private constructor(context: Context, target: Target | undefined) {
+    this.#context = context;
+    this.#target = target;
+  }
+
+  /** A backup can also be checked where no server runs, unless the command names one. */
+  static async begin(context: Context): Promise<Rehearsal> {
+    try {
+      await context.connect();
+    } catch (error) {
+      if (context.options.server !== undefined) throw error;
+      context.note(`Only the backup is checked, not the server: ${describe(error)}`);
+      return new Rehearsal(context, undefined);
+    }
+    const api = await context.api();
+    const { found: streams, silent } = await api.partialList<StreamInfo>('STREAM.LIST', 'streams');
+    const account = await api.request<JetStreamAccountStats>('INFO');
+    return new Rehearsal(context, { streams, silent, isCluster: api.connection.info?.cluster !== undefined, account });
+  }
+
+  /** Resolves with the number of messages. @throws {ToolError} if the backup is damaged, or would be refused */
+  async restore(config: StreamDocument, { directory, backup }: Run): Promise<number> {
+    const messages = await verify(directory, backup, this.#context);
+    const present = this.#target?.streams.find((stream) => stream.config.name === config.name);
+    if (present !== undefined && present.created === backup.created) {
+      this.#originals.push(config.name!);
+      return messages;
+    }
+    const bytes = backup.parts.at(-1)!.state.bytes * Math.max(1, config.num_replicas ?? 1);
+    const problem = this.#conflict(config) ?? this.#lack(config, bytes);
+    if (problem !== undefined) throw new ToolError(problem);
+    this.#restored.push({ config, bytes });
+    return messages;
+  }
+
+  /**
+   * Reports what concerns no single stream. The originals are no failure, so that the dry run can check a backup of a
+   * running server. @throws {ToolError} if a stream of the server did not answer
+   */
+  end(): void {
+    const originals = this.#originals.sort().join(', ');
+    if (originals !== '') this.#context.note(`A restore would refuse the streams that still exist: ${originals}`);
+    const silent = this.#target?.silent ?? [];
+    if (silent.length > 0) throw new ToolError(`${noAnswerFrom(silent)}, so conflicts can't be ruled out`);
+  }
+
+  #conflict({ name, subjects = [] }: StreamDocument): string | undefined {
+    const wanted = new SubjectOverlap(subjects);
+    for (const { config: other } of [...(this.#target?.streams ?? []), ...this.#restored]) {
+      if (other.name === name) return `the name ${name!} is taken by another stream`;
+      const taken = (other as StreamDocument).subjects?.find((subject) => wanted.find(subject) !== undefined);
+      if (taken !== undefined) return `its subjects overlap ${taken} of ${other.name!}`;
+    }
+    return undefined;
+  }
+
+  #lack({ num_replicas: replicas = 1, storage }: StreamDocument, bytes: number): string | undefined {
+    if (this.#target === undefined) return undefined;
+    const { isCluster, account } = this.#target;
+    if (replicas > 1 && !isCluster) return `it has ${replicas} replicas, and this is a single server`;
+    // An account with tiers has no limits in general.
+    if (account.tiers !== undefined) return undefined;
+    const { max_streams: most, max_memory: maxMemory, max_storage: maxStorage } = account.limits;
+    if (most > 0 && account.streams + this.#restored.length >= most) return `the account may have only ${most} streams`;
+    const [limit, used] = storage === 'memory' ? [maxMemory, account.memory] : [maxStorage, account.storage];
+    const alike = this.#restored.filter(({ config }) => config.storage === storage);
+    const free = Math.max(0, limit - used - alike.reduce((sum, each) => sum + each.bytes, 0));
+    return limit >= 0 && bytes > free
+      ? `not enough room: ${formatBytes(bytes)} needed, ${formatBytes(free)} free`
+      : undefined;
+  }
+}

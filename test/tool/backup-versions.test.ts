@@ -1,0 +1,70 @@
+/** Tests backups between this version and 0.2.0: each tool restores what the other wrote, and works with its server. */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { buildRelease, missingRelease, type ReleasedVersion } from '../harness/released-version.ts';
+import { startServers, type Servers } from '../harness/server-process.ts';
+import { temporaryDirectory } from '../harness/temporary-directory.ts';
+import { BackupStage, chainNames } from './backup-stage.ts';
+import { CommandLine, shellWords } from './command-line.ts';
+
+/** The last release without cuts. Version 0.1 wrote the same files. */
+const WITHOUT_CUTS = 'b2fb7678';
+
+describe('backups and version 0.2', { skip: await missingRelease() }, () => {
+  const [atOld, atNew] = [new CommandLine(), new CommandLine()];
+  const [old, current] = [new BackupStage(atOld), new BackupStage(atNew)];
+  const root = temporaryDirectory('versions');
+  let release: ReleasedVersion;
+  let servers: readonly Servers[] = [];
+  before(async () => {
+    release = await buildRelease(WITHOUT_CUTS);
+    servers = await Promise.all([startServers({ nodes: 1, binary: release.binary }), startServers({ nodes: 1 })]);
+    [atOld.url, atNew.url] = [servers[0]!.first.url, servers[1]!.first.url];
+  });
+  after(async () => {
+    await Promise.all(servers.map((each) => each.stop('SIGKILL')));
+    await release.remove();
+  });
+
+  async function oldTool({ url }: CommandLine, line: string): Promise<void> {
+    const { code, stderr } = await new CommandLine(url, release.binary).start(shellWords(line)).ended;
+    assert.equal(code, 0, stderr);
+  }
+
+  test('each run of an old chain is restored, and a backup of the old server keeps that chain', async () => {
+    const directory = join(root, 'old');
+    await old.add('S', 'a b c');
+    await oldTool(atOld, `server backup ${directory}`);
+    const first = new Date().toISOString();
+    await old.publish('S', 'd');
+    await old.output('stream rmm S 2 --force');
+    await oldTool(atOld, `server backup ${directory}`);
+    assert.equal(await current.restored(`${directory}/S`), '1:a 3:c 4:d');
+    await old.publish('S', 'e');
+    await old.output(`server backup ${directory}`);
+    assert.equal(chainNames(directory), 'S S.*');
+    assert.equal(await current.restored(`${directory}/S`), '1:a 3:c 4:d 5:e');
+    assert.equal(await current.restored(`${directory}/S --at ${first}`), '1:a 2:b 3:c');
+  });
+
+  test('the old tool restores the current chain, and one that was set aside', async () => {
+    const directory = join(root, 'new');
+    await current.add('N', 'a b c');
+    for (const seq of [2, 4]) {
+      await current.output(`server backup ${directory}`);
+      await current.publish('N', 'd');
+      await current.output(`stream rmm N ${seq} --force`);
+    }
+    await current.output(`server backup ${directory}`);
+    await current.removeAll();
+    await current.add('N', 'new');
+    await current.output(`server backup ${directory}`);
+    await oldTool(atOld, `server restore ${directory}`);
+    assert.equal(await old.content('N'), '1:new');
+    const aside = join(directory, readdirSync(directory).sort()[1]!);
+    await oldTool(atOld, `stream restore ${aside} --name ASIDE --subjects aside`);
+    assert.equal(await old.content('ASIDE'), '1:a 3:c 5:d');
+  });
+});
