@@ -25,10 +25,24 @@ export interface StrangerSocket {
   off(event: 'close', listener: () => void): unknown;
 }
 
+/** A connection's place among the strangers of its port. */
+export interface StrangerPlace {
+  /** Call it when the other side has logged in, or needs no login. */
+  release(): void;
+  /**
+   * Keeps the place even if the socket closes, until the returned function is called. `evicted` is called if the place
+   * is taken away meanwhile.
+   */
+  hold(evicted: () => void): () => void;
+}
+
 interface Stranger {
   readonly host: string;
   readonly timer: Timer | undefined;
   readonly leave: () => void;
+  hasClosed: boolean;
+  /** Defined while the place is held. */
+  evicted: (() => void) | undefined;
 }
 
 export class Strangers {
@@ -63,7 +77,8 @@ export class Strangers {
       this.#evict(oldest!, 'too many connections wait at this port');
     }
     const leave = (): void => {
-      this.release(socket);
+      stranger.hasClosed = true;
+      if (stranger.evicted === undefined) this.release(socket);
     };
     const timer =
       this.#limitMs === undefined
@@ -76,9 +91,24 @@ export class Strangers {
       this.#waiting = new Map();
       this.#byHost = new Map();
     }
-    this.#waiting.set(socket, { host, timer, leave });
+    const stranger: Stranger = { host, timer, leave, hasClosed: false, evicted: undefined };
+    this.#waiting.set(socket, stranger);
     this.#byHost.set(host, (this.#byHost.get(host) ?? new Set<StrangerSocket>()).add(socket));
     socket.once('close', leave);
+  }
+
+  placeOf(socket: StrangerSocket): StrangerPlace {
+    return { release: this.release.bind(this, socket), hold: this.#hold.bind(this, socket) };
+  }
+
+  #hold(socket: StrangerSocket, evicted: () => void): () => void {
+    const stranger = this.#waiting.get(socket);
+    if (stranger === undefined) return () => undefined;
+    stranger.evicted = evicted;
+    return () => {
+      stranger.evicted = undefined;
+      if (stranger.hasClosed) this.release(socket);
+    };
   }
 
   /** The connection is no stranger any more. */
@@ -101,9 +131,10 @@ export class Strangers {
   }
 
   #evict(socket: StrangerSocket, reason: string): void {
-    const { host } = this.#waiting.get(socket)!;
+    const { host, evicted } = this.#waiting.get(socket)!;
     this.release(socket);
     socket.destroy();
+    evicted?.();
     this.#log.write('warn', { kind: reason, source: host }, () => 'connection.evicted', {
       listener: this.#listener,
       address: host,

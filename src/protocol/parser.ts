@@ -123,6 +123,11 @@ export class ProtocolParser {
     return bytes;
   }
 
+  /** True if input waits for `resume`. */
+  get hasBacklog(): boolean {
+    return this.#backlog.length > 0;
+  }
+
   /** `handler` gets the next operation and all later ones. */
   setHandler(handler: OperationHandler): void {
     this.#handler = handler;

@@ -94,12 +94,12 @@ test('a probe that connects and closes causes no event and no line, while a refu
   });
   await sys.flush();
   await once(connectTcp(servers.first.port, '127.0.0.1').resume().end(), 'close');
-  await assert.rejects(connect({ servers: servers.first.url, user: 'nameless', reconnect: false }));
+  await assert.rejects(connect({ servers: servers.first.url, user: 'nameless', pass: 'guess', reconnect: false }));
   await waitFor('an event', () => reasons.length > 0);
   await sys.close();
   assert.deepEqual(reasons, ['Authentication Failure']);
   await logged(/127.0.0.1:\d+ - cid:\d+ - authentication error - User "nameless" - the user has no password/);
-  await logged(/Users without a password can't log in.*nameless/);
+  await logged(/Users without a password log in by their name alone.*nameless/);
   assert.equal((await servers.first.log()).match(/ - cid:/g)?.length, 1);
 });
 

@@ -13,12 +13,13 @@ function isPlacedByService(finding: Finding): boolean {
 }
 
 const DIFFERENCES: Readonly<Record<string, (finding: Finding) => boolean>> = {
-  'it admits a user without a password by its name alone': (finding) => {
+  'it admits a user without a password by its name, although another listener maps certificates': (finding) => {
     const { world, attempt, expected } = finding;
     const named = [...world.users, ...(world.leafUsers ?? [])].filter(
       ({ name }) => name === attempt.user && !isKey(name),
     );
     return (
+      world.mapping.length > 0 &&
       expected === undefined &&
       named.some(({ password, account }) => password === undefined && account === entered(finding)?.account)
     );

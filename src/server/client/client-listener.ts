@@ -132,9 +132,7 @@ export class ClientListener {
       this.#strangers.release(accepted);
       this.#strangers.add(socket);
     }
-    const admitted = (): void => {
-      this.#strangers.release(socket);
-    };
-    this.#onSocket(socket, { host: remoteAddress.replace(/^::ffff:/, ''), port: remotePort, admitted }, hasRoom);
+    const place = this.#strangers.placeOf(socket);
+    this.#onSocket(socket, { host: remoteAddress.replace(/^::ffff:/, ''), port: remotePort, place }, hasRoom);
   }
 }

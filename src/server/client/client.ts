@@ -1,4 +1,5 @@
 /** Owns what the front end needs of a client's connection, whichever protocol that speaks. */
+import type { StrangerPlace } from '../../base/strangers.ts';
 import type { CloseReason } from '../../protocol/index.ts';
 import type { ConnectionReport, SubscriptionReport, TrafficCounters } from './connection-report.ts';
 import type { RightsHolder } from './rights/rights-holder.ts';
@@ -9,8 +10,8 @@ export interface Client extends RightsHolder {
   readonly closed: boolean;
   /** Undefined while the connection is open. */
   readonly closeReason: CloseReason | undefined;
-  /** From the connection's origin. The front end calls it after the login. */
-  readonly admitted: (() => void) | undefined;
+  /** From the connection's origin. The front end releases it after the login. */
+  readonly place: StrangerPlace | undefined;
   /** True if the other side has left without an operation, as a health probe does. */
   readonly wasProbe: boolean;
   readonly traffic: Readonly<TrafficCounters>;

@@ -109,10 +109,14 @@ export class ConnectionReadGate {
     if (this.#held) return;
     this.#held = true;
     this.pause();
-    this.#writer.whenDrained(() => {
-      this.#held = false;
-      this.resume();
-    });
+    this.#writer.whenDrained(this.endHold.bind(this));
+  }
+
+  /** Ends the pause of `holdUntilDrained`. Call it when the transport closes, because the output then never drains. */
+  endHold(): void {
+    if (!this.#held) return;
+    this.#held = false;
+    this.resume();
   }
 
   /** Reads the rest of the input because the connection ends, even if a receiver has paused it. */

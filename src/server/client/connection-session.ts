@@ -26,6 +26,7 @@ import {
 import { quoted, quotedBytes } from '../logging/printable.ts';
 import { type AbsentClient, type QueueGroup, Source, type Subscriber, type TraceRequest } from '../router/index.ts';
 import type { Publisher } from '../router/types.ts';
+import { type Applicant, logIn } from './rights/pending-login.ts';
 import { mayPublish } from './rights/permissions.ts';
 import { refusalText } from './rights/refusal-text.ts';
 
@@ -67,7 +68,7 @@ const FAILURES: Record<ParseFailure, Failure> = {
 const NOBODY: Identity = { account: '', isSystemAccount: false, user: '' };
 
 /** The connection as its session uses it. */
-export interface SessionConnection extends Subscriber, Publisher {
+export interface SessionConnection extends Subscriber, Publisher, Applicant {
   readonly connectionId: number;
   readonly account: string;
   /** Name of the client in the log. */
@@ -388,18 +389,14 @@ export class ClientSession implements OperationHandler {
   }
 
   #authenticate(options: ConnectOptions): void {
-    const state = { settled: false, waiting: false };
-    const withdraw = this.#context.authenticator.authenticate(this.#attempt(options), (outcome) => {
-      if (state.settled) return;
-      state.settled = true;
+    const { authenticator } = this.#context;
+    this.#withdrawLogin = logIn(this.#connection, { authenticator, attempt: this.#attempt(options) }, (outcome) => {
+      const hasWaited = this.loggingIn;
       this.#withdrawLogin = undefined;
       if (!this.#connection.closed) this.#settle(options, outcome);
-      if (state.waiting) this.#connection.resume();
+      if (hasWaited) this.#connection.resume();
     });
-    if (state.settled) return;
-    state.waiting = true;
-    this.#withdrawLogin = withdraw ?? (() => undefined);
-    this.#connection.holdForLogin();
+    if (this.loggingIn) this.#connection.holdForLogin();
   }
 
   #attempt(options: ConnectOptions): AuthenticationAttempt {

@@ -7,6 +7,7 @@
 import type { Duplex } from 'node:stream';
 import type { TimestampUs } from '../../base/brand.ts';
 import { wallUsAt } from '../../base/runtime.ts';
+import type { StrangerPlace } from '../../base/strangers.ts';
 import type { Client } from './client.ts';
 import type { ConnectionContext } from './connection-context.ts';
 import { type AuthenticationAttempt, type Identity, mappedCertificate } from './rights/connection-auth.ts';
@@ -71,8 +72,7 @@ export interface ConnectionOrigin {
   readonly port: number;
   /** The client's address according to a proxy. Anybody can claim one, so it is only for the log. */
   readonly forwardedFor?: string | undefined;
-  /** Tells the listener that the other side has logged in, or needs no login. */
-  readonly admitted?: (() => void) | undefined;
+  readonly place?: StrangerPlace | undefined;
   /** Set if the client has already received its INFO, with this nonce. */
   readonly greeted?: { readonly connectionId: number; readonly nonce: string | undefined };
   /** Undefined: the connection is not encrypted. */
@@ -93,7 +93,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
   readonly certificate: AuthenticationAttempt['certificate'];
   readonly #greeted: boolean;
   readonly givenCredentials: Partial<Credentials> | undefined;
-  readonly admitted: ConnectionOrigin['admitted'];
+  readonly place: StrangerPlace | undefined;
   readonly #port: number;
   readonly #forwardedFor: string | undefined;
   readonly #context: ConnectionContext;
@@ -109,6 +109,9 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
   #lastActivityMs: number;
   #stoppedMs: number | undefined;
   #closeReason: CloseReason | undefined;
+  /** Set if the client has ended the connection, perhaps before all of its input was parsed. */
+  #peerEnd: CloseReason | undefined;
+  #isTransportClosed = false;
   #flushPending = false;
   /** Requests without an answer so far. Undefined until the server prepares to stop. */
   #questions: OpenQuestions | undefined;
@@ -126,7 +129,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     this.givenCredentials = origin.credentials;
     this.#port = origin.port;
     this.#forwardedFor = origin.forwardedFor;
-    this.admitted = origin.admitted;
+    this.place = origin.place;
     this.#context = context;
     this.#transport = transport;
     this.security = origin.security;
@@ -148,6 +151,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
       writer: this.#writer,
       parseOn: () => {
         this.#parse(undefined);
+        if (this.#peerEnd !== undefined) this.#peerEnded(this.#peerEnd);
       },
     });
     this.#memory = new ConnectionMemory(context.memory, {
@@ -198,17 +202,30 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
       this.#parse(chunk);
     });
     this.#transport.on('end', () => {
-      this.close('Client Closed');
+      this.#peerEnded('Client Closed');
     });
     this.#transport.on('close', () => {
-      this.close('Client Closed');
-      this.#memory.releaseAll();
-      this.#context.onGone();
+      this.#isTransportClosed = true;
+      this.#gate.endHold();
+      if (this.closed) this.#release();
+      else this.#peerEnded('Client Closed');
     });
     this.#transport.on('error', (error: NodeJS.ErrnoException) => {
-      this.close(error.syscall?.startsWith('write') === true ? 'Write Error' : 'Read Error');
+      this.#peerEnded(error.syscall?.startsWith('write') === true ? 'Write Error' : 'Read Error');
       this.#transport.destroy();
     });
+  }
+
+  /** A client may close right after its last publish, while its login or a receiver of its messages makes it wait. */
+  #peerEnded(reason: CloseReason): void {
+    this.#peerEnd ??= reason;
+    if (!this.#parser.hasBacklog) this.close(this.#peerEnd);
+  }
+
+  /** Call this when both the connection and its transport have closed. */
+  #release(): void {
+    this.#memory.releaseAll();
+    this.#context.onGone();
   }
 
   get account(): string {
@@ -280,7 +297,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
   }
 
   deliver(subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean {
-    if (subscription.closed || this.#closeReason !== undefined) return false;
+    if (subscription.closed || this.#closeReason !== undefined || this.#isTransportClosed) return false;
     if (!this.#session.receives(message, subscription.queue)) return false;
     const { traffic } = this.#session;
     traffic.outMessages++;
@@ -615,6 +632,7 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     router.lateReplies?.clientLeft();
     router.detach(this);
     if (this.#standIn !== undefined) router.attach(this.#standIn);
+    if (this.#isTransportClosed) this.#release();
   }
 
   /** Writes the pending output, and destroys the transport if the client has not closed its side in time. */

@@ -153,7 +153,7 @@ export class FrontEnd {
       serverInfo: () => options.serverInfo(this.port),
       onConnected: (id) => {
         const connection = this.#connections.get(id)!;
-        connection.admitted?.();
+        connection.place?.release();
         this.#tell((watcher) => {
           watcher.connected(connection.report());
         });
@@ -322,7 +322,7 @@ export class FrontEnd {
     const connectionId = origin.greeted?.connectionId ?? this.nextConnectionId();
     const connection = new ClientConnection(transport, { connectionId, ...origin }, context);
     this.#open(connection, context, hasRoom);
-    if (context.authenticator.anonymous !== undefined) origin.admitted?.();
+    if (context.authenticator.anonymous !== undefined) origin.place?.release();
     this.plannedClose.accepted(connection);
     return connection;
   }

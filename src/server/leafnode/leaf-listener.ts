@@ -2,6 +2,7 @@
 import type { Duplex } from 'node:stream';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import type { StrangerPlace } from '../../base/strangers.ts';
 import { ClientListener } from '../client/client-listener.ts';
 import type { ClientDoor } from '../client/front-end.ts';
 import { createNonce } from '../client/rights/nonce.ts';
@@ -19,8 +20,7 @@ export interface Arrival {
   /** The nonce in that INFO. */
   readonly nonce: string;
   readonly security: ConnectionSecurity | undefined;
-  /** Tells the listener that the server has logged in. */
-  readonly admitted?: (() => void) | undefined;
+  readonly place?: StrangerPlace | undefined;
 }
 
 type AdmitPlain = (transport: Duplex, address: Pick<Arrival, 'host' | 'port'>) => void;
@@ -57,9 +57,9 @@ export class LeafListener {
     const entrance = new TlsEntrance({
       runtime,
       greet: (socket) => ({ greeted: this.#greet(socket) }),
-      enter: (transport, { host, port, greeted, security, admitted }) => {
+      enter: (transport, { host, port, greeted, security, place }) => {
         const { connectionId, nonce = '' } = greeted ?? this.#greet(transport);
-        accept({ transport, connectionType: 'LEAFNODE', host, port, connectionId, nonce, security, admitted });
+        accept({ transport, connectionType: 'LEAFNODE', host, port, connectionId, nonce, security, place });
       },
     });
     return new ClientListener('leafnode', {

@@ -79,7 +79,7 @@ export interface LeafNodesParts extends LeafNetwork {
 }
 
 type ConnectionType = Arrival['connectionType'];
-type LinkOrigin = Pick<Arrival, 'host' | 'port'> & Partial<Pick<Arrival, 'security' | 'admitted'>>;
+type LinkOrigin = Pick<Arrival, 'host' | 'port'> & Partial<Pick<Arrival, 'security' | 'place'>>;
 
 /** State shared by the links of one account. */
 interface AccountLinks {
@@ -267,7 +267,7 @@ export class LeafNodes {
     }
   }
 
-  #accept({ transport, nonce, security, connectionType, admitted, ...address }: Arrival): LinkConnection {
+  #accept({ transport, nonce, security, connectionType, place, ...address }: Arrival): LinkConnection {
     const { serverOptions, frontEnd, watcher, doors } = this.#parts;
     const options = this.#options;
     const connection = this.#connect(transport, address);
@@ -287,7 +287,7 @@ export class LeafNodes {
         return infoLine(this.#own(), { kind: 'terms', connectionId, account, isSystem, ...rules });
       },
       opened: (terms) => {
-        admitted?.();
+        place?.release();
         return this.#openAccepted(connection, terms);
       },
       refused: (refusal) => {

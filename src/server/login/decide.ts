@@ -2,7 +2,8 @@
  * Owns the decision about a login, as a pure function of a door's rules and the client's proofs. No other code decides
  * who a client is: callout exemptions, limits, permissions and log lines all follow from the identity that it returns.
  *
- * A user has exactly one way to prove itself. A name alone proves nothing.
+ * A user has exactly one way to prove itself. For one without a password or key that is its certificate, if any listener
+ * maps certificates to users, and otherwise its name.
  */
 import { decideByCallout } from './callout-users.ts';
 import { type Decision, refused } from './decision.ts';
@@ -65,11 +66,11 @@ function verify(candidate: Candidate, rules: LoginRules, proofs: Proofs): Decisi
   const accepted = { kind: 'accepted', identity: user.identity } as const;
   if (by === 'key') return proofs.holdsClaimedKey ? accepted : refused('the signature is missing or wrong');
   if (by !== 'default' && user.secret !== '') return bySecret(user, 'password', proofs);
+  if (by === 'name' && rules.takesNames && !proofs.sentPassword) return accepted;
   if (rules.needsSecret) return refused('the user has no password');
   // A client that names `no_auth_user` gets no more than one that names no user.
-  if (by === 'name' && user !== rules.defaultUser)
-    return refused('the user has no password, so it needs a certificate');
-  return accepted;
+  if (by !== 'name' || user === rules.defaultUser) return accepted;
+  return refused(`the user has no password, ${rules.takesNames ? 'but one was sent' : 'so it needs a certificate'}`);
 }
 
 function bySecret(

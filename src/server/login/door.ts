@@ -16,7 +16,7 @@ import { ERR } from '../../protocol/index.ts';
 import { decide, shownName } from './decide.ts';
 import type { Accepted, Need, Refused } from './decision.ts';
 import type { KnownLogins } from './known-logins.ts';
-import { type CalloutAnswer, type CalloutTerms, jwtOf, type Proofs, proofsOf } from './proofs.ts';
+import { type CalloutAnswer, type CalloutTerms, type Proofs, proofsOf } from './proofs.ts';
 import type { LoginRules } from './rules.ts';
 
 /** The accounts that an operator has signed. */
@@ -49,6 +49,9 @@ export interface DoorParts {
 }
 
 type Cancel = () => void;
+
+/** Three parts in base64url, of which the first is a JSON object. */
+const JWT = /^eyJ[\w-]*\.[\w-]*\.[\w-]*$/;
 
 export class Door implements Authenticator {
   rules: LoginRules;
@@ -132,8 +135,8 @@ export class Door implements Authenticator {
         return () => (isWanted = false);
       }
       case 'needsCallout': {
-        // Services find the JWT in its usual place, also if it is the sentinel's or came as an MQTT password.
-        const credentials = { ...attempt.options.credentials, jwt: proofs.signed?.jwt ?? jwtOf(attempt) };
+        // Services find the JWT in its usual place, also if it is the sentinel's or came as a token.
+        const credentials = { ...attempt.options.credentials, jwt: proofs.signed?.jwt ?? offeredJwt(attempt) };
         const asked = { ...attempt, options: { ...attempt.options, credentials }, claims: need.claims };
         return callout!.ask(asked, need.terms, (answer) => {
           fetched({ ...this.#withAccounts(proofs), answer });
@@ -156,6 +159,10 @@ export class Door implements Authenticator {
     const key = claimedKey.startsWith('U') ? claimedKey : '';
     return shownName(this.rules, proofs) || key || (signed?.claims.subject ?? '');
   }
+}
+
+function offeredJwt({ tokenMayBeJwt, options: { credentials } }: AuthenticationAttempt): string {
+  return tokenMayBeJwt === true && JWT.test(credentials.authToken) ? credentials.authToken : credentials.jwt;
 }
 
 function refusal({ why, cause }: Refused, user: string): AuthenticationOutcome {

@@ -20,7 +20,8 @@ const DOORS = {
     const own = options.webSocket?.security;
     return leafTerms({ ...options, security: own?.anonymous.kind === 'user' ? own : options.security });
   },
-  console: ({ security }) => ({ security, needsSecret: true }),
+  // The monitoring port shows the users' names, and doesn't ask for the certificate that the client port may demand.
+  console: ({ security, tls }) => ({ security, needsSecret: true, ...(tls?.verify === true && { takesNames: false }) }),
 } satisfies Record<string, (options: LoginOptions) => DoorTerms>;
 
 export type DoorName = keyof typeof DOORS;
@@ -28,6 +29,14 @@ export type DoorName = keyof typeof DOORS;
 function leafTerms({ security, leafNodes }: LoginOptions): DoorTerms {
   const login = leafNodes?.listener?.login;
   return { security: login?.security ?? security, openAccount: login?.account };
+}
+
+function termsOf(door: DoorName, options: LoginOptions): DoorTerms {
+  return { takesNames: !mapsCertificates(options), ...DOORS[door](options) };
+}
+
+function mapsCertificates({ tls, webSocket, mqtt, leafNodes }: LoginOptions): boolean {
+  return [tls, webSocket?.tls, mqtt?.tls, leafNodes?.listener?.tls].some((each) => each?.mapUsers === true);
 }
 
 interface SignedLogin {
@@ -75,7 +84,7 @@ export class Doors {
   configure(options: LoginOptions): void {
     this.#options = options;
     this.#parts.known.begin();
-    for (const [name, door] of this.#doors) door.rules = loginRules(DOORS[name](options), this.#parts.known);
+    for (const [name, door] of this.#doors) door.rules = loginRules(termsOf(name, options), this.#parts.known);
     this.#warnOfUsersWithoutProof();
   }
 
@@ -104,15 +113,14 @@ export class Doors {
 
   #door(name: DoorName): Door {
     const door =
-      this.#doors.get(name) ?? new Door(loginRules(DOORS[name](this.#options), this.#parts.known), this.#parts);
+      this.#doors.get(name) ?? new Door(loginRules(termsOf(name, this.#options), this.#parts.known), this.#parts);
     this.#doors.set(name, door);
     return door;
   }
 
   #warnOfUsersWithoutProof(): void {
-    const { tls, webSocket, mqtt, leafNodes } = this.#options;
-    if ([tls, webSocket?.tls, mqtt?.tls, leafNodes?.listener?.tls].some((each) => each?.mapUsers === true)) return;
-    const securities = Object.values(DOORS).map((termsOf) => termsOf(this.#options).security);
+    if (mapsCertificates(this.#options)) return;
+    const securities = Object.values(DOORS).map((terms) => terms(this.#options).security);
     const defaults = securities.map(({ anonymous }) => (anonymous.kind === 'user' ? anonymous.user : undefined));
     const users = [...new Set(securities)]
       .flatMap(({ accounts }) => accounts.flatMap((account) => account.users))
@@ -120,7 +128,7 @@ export class Doors {
     if (users.length === 0) return;
     this.#logger.warn(
       { users: [...new Set(users.map(({ user }) => user))] },
-      "Users without a password can't log in, because no listener has verify_and_map",
+      'Users without a password log in by their name alone, because no listener has verify_and_map',
     );
   }
 }

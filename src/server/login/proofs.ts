@@ -8,9 +8,6 @@ import type { AccountClaims } from '../claims/index.ts';
 import type { AuthenticationAttempt } from '../client/rights/connection-auth.ts';
 import type { OperatorOptions } from '../config/index.ts';
 
-/** Three parts in base64url, of which the first is a JSON object. */
-const JWT = /^eyJ[\w-]*\.[\w-]*\.[\w-]*$/;
-
 export interface Proofs extends Pick<AuthenticationAttempt, 'host' | 'connectionType' | 'certificate'> {
   /** The user that the client says it is, by name and by public key. Empty: it did not say. */
   readonly claimedName: string;
@@ -19,6 +16,7 @@ export interface Proofs extends Pick<AuthenticationAttempt, 'host' | 'connection
   readonly holdsClaimedKey: boolean;
   /** Whether the client sent no credentials at all. */
   readonly isAnonymous: boolean;
+  readonly sentPassword: boolean;
   readonly sentToken: boolean;
   /** Whether `claimedName` may be a token, which must not be shown. */
   readonly nameIsToken: boolean;
@@ -66,17 +64,19 @@ export type CalloutAnswer =
 /** Verifies the signatures in an attempt. */
 export function proofsOf(attempt: AuthenticationAttempt, operator: OperatorOptions | undefined): Proofs {
   const { host, connectionType, certificate, nonce } = attempt;
-  const { user, pass, authToken, nkey, sig } = attempt.options.credentials;
-  const jwt = jwtOf(attempt);
+  const { user, pass, authToken, nkey, sig, jwt } = attempt.options.credentials;
   const holds = (key: string): boolean => {
     const signature = decodeSignature(sig);
     return nonce !== undefined && signature !== undefined && isSignedBy({ kind: 'user', text: key }, nonce, signature);
   };
-  const signedProof = (text: string): SignedProof | undefined => {
+  const signedProof = (text: string, isSentinel = false): SignedProof | undefined => {
     const decoded = decodeClaims(text);
     if (!decoded.ok || decoded.claims.kind !== 'user') return undefined;
-    return { jwt: text, claims: decoded.claims, holdsKey: holds(decoded.claims.subject), isSentinel: jwt === '' };
+    return { jwt: text, claims: decoded.claims, holdsKey: holds(decoded.claims.subject), isSentinel };
   };
+  // A token that is no user's JWT, such as that of an identity provider, is left to the sentinel's callout service.
+  const tokenOrSentinel = (sentinel = ''): SignedProof | undefined =>
+    signedProof(attempt.tokenMayBeJwt === true ? authToken : '') ?? signedProof(sentinel, true);
   return {
     host,
     connectionType,
@@ -85,16 +85,12 @@ export function proofsOf(attempt: AuthenticationAttempt, operator: OperatorOptio
     claimedKey: nkey,
     holdsClaimedKey: nkey !== '' && holds(nkey),
     isAnonymous: [user, pass, authToken, nkey, jwt].every((credential) => credential === ''),
+    sentPassword: pass !== '',
     sentToken: authToken !== '',
     nameIsToken: user === authToken,
-    signed: operator && signedProof(jwt || (operator.sentinel?.jwt ?? '')),
+    signed: operator && (jwt === '' ? tokenOrSentinel(operator.sentinel?.jwt) : signedProof(jwt)),
     secrets: new Map(),
     accounts: new Map(),
     answer: undefined,
   };
-}
-
-/** MQTT has no field for a JWT, so a device sends it as its password. Other passwords are left to `default_sentinel`. */
-export function jwtOf({ mqttClient, options: { credentials } }: AuthenticationAttempt): string {
-  return mqttClient !== undefined && JWT.test(credentials.pass) ? credentials.pass : credentials.jwt;
 }

@@ -20,8 +20,10 @@ export interface DoorTerms {
   readonly security: SecurityOptions;
   /** Account of all who enter while no login is configured. Undefined: the global one. */
   readonly openAccount?: string | undefined;
-  /** Whether to refuse everyone who has not proven a secret, `no_auth_user` too. */
+  /** Whether to refuse clients without credentials, also if there is a `no_auth_user` or a `default_sentinel`. */
   readonly needsSecret?: boolean;
+  /** Whether a user without a password or key logs in by its name. */
+  readonly takesNames?: boolean;
 }
 
 export interface ConfiguredUser {
@@ -35,6 +37,7 @@ export interface ConfiguredUser {
 
 export interface LoginRules extends Pick<SecurityOptions, 'systemAccount' | 'timeoutMs' | 'operator' | 'callout'> {
   readonly needsSecret: boolean;
+  readonly takesNames: boolean;
   /** Identity of every client. Undefined: a login is configured. */
   readonly anybody: Identity | undefined;
   /** The user of clients without credentials. Undefined: they are refused. */
@@ -46,7 +49,8 @@ export interface LoginRules extends Pick<SecurityOptions, 'systemAccount' | 'tim
   readonly accounts: ReadonlyMap<string, AccountOptions>;
 }
 
-export function loginRules({ security, openAccount, needsSecret = false }: DoorTerms, known: KnownLogins): LoginRules {
+export function loginRules(terms: DoorTerms, known: KnownLogins): LoginRules {
+  const { security, openAccount, needsSecret = false, takesNames = false } = terms;
   const { systemAccount, timeoutMs, operator, callout, anonymous, token, tokenPermissions } = security;
   const accounts = new Map(security.accounts.map((account) => [account.name, account]));
   const prepare = (account: AccountOptions, user: UserOptions): ConfiguredUser => {
@@ -78,6 +82,7 @@ export function loginRules({ security, openAccount, needsSecret = false }: DoorT
     operator,
     callout,
     needsSecret,
+    takesNames,
     anybody:
       anonymous.kind === 'anybody' ? { account, isSystemAccount: account === systemAccount, user: '' } : undefined,
     // An empty token is none, as in the reference server.

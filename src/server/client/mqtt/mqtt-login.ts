@@ -25,6 +25,7 @@ export function mqttAttempt(
     connectionId,
     connectionType,
     mqttClient: clientId,
+    tokenMayBeJwt: true,
     certificate: needsCertificate === true ? 'missing' : mappedCertificate(security),
     security,
   };

@@ -71,6 +71,8 @@ export interface AuthenticationAttempt {
   readonly connectionType: ConnectionType;
   /** The client id of an MQTT client. Undefined: the client speaks another protocol. */
   readonly mqttClient?: string;
+  /** True if the client has no field for a JWT, and so sends one as its token. */
+  readonly tokenMayBeJwt?: boolean;
   /** The client's certificate, if that decides which user the client is. Undefined: CONNECT decides. */
   readonly certificate?: ClientCertificate | 'missing' | undefined;
   /** Undefined: the connection is not encrypted. */

@@ -28,7 +28,7 @@ const GATHERED_BYTES = 8 * 1024 * 1024;
 /** Takes over the connection of a leaf server, which is open once it has logged in. */
 export type AdmitLeaf = (
   transport: Duplex,
-  origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security' | 'admitted'>,
+  origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security' | 'place'>,
 ) => { readonly isOpen: boolean };
 
 interface WebSocketListenerOptions {
@@ -47,7 +47,7 @@ interface WebSocketListenerOptions {
 
 /** A connection whose handshake has not finished. */
 interface Handshake {
-  readonly origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security' | 'admitted'>;
+  readonly origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security' | 'place'>;
   readonly hasRoom: boolean;
   readonly timer: Timer;
 }

@@ -19,7 +19,6 @@ const API = '$JS.API.';
 const NO_RESPONDERS = 'NATS/1.0 503';
 const NO_ANSWER = 'JetStream does not answer';
 const INBOX = '_INBOX.console.';
-const JWT = /^eyJ[\w-]+\.[\w-]+\.[\w-]+$/;
 
 export interface SessionParts {
   readonly router: Pick<Router, 'subscribe' | 'publishAsClient' | 'flushSoon'>;
@@ -60,7 +59,7 @@ export class UserSession {
     const credentials = readCredentials(authorization);
     if (credentials === undefined) return { user: '', why: 'the request has no credentials' };
     const options = { ...DEFAULT_OPTIONS, name: 'Millrace console', credentials };
-    const attempt = { options, nonce: undefined, host, connectionType: 'STANDARD' as const };
+    const attempt = { options, nonce: undefined, host, connectionType: 'STANDARD' as const, tokenMayBeJwt: true };
     return new Promise((resolve) => {
       const timer = parts.runtime.after(LOGIN_TIMEOUT_MS, () => {
         withdraw?.();
@@ -175,10 +174,7 @@ function readCredentials(authorization = ''): Credentials | undefined {
   const [scheme = '', value = ''] = authorization.split(' ');
   if (value === '') return undefined;
   const none = DEFAULT_OPTIONS.credentials;
-  if (scheme === 'Bearer') {
-    const token = Buffer.from(value, 'base64').toString('utf8');
-    return JWT.test(token) ? { ...none, jwt: token } : { ...none, authToken: token };
-  }
+  if (scheme === 'Bearer') return { ...none, authToken: Buffer.from(value, 'base64').toString('utf8') };
   const [user = '', ...rest] = Buffer.from(value, 'base64').toString('utf8').split(':');
   return scheme === 'Basic' && user !== '' ? { ...none, user, pass: rest.join(':') } : undefined;
 }

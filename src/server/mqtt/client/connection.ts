@@ -27,6 +27,7 @@ import type { ConnectionOrigin } from '../../client/connection.ts';
 import { mqttAttempt, type MqttLogin } from '../../client/mqtt/mqtt-login.ts';
 import { AllowedAnswers } from '../../client/rights/allowed-answers.ts';
 import type { AuthenticationAttempt, AuthenticationOutcome, Identity } from '../../client/rights/connection-auth.ts';
+import { logIn } from '../../client/rights/pending-login.ts';
 import { mayPublish } from '../../client/rights/permissions.ts';
 import { refusalText } from '../../client/rights/refusal-text.ts';
 import { printable, quoted } from '../../logging/printable.ts';
@@ -100,8 +101,8 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     this.transport.open();
   }
 
-  get admitted(): ConnectionOrigin['admitted'] {
-    return this.#origin.admitted;
+  get place(): ConnectionOrigin['place'] {
+    return this.#origin.place;
   }
 
   get account(): string {
@@ -243,13 +244,11 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
       return;
     }
     this.hold();
-    const state = { isSettled: false };
-    const withdraw = this.#context.authenticator.authenticate(this.#attempt, (outcome) => {
-      if (!state.isSettled && !this.closed) this.#loggedIn(outcome, connect, clientId);
-      state.isSettled = true;
+    const { authenticator } = this.#context;
+    this.#withdrawLogin = logIn(this, { authenticator, attempt: this.#attempt }, (outcome) => {
       this.#withdrawLogin = undefined;
+      this.#loggedIn(outcome, connect, clientId);
     });
-    if (!state.isSettled) this.#withdrawLogin = withdraw;
   }
 
   onPublish(packet: PublishView): boolean {
