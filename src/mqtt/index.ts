@@ -22,7 +22,7 @@ export { PacketReader } from './codec/packet-reader.ts';
 export * from './codec/packets.ts';
 export { encodeProperties } from './codec/properties.ts';
 export { BARE_HEADERS, bareQos, decodeHeaders, encodeHeaders, type Envelope, headerLine } from './message/headers.ts';
-export { certificateOf } from './message/sparkplug.ts';
+export { certificateOf, isCertificate } from './message/sparkplug.ts';
 export {
   isHiddenFrom,
   OWN_PREFIX,
@@ -54,6 +54,7 @@ export {
   NEVER_S,
   newRecord,
   type SessionRecord,
+  loginOf,
   type Will,
   willDueAtMs,
 } from './session/record.ts';

@@ -19,6 +19,7 @@ import { openNode } from './assembly/node.ts';
 import { drain, type RunningNode, stop, type StoppingServer } from './assembly/planned-stop.ts';
 import { PortsFile } from './assembly/ports-file.ts';
 import { reload } from './assembly/reload.ts';
+import { loadWebSockets } from './assembly/websocket-loader.ts';
 import { RouterLink } from './assembly/router-link.ts';
 import { ServerState } from './assembly/server-state.ts';
 import { COMPATIBLE_VERSION, ownVersion } from './cli/index.ts';
@@ -431,7 +432,7 @@ export class Server {
   async #startWebSocket(): Promise<void> {
     const { webSocket: options } = this.#state.options;
     if (options === undefined) return;
-    const { listenForWebSockets } = await import('./client/websocket/index.ts');
+    const { listenForWebSockets } = await loadWebSockets();
     const listener = await listenForWebSockets({
       options,
       serverOptions: () => this.#state.options,
@@ -443,6 +444,7 @@ export class Server {
       serverInfo: () => this.#introduction.info('websocket'),
       admitLeaf: () => this.#leafNodes?.admitWebSocket,
       acceptMqtt: () => this.#mqtt?.listener.acceptWebSocket,
+      createDoor: this.#machine.createWebSocketDoor,
     });
     this.#listeners.opened('websocket', {
       port: listener.port,

@@ -77,3 +77,18 @@ test('a flood of log lines is bounded, hides no other source or kind, and is cou
   write('publish', 'noisy');
   assert.equal(lines.at(-1), 'publish noisy{"othersSince":961}');
 });
+
+test('a held place outlasts its socket, and its holder is told of an eviction', () => {
+  const { strangers, connect } = port();
+  const evicted: number[] = [];
+  const endHolds = [0, 1, 2].map((number) => {
+    const socket = connect('a');
+    const endHold = strangers.placeOf(socket).hold(() => evicted.push(number));
+    socket.destroy();
+    return endHold;
+  });
+  connect('a');
+  endHolds[1]!();
+  connect('a');
+  assert.deepEqual(evicted, [0]);
+});

@@ -590,8 +590,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: 'A user without a password logs in only by its certificate, or as `no_auth_user`. A password that is sent for it is ignored.',
-    why: 'The reference server admits such a user by its name alone, unless a listener maps certificates. Monitoring shows the names.',
+    what: 'If any listener maps certificates, a user without a password logs in only by its certificate, or as `no_auth_user`. A password that is sent for it is then ignored.',
+    why: 'The reference server admits such a user by its name alone at the other listeners. Monitoring shows the names.',
   },
   {
     topic: 'Accounts and logins',

@@ -4,9 +4,17 @@ import { isKey, type Listener, type OwnLogin, type User, type World } from './wo
 
 export type Ports = Readonly<Record<Listener | 'console', number>>;
 
+interface Surroundings {
+  readonly ports: Ports;
+  readonly keyring: Keyring;
+  readonly isReference: boolean;
+  readonly hasMqtt: boolean;
+  readonly storeDir: string;
+}
+
 export function configurationOf(
   world: World,
-  { ports, keyring, isReference, storeDir }: { ports: Ports; keyring: Keyring; isReference: boolean; storeDir: string },
+  { ports, keyring, isReference, hasMqtt, storeDir }: Surroundings,
 ): string {
   // A busy machine must not refuse a client. But the reference server waits this long after some bad callout answers.
   const timeout = `timeout: ${isReference ? 2 : 30}`;
@@ -20,15 +28,16 @@ export function configurationOf(
     if (own.token !== undefined) return `authorization { token: "${own.token}", ${timeout} }`;
     return own.noAuthUser === undefined ? '' : `no_auth_user: "${own.noAuthUser}"`;
   };
+  // The operator's accounts have no JetStream. After a device's login, the broker must not wait for one behind a link.
+  const patience = hasOperator ? 'js_api_timeout: "10ms"' : '';
   const ofLeaf = (user: User): string => `{ ${credentials(user, keyring)}, account: "${user.account}" }`;
   return [
     `server_name: hub\nlisten: "127.0.0.1:${ports.client}"\nhttp: "127.0.0.1:${ports.console}"`,
     tls('client'),
     `websocket {\nlisten: "127.0.0.1:${ports.websocket}"\nhandshake_timeout: "30s"\n${tls('websocket')}`,
     `${ownLogin(websocket)}\n}`,
-    `mqtt {\nlisten: "127.0.0.1:${ports.mqtt}"\n${tls('mqtt')}\n${ownLogin(mqtt)}`,
-    // The operator's accounts have no JetStream. After a device's login, the broker must not wait for one behind a link.
-    hasOperator ? 'js_api_timeout: "10ms"\n}' : `}\njetstream { store_dir: "${storeDir}" }`,
+    hasMqtt ? `mqtt {\nlisten: "127.0.0.1:${ports.mqtt}"\n${tls('mqtt')}\n${ownLogin(mqtt)}\n${patience}\n}` : '',
+    hasOperator ? '' : `jetstream { store_dir: "${storeDir}" }`,
     `leafnodes {\nlisten: "127.0.0.1:${ports.leaf}"\ncompression: off\n${tls('leaf')}`,
     `authorization { ${timeout}${leafUsers === undefined ? '' : `, users: [${leafUsers.map(ofLeaf).join(', ')}]`} }\n}`,
     noAuthUser === undefined ? '' : `no_auth_user: "${keyring.written(noAuthUser)}"`,

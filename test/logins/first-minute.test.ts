@@ -8,6 +8,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { decodeClaims } from '../../src/base/nats-jwt.ts';
 import { DEFAULT_OPTIONS } from '../../src/protocol/index.ts';
 import { readAccount } from '../../src/server/claims/index.ts';
+import { mqttAttempt } from '../../src/server/client/mqtt/mqtt-login.ts';
 import { credentialsFor } from '../../src/server/leafnode/credentials.ts';
 import { type CalloutService, Doors } from '../../src/server/login/index.ts';
 import { reviewConnectedUsers } from '../../src/server/operator/connected-users.ts';
@@ -19,6 +20,7 @@ import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { startServer, TestClient } from '../protocol/harness.ts';
 import { ManualRuntime } from '../protocol/manual-runtime.ts';
 import { Keyring } from './keyring.ts';
+import { FOREIGN_JWT, type Jwt } from './world.ts';
 
 test("the system account's user pushes the first claims to an empty resolver, and is then held to them", async () => {
   const operator = new TestOperator();
@@ -140,10 +142,32 @@ test("a callout service is told the JWT that counts: a device's password, or els
   const door = new Doors(options, { runtime: new ManualRuntime(), logger: silentLogger, callout, accounts }).door(
     'mqtt',
   );
-  for (const pass of [own, 'secret']) {
-    const connect = { ...DEFAULT_OPTIONS, credentials: { ...DEFAULT_OPTIONS.credentials, pass } };
-    const device = { nonce: undefined, host: '127.0.0.1', connectionType: 'MQTT', mqttClient: 'lamp' } as const;
-    door.authenticate({ ...device, options: connect }, () => undefined);
+  for (const pass of [own, 'secret', FOREIGN_JWT]) {
+    const origin = { connectionId: 1, host: '127.0.0.1', port: 1 };
+    door.authenticate(mqttAttempt({ clientId: 'lamp', user: 'lamp', password: pass }, origin, 'MQTT'), () => undefined);
   }
-  assert.deepEqual(told, [own, sentinel]);
+  assert.deepEqual(told, [own, sentinel, sentinel]);
+});
+
+test("a former client's claims count as of its login: a revocation ends its rights, and their expiry does not", (t) => {
+  const keyring = new Keyring();
+  t.after(() => {
+    keyring.authority.remove();
+  });
+  const { options } = load(`operator: ${keyring.operatorJwt()}, resolver: MEMORY`);
+  const read = readAccount(keyring.accountJwt('APP'), options.security.operator!.trustedKeys);
+  assert.ok(read.ok);
+  const accounts = { current: () => read.account, lookup: () => Promise.resolve(read.account) };
+  const door = new Doors(options, { runtime: new ManualRuntime(), logger: silentLogger, accounts }).door('mqtt');
+  const hasRights = (flaw: Jwt['flaw']): boolean => {
+    const decoded = decodeClaims(keyring.userJwt({ key: 'key1', account: 'APP', isBearer: true, flaw }));
+    assert.ok(decoded.ok);
+    const grant = { claims: decoded.claims, host: '127.0.0.1', atMs: Date.now() - 86_400_000 };
+    return door.rightsOf?.(read.account.key, { user: 'lamp', connectionType: 'MQTT', grant }) !== undefined;
+  };
+  assert.deepEqual(
+    [undefined, 'expired', 'revoked', 'strangeSigner'].map((flaw) => hasRights(flaw as Jwt['flaw'])),
+    [true, true, false, false],
+  );
+  assert.ok(door.rightsOf?.(read.account.key, { user: 'lamp' }), 'a will that version 0.2 has stored');
 });

@@ -7,6 +7,7 @@ import {
   CONNECTION_TYPES,
   type Door,
   FLAWS,
+  FOREIGN_JWT,
   isKey,
   type Jwt,
   KEYS,
@@ -19,8 +20,8 @@ import {
   type World,
 } from './world.ts';
 
-const PASSWORDS = ['apple', 'birch'];
-const TOKENS = ['token-of-server', 'token-of-websocket', 'token-of-mqtt'] as const;
+const PASSWORDS = ['apple', FOREIGN_JWT];
+const TOKENS = [`${FOREIGN_JWT}AA`, 'token-of-websocket', 'token-of-mqtt'] as const;
 const SERVICE_USER: User = { name: SERVICE, password: 'service', account: 'APP', types: undefined };
 /** Names that are some user's, in some world. */
 const BORROWED = [...NAMES, ...KEYS, SERVICE];

@@ -1,16 +1,28 @@
 /**
  * Compares real servers with the model of logins: `npm run logins -- --seeds 100` makes 100,000 attempts. With PEER, the
- * reference server's executable, it checks the model against that instead.
+ * reference server's executable, it checks the model against that instead. With `--release PATH`, the executable of an
+ * earlier version, it accounts for each login which that admits and this version refuses.
  */
+import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { differenceOf } from './differences.ts';
 import { Keyring } from './keyring.ts';
+import { changeSince } from './released.ts';
 import { runTrial } from './trial.ts';
 
 const { values } = parseArgs({
-  options: { first: { type: 'string', default: '1' }, seeds: { type: 'string', default: '6' } },
+  options: {
+    first: { type: 'string', default: '1' },
+    seeds: { type: 'string', default: '6' },
+    release: { type: 'string' },
+  },
 });
-const reference = process.env['PEER'];
+const binary = values.release ?? process.env['PEER'];
+const isReference = values.release === undefined;
+const other =
+  binary === undefined
+    ? undefined
+    : { binary, isReference, hasMqtt: isReference || !/v?0\.1\./.test(execFileSync(binary, ['--version']).toString()) };
 const keyring = new Keyring();
 const total = { admitted: 0, refused: 0, disagree: 0 };
 const known = new Map<string, number>();
@@ -21,12 +33,12 @@ try {
       configurations: 10,
       attempts: 100,
       keyring,
-      reference,
+      other,
     });
     total.admitted += admitted;
     total.refused += refused;
     for (const finding of findings) {
-      const difference = reference === undefined ? undefined : differenceOf(finding);
+      const difference = other && (isReference ? differenceOf(finding) : changeSince(finding));
       if (difference !== undefined) known.set(difference, (known.get(difference) ?? 0) + 1);
       else console.log(`seed ${seed}, finding ${++total.disagree}: ${JSON.stringify(finding)}`);
     }

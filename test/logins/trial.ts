@@ -33,8 +33,15 @@ export interface TrialOptions {
   /** For each configuration. */
   readonly attempts: number;
   readonly keyring: Keyring;
-  /** The reference server's executable. It has no console, and is restarted instead of reloaded. */
-  readonly reference?: string | undefined;
+  /** Another server to try in place of this version. It is restarted instead of reloaded. */
+  readonly other?: OtherServer | undefined;
+}
+
+export interface OtherServer {
+  readonly binary: string;
+  /** The reference server has no console. */
+  readonly isReference: boolean;
+  readonly hasMqtt: boolean;
 }
 
 export interface Finding {
@@ -56,29 +63,25 @@ interface Guest {
   readonly entry: NonNullable<Entry>;
 }
 
-export async function runTrial({
-  seed,
-  configurations,
-  attempts,
-  keyring,
-  reference,
-}: TrialOptions): Promise<TrialResult> {
+export async function runTrial({ seed, configurations, attempts, keyring, other }: TrialOptions): Promise<TrialResult> {
   const random = new Random(seed);
-  const site = randomSite(random, seed);
+  const { isReference = false, hasMqtt = true } = other ?? {};
+  const drawn = randomSite(random, seed);
+  const site = hasMqtt ? drawn : { ...drawn, mapping: drawn.mapping.filter((each) => each !== 'mqtt') };
   const [client = 0, websocket = 0, leaf = 0, mqtt = 0, console = 0] = await freePorts(5);
   const place: Place = { site, ports: { client, websocket, leaf, mqtt, console }, keyring };
   const directory = await mkdtemp(join(fastTemporaryFolder(), 'millrace-logins-'));
-  if (reference === undefined) await addSparseReserve(directory);
+  if (!isReference) await addSparseReserve(directory);
   const server = new ServerProcess({
     name: 'hub',
     port: client,
     monitorPort: console,
     directory,
-    binary: reference ?? MILLRACE,
+    binary: other?.binary ?? MILLRACE,
     env: {},
   });
   const doors = (Object.keys(CONNECTION_TYPES) as Door[]).filter(
-    (door) => door !== 'console' || reference === undefined,
+    (door) => (door !== 'console' || !isReference) && (listenerOf(door) !== 'mqtt' || hasMqtt),
   );
   const result: TrialResult = { admitted: 0, refused: 0, findings: [] };
   const service = new CalloutService(place);
@@ -87,19 +90,19 @@ export async function runTrial({
     for (let round = 0; round < configurations; round++) {
       const world = { ...site, ...randomLogins(random, site, seed) };
       // Every other reload writes the ports as -1, which must change nothing.
-      const ports = round % 2 === 1 && reference === undefined ? ANY_PORTS : place.ports;
+      const ports = round % 2 === 1 && other === undefined ? ANY_PORTS : place.ports;
       await writeFile(
         server.configFile,
-        configurationOf(world, { ...place, ports, isReference: reference !== undefined, storeDir: directory }),
+        configurationOf(world, { ...place, ports, isReference, hasMqtt, storeDir: directory }),
       );
-      if (round > 0 && reference === undefined) await reload(server, round);
+      if (round > 0 && other === undefined) await reload(server, round);
       else {
         await server.kill('SIGKILL');
         server.start();
         await server.ready();
         if (site.hasOperator || site.callout !== undefined) await service.connect();
       }
-      if (reference === undefined) for (const guest of guests) await checkGuest(world, guest, result);
+      if (other === undefined) for (const guest of guests) await checkGuest(world, guest, result);
       for (const { visitor } of guests) visitor.leave();
       guests = [];
       for (let i = 0; i < attempts; i++) {

@@ -5,6 +5,8 @@ export const NAMES = ['anna@example.org', 'bert@example.org', 'carl@example.org'
 export const KEYS = ['key1', 'key2'] as const;
 /** The user of the callout service. */
 export const SERVICE = 'service@example.org';
+/** The token of an identity provider. It has the shape of a user's JWT, and is only a password or token here. */
+export const FOREIGN_JWT = 'eyJhbGciOiJSUzI1NiIsInR5cCI6IkpXVCJ9.eyJzdWIiOiJsYW1wIn0.c2lnbmVk';
 export const ACCOUNTS = ['$G', 'APP', 'OTHER'] as const;
 export const CONNECTION_TYPES = {
   client: 'STANDARD',

@@ -13,6 +13,7 @@ import type { MessagePage } from '../../src/console/shapes.ts';
 import { MonitoringServer } from '../../src/server/monitoring/http.ts';
 import type { LedStreams } from '../../src/server/monitoring/led-streams.ts';
 import { ServerMetrics } from '../../src/server/monitoring/metrics.ts';
+import { mayPublish } from '../../src/server/router/index.ts';
 import type { ReceivedMessage, Router } from '../../src/server/router/types.ts';
 import { consumerLoad, loads, replicaLoad, sources, streamLoad } from './fixture.ts';
 
@@ -53,8 +54,8 @@ function apiRouter(answer: (subject: string, body: unknown) => object): Router {
       inboxes.set(`${account} ${subject}`, handler);
       return () => inboxes.delete(`${account} ${subject}`);
     },
-    publishAsClient: (account, { subject, reply = '', payload }, isAllowed) => {
-      if (!isAllowed(Buffer.from(subject))) return 'refused';
+    publishAsClient: (account, { subject, reply = '', payload }, rights) => {
+      if (!mayPublish(rights, Buffer.from(subject))) return 'refused';
       const text = JSON.stringify(answer(subject, JSON.parse(payload.toString())));
       const nothing = Buffer.alloc(0);
       setImmediate(() =>

@@ -355,7 +355,8 @@ test('the rest of the messages is lost if a mapping names their subject as a des
     const draws = [0.2, 0.4];
     const mapping = { source: 'help', destinations: [{ subject, percent: 30 }] };
     node.router.account('A').mappings = new SubjectMappings([mapping], () => draws.shift()!);
-    while (draws.length > 0) node.router.publishAsClient('A', { subject: 'help', payload: text('x') }, () => true);
+    while (draws.length > 0)
+      node.router.publishAsClient('A', { subject: 'help', payload: text('x') }, { isSystemAccount: false });
     assert.deepEqual(
       inbox.received.map((each) => each.subject),
       expected,

@@ -123,6 +123,38 @@ test('a client that disconnects while it waits is not checked any more', async (
   assert.equal(server.frontEnd.connectionCount, 0);
 });
 
+for (const ending of ['end', 'destroy'] as const) {
+  for (const isAccepted of [true, false]) {
+    test(`input before a client's ${ending} is ${isAccepted ? 'processed if its slow login succeeds' : 'dropped if its slow login fails'}`, async () => {
+      const waiting: ((outcome: AuthenticationOutcome) => void)[] = [];
+      const accepted = { kind: 'accepted', identity: { account: '$G', isSystemAccount: false, user: 'u' } } as const;
+      const server = startServer({
+        authenticator: {
+          advertised: true,
+          anonymous: undefined,
+          challenge: () => undefined,
+          authenticate: ({ options }, settle) => {
+            if (options.credentials.user === 'slow') waiting.push(settle);
+            else settle(accepted);
+            return undefined;
+          },
+        },
+      });
+      const reader = await TestClient.connected(server, `${connect('u', 'p')}SUB s 1\r\n`);
+      const script = new TestClient(server);
+      script.send(`${connect('slow', 'p')}PUB s 1\r\na\r\nPING\r\nPUB s 1\r\nb\r\n`);
+      await until('the login is being decided', () => waiting.length === 1);
+      script.transport[ending]();
+      await reader.roundTrip();
+      waiting[0]!(
+        isAccepted ? accepted : { kind: 'refused', error: 'no', reason: 'Authentication Failure', why: '', user: '' },
+      );
+      await until('the connection is gone', () => server.frontEnd.connectionCount === 1);
+      assert.equal(await reader.roundTrip(), `${isAccepted ? 'MSG s 1 1\r\na\r\nMSG s 1 1\r\nb\r\n' : ''}PONG\r\n`);
+    });
+  }
+}
+
 test('clients with many failed passwords wait for all others, which are checked in order of arrival', () => {
   const turns = new LoginTurns();
   const check = (claimant: string, password: string): PasswordCheck => {

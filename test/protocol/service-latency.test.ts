@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
-import { type AccountImport, type Subscriber, Source, SubjectRouter, TurnEnd } from '../../src/server/router/index.ts';
+import { type AccountImport, type Subscriber, SubjectRouter, TurnEnd } from '../../src/server/router/index.ts';
 import { Message } from '../../src/protocol/index.ts';
 import type { Publisher } from '../../src/server/router/types.ts';
 import { load } from '../config/fixture.ts';
@@ -48,7 +48,8 @@ class Client implements Subscriber, Publisher {
     message.setSubject(Buffer.from(subject), 0, subject.length);
     message.setReply(Buffer.from(reply), 0, reply.length);
     message.setBody(block, 0, block.length, block.length);
-    this.#router.path.publish(new Source('client', this.#router.account(this.account), this), message);
+    const gate = this.#router.gate(this.#router.account(this.account), { isSystemAccount: true }, { publisher: this });
+    gate.publish(gate.admit(message, false)!, message);
   }
 }
 

@@ -29,6 +29,9 @@ export interface TopicMessage {
 /** A message as one client gets it. */
 export interface Outgoing {
   readonly topic: string;
+  readonly subject: string;
+  /** The subscriptions through which the client gets it. */
+  readonly filters: readonly Filter[];
   readonly payload: Buffer;
   /** True if the payload never changes, so that many clients can have it without a copy. */
   readonly isShared?: boolean;
@@ -102,6 +105,8 @@ export function outgoing(message: TopicMessage, matches: readonly Filter[], occa
   }
   return {
     topic: topicOfSubject(subject),
+    subject,
+    filters: matches,
     payload: withDeathTime(subject, payload, occasion.nowMs),
     qos: Math.min(granted, envelope.qos, occasion.maxQos) as Qos,
     retain: occasion.isFromRetained === true || (envelope.retain && (keepsFlag || isCertificate(subject))),

@@ -133,6 +133,11 @@ export class Outbox {
     return this.#holds === 0 && this.#retained.first === undefined;
   }
 
+  /** True if a message of QoS 1 would go straight to the client. */
+  get sendsAtOnce(): boolean {
+    return this.isOpen && this.#queue.first === undefined && this.#inFlight < this.#window;
+  }
+
   get hasRetained(): boolean {
     return this.#retained.first !== undefined;
   }

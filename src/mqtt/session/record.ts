@@ -2,6 +2,7 @@
  * Owns the stored form of a session, and what is due for it while its client is away. The record has the members of the
  * reference server's record, and all else under `millrace`. A record without that member is the reference's.
  */
+import type { PastLogin } from '../../base/past-login.ts';
 import { isLiteralSubject } from '../../base/subjects.ts';
 import type { Qos, Version } from '../codec/packets.ts';
 import { decodeHeaders, encodeHeaders } from '../message/headers.ts';
@@ -44,6 +45,8 @@ export interface SessionRecord {
   expiryS: number;
   version: Version;
   user: string;
+  /** Read it with `loginOf`. */
+  login: PastLogin | undefined;
   will: Will | undefined;
   filters: readonly Filter[];
   outbox: OutboxState;
@@ -70,6 +73,7 @@ export function newRecord(clientId: string, key: string): SessionRecord {
     expiryS: 0,
     version: 4,
     user: '',
+    login: undefined,
     will: undefined,
     filters: [],
     outbox: NEW_OUTBOX,
@@ -79,6 +83,11 @@ export function newRecord(clientId: string, key: string): SessionRecord {
     hasConsumer: false,
     former: [],
   };
+}
+
+/** The login of the session's last client. Version 0.2 writes only `user`, and keeps the `login` that it finds. */
+export function loginOf({ user, login }: SessionRecord): PastLogin {
+  return login?.user === user ? login : { user };
 }
 
 /** The facts of a record on which its deadlines depend. */
@@ -150,13 +159,15 @@ export function decodeRecord(bytes: Buffer, storedMs: number): SessionRecord | u
 }
 
 const MODEL = newRecord('', '');
+const MODEL_GRANT = { claims: { issuer: '', subject: '', audience: '', name: '', nats: {} }, host: '', atMs: 0 };
 
 /** Names from a record become parts of subjects, and numbers parts of packets. */
 function isSound(record: SessionRecord): boolean {
-  const { key, owner = '', heldAs = '', former, filters, outbox, will } = record;
+  const { key, owner = '', heldAs = '', former, filters, outbox, will, login } = record;
   const names: unknown[] = [key, owner, heldAs, ...former.map(({ name }) => name)];
   return (
     hasShapeOf(MODEL, record) &&
+    (login?.grant === undefined || hasShapeOf(MODEL_GRANT, login.grant)) &&
     names.every((name) => typeof name === 'string' && !/[.*> \t\r\n\f]/.test(name)) &&
     filters.every(
       ({ qos, subscriptionId }) =>
@@ -172,6 +183,7 @@ function hasShapeOf(model: unknown, value: unknown): boolean {
   if (model === undefined) return true;
   if (Array.isArray(model)) return Array.isArray(value);
   if (typeof model !== 'object' || model === null) return typeof model === typeof value;
+  if (typeof value !== 'object' || value === null) return false;
   const [members, given] = [model, value] as [Record<string, unknown>, Record<string, unknown>];
   for (const name in members) if (!hasShapeOf(members[name], given[name])) return false;
   return true;

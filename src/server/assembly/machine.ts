@@ -8,6 +8,7 @@ import { type StoreDevices, systemDevices } from '../../raft/index.ts';
 import type { Client } from '../client/client.ts';
 import type { AcceptConnection, ClientDoor, FrontEndOptions } from '../client/front-end.ts';
 import { createServerIdentity, type ServerIdentity } from '../client/server-identity.ts';
+import type { CreateWebSocketDoor } from '../client/websocket/index.ts';
 import { type MemoryMeter, ProcessMemory } from '../jetstream/upkeep/process-memory.ts';
 import type { LeafNetwork } from '../leafnode/index.ts';
 
@@ -19,6 +20,8 @@ export interface Machine {
   readonly createClientDoor?: FrontEndOptions['createDoor'];
   /** Undefined: MQTT clients connect over TCP. */
   readonly createMqttDoor?: ((accept: AcceptConnection<Client>) => ClientDoor) | undefined;
+  /** Undefined: WebSocket clients connect over TCP. */
+  readonly createWebSocketDoor?: CreateWebSocketDoor;
   /** Undefined: leaf links use TCP. */
   readonly leafLinks?: LeafNetwork;
   readonly memory: MemoryMeter;

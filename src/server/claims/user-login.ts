@@ -85,6 +85,7 @@ export function admit(login: UserLogin, account: AccountClaims, rules: Admission
       name: claims.name,
       tags: textsIn(claims.nats, 'tags'),
     },
+    grant: { claims, host: login.host, atMs: rules.nowMs },
     permissions: permissions && new UserPermissions(permissions),
     responses: permissions?.responses,
     maxPayload: lower(limit('payload'), account.terms.maxPayloadBytes),

@@ -1,5 +1,4 @@
 /** Owns the effect of a client's operations: CONNECT and its options, publishing, subscribing, and all refusals. */
-import { AllowedAnswers } from './rights/allowed-answers.ts';
 import type { AuthenticationAttempt, AuthenticationOutcome, Identity } from './rights/connection-auth.ts';
 import type { ConnectionContext } from './connection-context.ts';
 import type { TrafficCounters } from './connection-report.ts';
@@ -12,8 +11,6 @@ import {
   type Credentials,
   DEFAULT_OPTIONS,
   ERR,
-  isServerReply,
-  isServerSubject,
   type Message,
   type OperationHandler,
   type ParseFailure,
@@ -24,10 +21,9 @@ import {
   subscriptionViolation,
 } from '../../protocol/index.ts';
 import { quoted, quotedBytes } from '../logging/printable.ts';
-import { type AbsentClient, type QueueGroup, Source, type Subscriber, type TraceRequest } from '../router/index.ts';
+import type { AbsentClient, PublishGate, QueueGroup, Subscriber } from '../router/index.ts';
 import type { Publisher } from '../router/types.ts';
 import { type Applicant, logIn } from './rights/pending-login.ts';
-import { mayPublish } from './rights/permissions.ts';
 import { refusalText } from './rights/refusal-text.ts';
 
 /** A queue name that is reserved in the reference server. */
@@ -111,14 +107,9 @@ export class ClientSession implements OperationHandler {
   #withdrawLogin: (() => void) | undefined;
   #identity: Identity;
   #refusedUser = '';
-  #source: Source;
-  /** For the subject of the last message: whether the client may publish to it, and whether it is valid. */
-  #subjectRefused = false;
-  /** Whether the facts about the last subject are out of date, because permissions or subject mappings have changed. */
-  #subjectIsStale = false;
+  #gate: PublishGate;
+  /** False if the client is pedantic, and the subject of its last message is not valid. */
   #subjectLiteral = true;
-  /** Undefined: the user has no additional permission to answer requests. */
-  #answers: AllowedAnswers | undefined;
   /** The account that counts this connection as one of its clients. */
   #countedIn: string | undefined;
 
@@ -127,7 +118,7 @@ export class ClientSession implements OperationHandler {
     this.#context = context;
     this.#identity = context.authenticator.anonymous ?? NOBODY;
     const account = this.#identity === NOBODY ? context.router.nobody : context.router.account(this.#identity.account);
-    this.#source = new Source('client', account, connection);
+    this.#gate = context.router.gate(account, this.#identity, { publisher: connection });
     this.subscriptions = new ConnectionSubscriptions(connection, account, {
       budget: context.memory.budget,
       runtime: context.runtime,
@@ -171,8 +162,7 @@ export class ClientSession implements OperationHandler {
 
   /** Notes a delivered message, whose reply subject the client may then publish to if it has permission to answer. */
   received({ replyBuffer, replyStart, replyEnd }: Message): void {
-    if (this.#answers === undefined || replyEnd === replyStart) return;
-    this.#answers.requested(replyBuffer.toString('latin1', replyStart, replyEnd));
+    if (replyEnd > replyStart) this.#gate.answers?.requested(replyBuffer.toString('latin1', replyStart, replyEnd));
   }
 
   get maxPayload(): number {
@@ -188,35 +178,23 @@ export class ClientSession implements OperationHandler {
   }
 
   onPublish(given: Message, repeatsSubject: boolean): void {
-    const sameSubject = repeatsSubject && !this.#subjectIsStale;
-    this.#subjectIsStale = false;
     this.operations++;
     this.traffic.inMessages++;
     this.traffic.inBytes += given.payloadEnd - given.headersStart;
-    const { router } = this.#context;
-    const source = this.#source;
-    const wasMapped = source.mapping !== undefined;
-    const message = router.path.map(source, given, sameSubject);
-    if (!sameSubject || wasMapped || source.mapping !== undefined) this.#inspectSubject(message);
-    const hasReply = message.replyEnd > message.replyStart;
-    if (
-      (this.#subjectRefused && !this.#isAnswer(message)) ||
-      (hasReply && isServerReply(message.buffer, message.replyStart, message.replyEnd))
-    ) {
-      this.#traceRefusal(given, this.#refusePublish(message));
+    const gate = this.#gate;
+    const message = gate.admit(given, repeatsSubject);
+    if (gate.isNewSubject) this.#subjectLiteral = !this.#options.pedantic || hasLiteralSubject(message ?? given);
+    if (message === undefined) {
+      this.#refusePublish(given);
       return;
     }
-    if (this.#options.pedantic && !this.#subjectLiteral) this.#connection.sendError(ERR.invalidPublishSubject);
+    if (!this.#subjectLiteral) this.#connection.sendError(ERR.invalidPublishSubject);
     if (this.#options.verbose) this.#connection.sendOk();
-    const hasHeaders = message.payloadStart > message.headersStart;
-    const trace = hasHeaders ? router.traced.request(source.account, message) : undefined;
-    if (trace !== undefined && this.#refusesTrace(trace)) return;
-    if (trace?.only !== true) this.#connection.published(message);
-    const taken =
-      trace === undefined
-        ? router.path.deliver(source, source.match(message), message)
-        : router.traced.publish(source, { given, message, trace });
-    if (!taken && trace?.only !== true && hasReply && this.#options.noResponders) this.#sendNoResponders(message);
+    const isDelivered = gate.trace?.only !== true;
+    if (isDelivered) this.#connection.published(message);
+    const taken = gate.publish(message, given);
+    if (!taken && isDelivered && message.replyEnd > message.replyStart && this.#options.noResponders)
+      this.#sendNoResponders(message);
   }
 
   onSubscribe(subject: string, queue: string | undefined, sid: string): void {
@@ -251,7 +229,7 @@ export class ClientSession implements OperationHandler {
       this.subscriptions.add({ subject, queue, sid });
       this.#context.router.lateReplies?.interestChanged();
       // When thousands of clients come back from another node, Raft and other clients must get their turns.
-      if (this.#source.account.hasManyChanges) {
+      if (this.#gate.account.hasManyChanges) {
         this.#connection.pause();
         this.#connection.resume();
       }
@@ -317,8 +295,7 @@ export class ClientSession implements OperationHandler {
    */
   changeIdentity(identity: Identity): void {
     this.#identity = identity;
-    this.#answers = identity.responses && new AllowedAnswers(this.#context.runtime, identity.responses);
-    this.#subjectIsStale = true;
+    this.#gate.changeRights(identity);
     this.#connection.termsChanged();
     for (const subscription of [...this.subscriptions.all()]) {
       const { subject, queue } = subscription;
@@ -339,7 +316,7 @@ export class ClientSession implements OperationHandler {
   reviewLogin(): void {
     const { authenticator } = this.#context;
     const before = this.#identity;
-    this.#subjectIsStale = true;
+    this.#gate.forgetSubject();
     if (!this.#connected) {
       const wasLetIn = before !== NOBODY && authenticator.anonymous === undefined;
       if (wasLetIn) this.onFailure('connectRequired');
@@ -366,7 +343,7 @@ export class ClientSession implements OperationHandler {
     for (const { subject, queue } of this.subscriptions.all()) if (queue === undefined) subjects.push(subject);
     return {
       connectionId: this.#connection.connectionId,
-      account: this.#source.account,
+      account: this.#gate.account,
       echo,
       wantsNoResponders,
       subjects,
@@ -376,7 +353,7 @@ export class ClientSession implements OperationHandler {
   /** The queue groups of which the client is a member. */
   queueGroups(): QueueGroup[] {
     return [...this.subscriptions.all()].flatMap(({ subject, queue }) =>
-      queue === undefined ? [] : (this.#source.account.exact(subject)?.queues.get(queue) ?? []),
+      queue === undefined ? [] : (this.#gate.account.exact(subject)?.queues.get(queue) ?? []),
     );
   }
 
@@ -420,11 +397,10 @@ export class ClientSession implements OperationHandler {
     }
     this.#options = options;
     this.#identity = identity;
-    this.#answers = identity.responses && new AllowedAnswers(this.#context.runtime, identity.responses);
-    this.#source = new Source('client', this.#context.router.account(identity.account), this.#connection);
+    const { router } = this.#context;
+    this.#gate = router.gate(router.account(identity.account), identity, { publisher: this.#connection });
     // A second CONNECT may lead to another account. No state of the first account may remain.
-    this.subscriptions.moveTo(this.#source.account);
-    this.#subjectIsStale = true;
+    this.subscriptions.moveTo(this.#gate.account);
     this.#connected = true;
     this.#connection.termsChanged();
     this.#connection.liveness.connected();
@@ -448,15 +424,6 @@ export class ClientSession implements OperationHandler {
   }
 
   /**
-   * Whether the message answers a request that was delivered to this client. Then it is allowed even without permission
-   * for its subject.
-   */
-  #isAnswer({ buffer, subjectStart, subjectEnd }: Message): boolean {
-    if (this.#answers === undefined || isServerSubject(buffer, subjectStart, subjectEnd)) return false;
-    return this.#answers.take(buffer.toString('latin1', subjectStart, subjectEnd));
-  }
-
-  /**
    * Counts the client in its new account, which a second CONNECT may change. Returns false if that account has reached
    * its limit.
    */
@@ -474,41 +441,15 @@ export class ClientSession implements OperationHandler {
     this.#countedIn = undefined;
   }
 
-  /** Finds out what applies to all following messages with the same subject. */
-  #inspectSubject({ buffer, subjectStart, subjectEnd }: Message): void {
-    this.#subjectRefused = !mayPublish(this.#identity, buffer, subjectStart, subjectEnd);
-    this.#subjectLiteral =
-      !this.#options.pedantic || classifySubject(buffer.toString('latin1', subjectStart, subjectEnd)) === 'literal';
-  }
-
-  /**
-   * Whether to refuse a trace request. Traces are published in the client's name, so they need permission for their
-   * destination.
-   */
-  #refusesTrace({ destination, isOwn }: TraceRequest): boolean {
-    const subject = Buffer.from(destination, 'latin1');
-    if (destination === '' || !isOwn || mayPublish(this.#identity, subject)) return false;
-    this.#refuse('Publish Violation', destination, publishViolation(destination));
-    return true;
-  }
-
-  /** Returns the error that the client was told. */
-  #refusePublish({ buffer, subjectStart, subjectEnd, replyStart, replyEnd }: Message): string {
+  #refusePublish(given: Message): void {
+    const { of, subject } = this.#gate.violation!;
+    const [kind, error] =
+      of === 'subject'
+        ? ['Publish Violation', publishViolation(subject)]
+        : ['Publish Violation With Reply', replyViolation(subject)];
     this.#context.refusals.publishes.permission++;
-    const [kind, subject, violation] = this.#subjectRefused
-      ? ['Publish Violation', buffer.toString('latin1', subjectStart, subjectEnd), publishViolation]
-      : ['Publish Violation With Reply', buffer.toString('latin1', replyStart, replyEnd), replyViolation];
-    this.#refuse(kind, subject, violation(subject));
-    return violation(subject);
-  }
-
-  #traceRefusal(given: Message, error: string): void {
-    const { traced } = this.#context.router;
-    const trace = given.payloadStart > given.headersStart ? traced.request(this.#source.account, given) : undefined;
-    // A client may not fill the account's own traces with subjects that it can't publish to.
-    if (trace?.isOwn !== true || trace.destination === '') return;
-    if (mayPublish(this.#identity, Buffer.from(trace.destination, 'latin1')))
-      traced.refused(this.#source, { given, trace }, error);
+    this.#refuse(kind, subject, error);
+    this.#gate.traceRefusal(given, error);
   }
 
   #sendNoResponders({ buffer, subjectStart, subjectEnd, replyStart, replyEnd }: Message): void {
@@ -523,4 +464,8 @@ export class ClientSession implements OperationHandler {
     const limit = this.#context.limits.maxSubscriptions;
     return limit > 0 && count >= limit;
   }
+}
+
+function hasLiteralSubject({ buffer, subjectStart, subjectEnd }: Message): boolean {
+  return classifySubject(buffer.toString('latin1', subjectStart, subjectEnd)) === 'literal';
 }

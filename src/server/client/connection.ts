@@ -38,9 +38,8 @@ import { clientLabel } from './trace/client-label.ts';
 import { ClientTrace } from './trace/client-trace.ts';
 import type { ConnectionSecurity } from '../tls/index.ts';
 import { TracedOperations } from './trace/traced-operations.ts';
-import { mayPublish } from './rights/permissions.ts';
 import type { Publisher } from '../router/types.ts';
-import type { Flushable, QueueGroup, StandIn, Subscription } from '../router/index.ts';
+import { type Flushable, mayPublish, type QueueGroup, type StandIn, type Subscription } from '../router/index.ts';
 
 /** Longest time between two calls of `tick`. */
 export const MAX_TICK_MS = 1_000;

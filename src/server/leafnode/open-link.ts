@@ -5,16 +5,18 @@
 import type { TimestampUs } from '../../base/brand.ts';
 import { byteString } from '../../base/byte-string.ts';
 import { parseObject } from '../../base/json-fields.ts';
-import { AllowedAnswers } from '../client/rights/allowed-answers.ts';
-import { mayPublish } from '../client/rights/permissions.ts';
 import { classifySubject, type Message, NO_BYTES, publishViolation } from '../../protocol/index.ts';
 import {
   type AccountSubjects,
+  AllowedAnswers,
   type Choice,
   LeafPeer,
   type LeafPort,
+  mayPublish,
+  mayRelay,
   Source,
   type SubjectRouter,
+  untraced,
 } from '../router/index.ts';
 import type { Publisher } from '../router/types.ts';
 import { type LeafInfo, readInfo } from './far-server.ts';
@@ -314,9 +316,11 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     const { identity } = this.terms;
     const isPermitted = identity === undefined || mayPublish(identity, destination);
     const isAllowed = !trace.isOwn || (isPermitted && this.#incoming.passes(destination, 0, destination.length));
-    if (trace.destination === '' || !isAllowed) return trace.only;
+    if (trace.destination === '') return trace.only;
     this.#isKnownSubject = false;
-    traced.publish(this.#source, { given, message: path.map(this.#source, given, false), trace });
+    if (isAllowed) traced.publish(this.#source, { given, message: path.map(this.#source, given, false), trace });
+    // A server beyond another link would publish the trace.
+    else if (!trace.only) path.publish(this.#source, given.copy(untraced(given)));
     return true;
   }
 
@@ -346,14 +350,16 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     const { permissions } = this.terms.identity ?? {};
     if (permissions === undefined) return true;
     const subject = buffer.toString('latin1', subjectStart, subjectEnd);
-    if (permissions.mayPublish(subject) || /^(\$JS\.ACK\.|_R_\.)/.test(subject)) return true;
+    const isAllowed = permissions.mayPublish(subject);
+    if ((isAllowed && mayRelay(permissions, subject)) || /^(\$JS\.ACK\.|_R_\.)/.test(subject)) return true;
     if (this.#answers?.take(subject) === true) return true;
     this.connection.logRefusal('error', 'Publish Violation', {
       account: this.account,
       user: this.description.user,
       subject,
     });
-    this.connection.close('Permissions Violation', publishViolation(subject));
+    // The other server may not know what a relayed answer needs.
+    if (!isAllowed) this.connection.close('Permissions Violation', publishViolation(subject));
     return false;
   }
 

@@ -10,7 +10,7 @@ import { type LoginRules, isDelegated } from './rules.ts';
 /** `loginName`: the user's name if the service gives it none. */
 export function decideByCallout(
   rules: LoginRules & { readonly callout: CalloutOptions },
-  { answer, host, connectionType }: Proofs,
+  { answer, host, connectionType }: Pick<Proofs, 'answer' | 'host' | 'connectionType'>,
   { nowMs, loginName }: { readonly nowMs: number; readonly loginName: string },
 ): Decision {
   const { callout, systemAccount, timeoutMs } = rules;

@@ -3,6 +3,7 @@
  * and asks again. Each round uses the rules in force, so a reload also applies to logins that are under way.
  */
 import type { Claims } from '../../base/nats-jwt.ts';
+import type { PastLogin } from '../../base/past-login.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { AccountClaims } from '../claims/index.ts';
 import type {
@@ -16,6 +17,7 @@ import { ERR } from '../../protocol/index.ts';
 import { decide, shownName } from './decide.ts';
 import type { Accepted, Need, Refused } from './decision.ts';
 import type { KnownLogins } from './known-logins.ts';
+import { presentRights } from './past-logins.ts';
 import { type CalloutAnswer, type CalloutTerms, type Proofs, proofsOf } from './proofs.ts';
 import type { LoginRules } from './rules.ts';
 
@@ -78,6 +80,10 @@ export class Door implements Authenticator {
 
   get expectsToken(): boolean {
     return this.rules.token !== undefined;
+  }
+
+  rightsOf(account: string, login: PastLogin): Identity | undefined {
+    return presentRights(this.rules, login, { account, signed: this.#parts.accounts?.current(account) });
   }
 
   challenge(): string | undefined {

@@ -5,6 +5,7 @@ import { Releases } from './publish/releases.ts';
 import { Directory } from './sessions/directory.ts';
 import { Janitor } from './sessions/janitor.ts';
 import { Sessions, type SessionStores } from './sessions/sessions.ts';
+import { Shares } from './sessions/shares.ts';
 import { Consumers } from './store/consumers.ts';
 import { HeldMessages } from './store/held-messages.ts';
 import { RetainedMessages } from './store/retained.ts';
@@ -30,6 +31,7 @@ export class MqttAccount implements SessionStores {
   readonly dispatch: Dispatch;
   readonly releases: Releases;
   readonly directory: Directory;
+  readonly shares: Shares;
   readonly sessions: Sessions;
   readonly janitor: Janitor;
   /** Number of SUBSCRIBE packets that this node is working on. */
@@ -44,6 +46,7 @@ export class MqttAccount implements SessionStores {
     this.dispatch = new Dispatch(context, { link: this.link, retained: this.retained, linkOf: place.linkOf });
     this.releases = new Releases(context, this.held, this.dispatch);
     this.directory = new Directory(context, this.streams);
+    this.shares = new Shares(context, this);
     this.sessions = new Sessions(context, this);
     this.janitor = new Janitor(context, this, this.sessions, place);
   }

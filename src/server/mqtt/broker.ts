@@ -1,21 +1,20 @@
 /** Owns the MQTT broker of a node: its accounts, and where the streams of each one are. */
 import type { Duplex } from 'node:stream';
-import { byteString } from '../../base/byte-string.ts';
+import { LimitedLog } from '../../base/limited-log.ts';
 import { waitAtMost } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { AccountRegistry } from '../accounts/account-registry.ts';
 import type { ForeignClient } from '../client/client.ts';
 import type { ConnectionContext } from '../client/connection-context.ts';
 import type { ConnectionOrigin } from '../client/connection.ts';
-import { UserPermissions } from '../client/rights/permissions.ts';
-import type { AccountOptions, ServerOptions, UserOptions } from '../config/index.ts';
+import type { AccountOptions, ServerOptions } from '../config/index.ts';
 import { MqttAccount } from './account.ts';
 import { MqttConnection } from './client/connection.ts';
 import type { BrokerContext } from './context.ts';
 import { MqttCounters } from './counters.ts';
+import { removeDeniedRetained } from './publish/denied-retained.ts';
 import { Services } from './services.ts';
 import { Departures } from './sessions/departures.ts';
-import { asStoreError } from './store/store-error.ts';
 import { MESSAGES, SESSIONS } from './store/streams.ts';
 
 const DEFAULT_REPLICAS = 3;
@@ -24,7 +23,7 @@ const STOP_MS = 3000;
 /** `default_js_domain` is a mapping of the API's subjects. */
 const MAPPED_API = /^\$JS\.([^.]+)\.API\.>$/;
 
-export interface BrokerParts extends Omit<BrokerContext, 'counters' | 'departures' | 'options'> {
+export interface BrokerParts extends Omit<BrokerContext, 'counters' | 'denials' | 'departures' | 'options'> {
   readonly serverOptions: () => ServerOptions;
   readonly accounts: AccountRegistry;
   /** Undefined: the server has neither streams nor other nodes. */
@@ -44,6 +43,7 @@ export class Broker {
     this.#context = {
       ...parts,
       counters: this.counters,
+      denials: new LimitedLog(parts.runtime, parts.logger),
       departures: new Departures(parts.memoryBudget),
       options: () => parts.serverOptions().mqtt!,
     };
@@ -97,7 +97,9 @@ export class Broker {
     if (before === undefined) return;
     if (before.options.jetStream !== undefined && options.jetStream === undefined)
       this.#accounts.get(name)?.streams.forget();
-    this.#dropRetainedWithoutRights(before.options.users, options).catch(asStoreError);
+    const retained = this.#accounts.get(name)?.retained;
+    if (retained !== undefined)
+      void removeDeniedRetained(this.#context, retained, { before: before.options, now: options });
   }
 
   /** Wills and expiry must not wait for the account's first client. */
@@ -146,25 +148,5 @@ export class Broker {
     if (!cluster.clustered) return 1;
     const routes = serverOptions().cluster?.routes.length ?? 0;
     return Math.min(DEFAULT_REPLICAS, Math.max(1, cluster.catalogue.nodes().length, routes));
-  }
-
-  /** After a reload, a user's retained messages go if the user is gone, or may no longer publish them. */
-  async #dropRetainedWithoutRights(before: readonly UserOptions[], { name, users }: AccountOptions): Promise<void> {
-    const now = new Map(users.map((each) => [each.user, each]));
-    const changed = new Map<string, UserPermissions | undefined>();
-    for (const { user, permissions } of before) {
-      const present = now.get(user);
-      if (present === undefined) changed.set(user, undefined);
-      else if (present.permissions && JSON.stringify(present.permissions) !== JSON.stringify(permissions))
-        changed.set(user, new UserPermissions(present.permissions));
-    }
-    const retained = this.#accounts.get(name)?.retained;
-    if (changed.size === 0 || retained === undefined) return;
-    for await (const page of retained.all()) {
-      const forbidden = page.filter(
-        ({ user, subject }) => changed.has(user) && !changed.get(user)?.mayPublish(byteString(subject)),
-      );
-      await Promise.all(forbidden.map(({ seq }) => retained.remove(seq)));
-    }
   }
 }

@@ -1,6 +1,8 @@
 /** Owns what all parts of the broker have in common. */
+import type { LimitedLog } from '../../base/limited-log.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
+import type { Authenticator } from '../client/rights/connection-auth.ts';
 import type { Routing } from '../client/routing.ts';
 import type { MqttOptions } from '../config/index.ts';
 import type { MqttCounters } from './counters.ts';
@@ -12,6 +14,9 @@ export interface BrokerContext extends Routing {
   /** New with each start of the process. */
   readonly serverId: string;
   readonly serverName: string;
+  readonly authenticator: Pick<Authenticator, 'rightsOf'>;
+  /** For messages that are dropped after their client was told that they are permitted. */
+  readonly denials: LimitedLog;
   readonly counters: MqttCounters;
   readonly departures: Departures;
   /** Returns the settings in force, which a reload may change. */

@@ -1,5 +1,10 @@
-/** Owns laying out a message of the broker for the router, which needs all its parts in one buffer. */
+/** Owns converting between the broker's messages and the router's, which have all their parts in one buffer. */
+import { fromByteString } from '../../base/byte-string.ts';
+import { decodeHeaders, type TopicMessage } from '../../mqtt/index.ts';
 import { Message } from '../../protocol/index.ts';
+
+/** A message in `$MQTT_msgs` has this before its own subject. */
+export const MESSAGE_PREFIX = '$MQTT.msgs.';
 
 export interface MessageParts {
   readonly subject: string;
@@ -22,4 +27,18 @@ export function messageOf({ subject, headers, payload }: MessageParts, reply = '
   message.setReply(buffer, replyStart, headersStart);
   message.setBody(buffer, headersStart, payloadStart, buffer.length);
   return message;
+}
+
+export function subjectOf({ subjectBuffer, subjectStart, subjectEnd }: Message): string {
+  return fromByteString(subjectBuffer.toString('latin1', subjectStart, subjectEnd));
+}
+
+/** Reads a delivery from `$MQTT_msgs`. The payload is not copied. */
+export function storedMessageOf(given: Message): TopicMessage {
+  const { buffer, headersStart, headersEnd, payloadStart, payloadEnd } = given;
+  return {
+    subject: subjectOf(given).slice(MESSAGE_PREFIX.length),
+    envelope: decodeHeaders(buffer.subarray(headersStart, headersEnd), 'stored', 1),
+    payload: buffer.subarray(payloadStart, payloadEnd),
+  };
 }

@@ -2,6 +2,7 @@
  * Owns the requests that NATS clients can make of the broker: publishing as a device does, and listing, inspecting and
  * removing sessions. The node that the client is connected to answers.
  */
+import { fromByteString } from '../../base/byte-string.ts';
 import {
   MQTT_SESSION_API,
   type MqttSessionInfo,
@@ -11,10 +12,11 @@ import {
 import { shortHash } from '../../base/short-hash.ts';
 import { isLiteralSubject } from '../../base/subjects.ts';
 import { decodeHeaders, endsAtMs, isText, OWN_PREFIX, topicOfSubject } from '../../mqtt/index.ts';
-import { isServerSubject, type Publication } from '../../protocol/index.ts';
+import type { Publication } from '../../protocol/index.ts';
 import type { Publisher } from '../router/types.ts';
 import type { MqttAccount } from './account.ts';
 import { type BrokerContext, maxExpiryMs } from './context.ts';
+import { Author } from './publish/author.ts';
 import { loadRecord } from './sessions/claim.ts';
 import { type Entry, entryOf } from './sessions/directory.ts';
 import { API_CODE, asStoreError, StoreError } from './store/store-error.ts';
@@ -84,12 +86,16 @@ export class Services {
     const subject = bytes.toString();
     if (!isText(bytes) || !isLiteralSubject(subject) || subject.startsWith(OWN_PREFIX))
       return refusal(400, 'invalid subject');
-    if (isServerSubject(bytes, 0, bytes.length) || publisher.mayPublish?.(subject) === false)
-      return refusal(403, `no permission to publish to ${subject}`);
+    const mayPublish = (given: string): boolean => publisher.mayPublish?.(fromByteString(given)) !== false;
+    const terms = { account: this.#name, user: publisher.description.user, publisher };
+    const author = new Author(this.#context, { isSystemAccount: false, permissions: { mayPublish } }, terms);
+    const envelope = { ...decodeHeaders(headers, 'live', 1), from: undefined };
+    const message = author.permit({ subject, envelope, payload });
+    if (message === undefined)
+      return refusal(403, `no permission to publish to ${fromByteString(author.gate.violation!.subject)}`);
     const { streams, dispatch } = this.#account();
     await streams.ensure();
-    const envelope = { ...decodeHeaders(headers, 'live', 1), from: undefined };
-    await dispatch.published({ subject, envelope, payload }, { user: publisher.description.user, publisher });
+    await dispatch.published(message, author);
     return SUCCESS;
   }
 

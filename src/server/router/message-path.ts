@@ -6,7 +6,7 @@
  *                                               ─▶ queue groups, merged by name: one member each
  *                                               ─▶ nodes and links: one copy each, naming the groups chosen for it
  *
- * Origins differ only by their row in origins.ts. Connections and links check their own permissions. A service import
+ * Origins differ only by their row in origins.ts. A client's message has passed publish-gate.ts before. A service import
  * sends the message along this way again, in the other account. Receivers in accounts that import the subject as a
  * stream are part of the match, and get the message under the subject of their account.
  */
@@ -14,6 +14,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import { Message, SHARED_PAYLOAD_BYTES } from '../../protocol/index.ts';
 import { mayReach } from './interest.ts';
 import type { FarMember, MatchedGroup, MatchResult } from './match/match-result.ts';
+import { refusalKey } from './nodes/routed-frame.ts';
 import { type Origin, ORIGINS } from './origins.ts';
 import type { Source } from './source.ts';
 import type { Handler, Hop, StreamImport, Subscription } from './subscription.ts';
@@ -126,7 +127,7 @@ export class MessagePath {
     const count = local.length + (origin.nodes === 'yes' ? membersOnNodes : 0);
     let at = Math.floor(this.#runtime.random() * count);
     for (let tried = 0; tried < count; tried++) {
-      if (at >= local.length) return chooseNth(onNodes, at - local.length);
+      if (at >= local.length) return chooseNth(onNodes, at - local.length) !== undefined;
       if (this.#toLocal(local[at]!, message, source, origin)) return true;
       at = at + 1 === count ? 0 : at + 1;
     }
@@ -134,8 +135,16 @@ export class MessagePath {
     // The sender has not yet learned that this node's members have left. The message can't go round: it follows this
     // node's announcement that it has none.
     if (origin.nodes === 'spare') return this.#toFarMember(onNodes, message, source, origin);
-    if (!origin.passesOn || local.length > 0) return false;
-    return chooseNth(onNodes, Math.floor(this.#runtime.random() * membersOnNodes));
+    return origin.passesOn === true && this.#passOn(group, source);
+  }
+
+  /** This node's members have left, or have refused the message. No node that refuses gets it a second time. */
+  #passOn({ local, onNodes }: MatchedGroup, { choice: { refusedBy = [] } }: Source): boolean {
+    const others = onNodes.filter(({ hop: { peer } }) => peer.kind === 'node' && !refusedBy.includes(peer.node));
+    const members = others.reduce((sum, { subscription }) => sum + subscription.members, 0);
+    const hop = chooseNth(others, Math.floor(this.#runtime.random() * members));
+    hop?.groups.push(...(local.length > 0 ? ['', ...refusedBy] : refusedBy).map(refusalKey));
+    return hop !== undefined;
   }
 
   /** Chooses among the servers that may get the message, weighted by their numbers of members. */
@@ -192,13 +201,13 @@ function wantsPlain({ peer, plain }: Hop, source: Source, origin: Origin): boole
 }
 
 /** Chooses the server that has the n-th of all members. */
-function chooseNth(members: readonly FarMember[], n: number): boolean {
+function chooseNth(members: readonly FarMember[], n: number): Hop | undefined {
   let rest = n;
   for (const { subscription, hop, key } of members) {
     rest -= subscription.members;
     if (rest >= 0) continue;
     hop.groups.push(key);
-    return true;
+    return hop;
   }
-  return false;
+  return undefined;
 }

@@ -38,7 +38,7 @@ export interface Origin {
   readonly hubs: boolean;
   /** Queue groups to serve. `named`: those for which the sending server has chosen this one. */
   readonly groups: 'all' | 'named';
-  /** Whether another node gets the message for a queue group whose last member on this node has unsubscribed. */
+  /** Whether another node gets the message for a queue group if no member on this node takes it. */
   readonly passesOn?: true;
 }
 

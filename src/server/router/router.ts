@@ -19,6 +19,7 @@ import { MessagePath } from './message-path.ts';
 import { RoutePeer, type RoutedTraffic } from './nodes/route-peer.ts';
 import { RoutedFrameReader } from './nodes/routed-frame.ts';
 import { DeferredReceiver, OwnSubscriber, ServiceReceiver, StreamReceiver } from './own-receivers.ts';
+import { type GateTerms, mayPublish, PublishGate } from './publish-gate.ts';
 import { Route } from './route.ts';
 import { Source } from './source.ts';
 import { LateReplies } from './stopping/late-replies.ts';
@@ -32,6 +33,7 @@ import type {
   InPlaceReceiver,
   Publication,
   Publisher,
+  PublishRights,
   ReceivedMessage,
   RouteHandle,
   Router,
@@ -252,15 +254,25 @@ export class SubjectRouter implements Router {
     return this.path.publish(this.#ownSource(account), message);
   }
 
+  /** Returns the way into the account for one client's publishes. */
+  gate(account: AccountSubjects, rights: PublishRights, terms: GateTerms): PublishGate {
+    const { path, traced } = this;
+    return new PublishGate({ runtime: this.#options.runtime, path, traced, account }, rights, terms);
+  }
+
   publishAsClient(
-    ...[account, given, isAllowed]: Parameters<Router['publishAsClient']>
+    ...[account, parts, rights]: Parameters<Router['publishAsClient']>
   ): ReturnType<Router['publishAsClient']> {
     const subjects = this.account(account);
-    const publisher = { ...subjects.ownPublisher, mayPublish: (subject: string) => isAllowed(Buffer.from(subject)) };
-    const source = new Source('client', subjects, publisher);
-    const message = this.path.map(source, messageOf(given), false);
-    if (!isAllowed(message.buffer.subarray(message.subjectStart, message.subjectEnd))) return 'refused';
-    return this.path.deliver(source, source.match(message), message) ? 'taken' : 'unheard';
+    const publisher = {
+      ...subjects.ownPublisher,
+      mayPublish: (subject: string) => mayPublish(rights, Buffer.from(subject)),
+    };
+    const gate = this.gate(subjects, rights, { publisher });
+    const given = messageOf(parts);
+    const message = gate.admit(given, false);
+    if (message === undefined) return 'refused';
+    return gate.publish(message, given) ? 'taken' : 'unheard';
   }
 
   forward(publication: Publication, publisher: Publisher): boolean {
@@ -387,6 +399,7 @@ export class SubjectRouter implements Router {
     const { statistics } = peer;
     const source = new Source(this.#lateReplies ? 'nodeWhileStopping' : 'node', this.account(frames.account));
     source.choice = frames;
+    frames.sender = node;
     const responders = this.#serviceImports.respondersIn(source.account);
     const message = this.#takeMessage();
     while (frames.next(message)) {

@@ -14,6 +14,8 @@ export interface Choice {
   readonly plain: boolean;
   /** Whether a stream of the other server has captured the message, so that streams of this account must not. */
   readonly isStored?: boolean;
+  /** Other nodes whose members of these queue groups have refused the message. */
+  readonly refusedBy?: readonly string[];
   names(group: MatchedGroup): boolean;
 }
 
@@ -41,7 +43,8 @@ export class Source implements Sender {
   #mappings: SubjectMappings | undefined;
   #match: MatchResult | undefined;
 
-  constructor(origin: OriginName, account: AccountSubjects, publisher?: Publisher) {
+  /** A client's messages need a `PublishGate`. */
+  constructor(origin: Exclude<OriginName, 'client'>, account: AccountSubjects, publisher?: Publisher) {
     this.origin = ORIGINS[origin];
     this.account = account;
     this.publisher = publisher;

@@ -3,6 +3,7 @@ import type { DeliveryStamp, DeliveryTracking } from '../../base/delivery-stamp.
 import type { SignedUser } from '../../base/signed-user.ts';
 import type { NodeId, TimestampUs } from '../../base/brand.ts';
 import type { Message, Publication } from '../../protocol/index.ts';
+import type { AnswerTerms } from './allowed-answers.ts';
 
 export type { Publication } from '../../protocol/index.ts';
 
@@ -13,6 +14,19 @@ export interface Stallable {
    * about to be overrun.
    */
   stall?(): void;
+}
+
+/** The part of a user's identity that decides about its publishes. Subjects are byte strings. */
+export interface PublishRights {
+  readonly isSystemAccount: boolean;
+  readonly permissions?:
+    | {
+        mayPublish(subject: string): boolean;
+        /** Whether a deny rule matches. */
+        deniesPublish?(subject: string): boolean;
+      }
+    | undefined;
+  readonly responses?: AnswerTerms | undefined;
 }
 
 /** The sender of a message. The router needs it for `echo` and `no_responders`, and to slow down a fast publisher. */
@@ -197,11 +211,11 @@ export interface Router {
     account: string,
     message: { readonly subject: string; readonly reply?: string; readonly headers?: Buffer; readonly payload: Buffer },
   ): boolean;
-  /** Like `publish`, for a user without a connection. The account's mappings apply, and then `isAllowed`. */
+  /** Like `publish`, for a user without a connection. The account's mappings apply, and then its rights. */
   publishAsClient(
     account: string,
     message: Parameters<Router['publish']>[1],
-    isAllowed: (subject: Buffer) => boolean,
+    rights: PublishRights,
   ): 'taken' | 'unheard' | 'refused';
   /**
    * Publishes a message from `publisher` to another subject. All parts are in its buffer. Returns false if there was no

@@ -37,7 +37,7 @@ export class ServerNode {
   readonly logged = new Set<string>();
   readonly #around: NodeSurroundings;
   readonly #random: Random;
-  readonly #loaded: LoadedOptions;
+  #config: string;
   #running: { readonly process: Process; readonly server: Server; readonly started: Promise<void> } | undefined;
   #wallOffsetUs = 0;
 
@@ -46,7 +46,7 @@ export class ServerNode {
     this.host = place.host;
     this.#around = around;
     this.#random = random;
-    this.#loaded = loadOptions({ file: 'server.conf', flags: emptyOverrides(), env: {}, readFile: () => place.config });
+    this.#config = place.config;
   }
 
   get isRunning(): boolean {
@@ -73,7 +73,7 @@ export class ServerNode {
     const process = new Process(this.host, time, random.fork(), 1 + MAX_DRIFT * (2 * random.next() - 1));
     process.wallOffsetUs = this.#wallOffsetUs;
     const server = new Server({
-      options: this.#loaded.options,
+      options: this.#readOptions().options,
       program: 'millrace',
       log: this.#log(process),
       machine: simulatedMachine({
@@ -83,11 +83,19 @@ export class ServerNode {
         writesCanSync: random.chance(0.8),
         isShortOfMemory: () => this.isShortOfMemory,
       }),
-      readOptions: () => this.#loaded,
+      readOptions: this.#readOptions.bind(this),
       drained: this.#exit.bind(this, process),
       fatal: this.#fail.bind(this, process),
     });
     this.#running = { process, server, started: server.start().catch(this.#fail.bind(this, process)) };
+  }
+
+  /** Edits the configuration file, and then acts like SIGHUP. */
+  reload(edit: (config: string) => string): void {
+    this.#note('reloads');
+    this.#config = edit(this.#config);
+    const problem = this.#running?.server.reload();
+    if (problem !== undefined) this.#around.history.violation(`${this.name} can't reload: ${problem}`);
   }
 
   /** Like SIGKILL. */
@@ -131,6 +139,10 @@ export class ServerNode {
     this.#note('has its clock set', { offsetMs });
     this.#wallOffsetUs = offsetMs * 1000;
     if (this.#running !== undefined) this.#running.process.wallOffsetUs = this.#wallOffsetUs;
+  }
+
+  #readOptions(): LoadedOptions {
+    return loadOptions({ file: 'server.conf', flags: emptyOverrides(), env: {}, readFile: () => this.#config });
   }
 
   #exit(process: Process): void {

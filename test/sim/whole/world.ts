@@ -4,6 +4,7 @@ import { errorWithClass } from '../../../src/base/error-text.ts';
 import { loadClusteredCode } from '../../../src/cluster/index.ts';
 import { loadLeafNodes } from '../../../src/server/assembly/leaf-loader.ts';
 import { loadMqtt } from '../../../src/server/assembly/mqtt-loader.ts';
+import { loadWebSockets } from '../../../src/server/assembly/websocket-loader.ts';
 import { Random } from '../random.ts';
 import { VirtualTime } from '../virtual-time.ts';
 import { History } from './history.ts';
@@ -13,6 +14,7 @@ import { ServerNode, STORE_DIRECTORY } from './server-node.ts';
 
 export const CLIENT_PORT = 4222;
 export const MQTT_PORT = 1883;
+export const WEBSOCKET_PORT = 8080;
 const CLUSTER_PORT = 6222;
 const CLIENTS_HOST = '192.0.2.100';
 /** No script may take longer, in virtual time. */
@@ -99,7 +101,7 @@ export class World {
   /** Runs `script` on the virtual clock, until it ends or a promise is broken. Any exception counts as a violation. */
   async run(script: () => Promise<void>): Promise<void> {
     // Virtual time doesn't wait for the module loader.
-    await Promise.all([loadClusteredCode(), loadMqtt(), loadLeafNodes()]);
+    await Promise.all([loadClusteredCode(), loadMqtt(), loadLeafNodes(), loadWebSockets()]);
     const { history } = this;
     const failed = (error: unknown): void => {
       if (error instanceof Overdue) history.violation(error.message);

@@ -1,4 +1,5 @@
 /** Owns the interface through which a listener learns who a client is. server/login/ decides that. */
+import type { Grant, PastLogin } from '../../../base/past-login.ts';
 import type { SignedUser } from '../../../base/signed-user.ts';
 import {
   GLOBAL_ACCOUNT,
@@ -31,6 +32,7 @@ export interface Identity {
   readonly user: string;
   /** Undefined: the user has no signed claims. */
   readonly signed?: SignedUser | undefined;
+  readonly grant?: Grant | undefined;
   readonly permissions?: Permissions | undefined;
   /** Undefined: the user may answer requests only where `permissions` let it publish. */
   readonly responses?: ResponseOptions | undefined;
@@ -93,6 +95,8 @@ export interface Authenticator {
   readonly hasDefaultUser?: boolean;
   /** Whether clients log in with a token. Old clients send it as the user name, so neither may be shown. */
   readonly expectsToken?: boolean;
+  /** Returns the rights that a former client of the account has now. Undefined: it could no longer log in. */
+  rightsOf?(account: string, login: PastLogin): Identity | undefined;
   /**
    * Returns the text that a client must sign with its key, a new one for each connection. Undefined: no user has a key.
    */

@@ -7,19 +7,8 @@
 import { byteString } from '../../../base/byte-string.ts';
 import { SubjectTree, treeOf } from '../../../base/matching/subject-tree.ts';
 import type { PermissionOptions, SubjectRules } from '../../config/index.ts';
-import { isServerSubject, subjectMatches } from '../../../protocol/index.ts';
-import type { Identity, Permissions } from './connection-auth.ts';
-
-/** Whether a user may publish to the subject in buffer[start, end), which is the one after the account's mappings. */
-export function mayPublish(
-  { permissions, isSystemAccount }: Identity,
-  buffer: Buffer,
-  start = 0,
-  end = buffer.length,
-): boolean {
-  if (!isSystemAccount && isServerSubject(buffer, start, end)) return false;
-  return permissions?.mayPublish(buffer.toString('latin1', start, end)) !== false;
-}
+import { subjectMatches } from '../../../protocol/index.ts';
+import type { Permissions } from './connection-auth.ts';
 
 export class UserPermissions implements Permissions {
   readonly options: PermissionOptions;
@@ -37,6 +26,10 @@ export class UserPermissions implements Permissions {
 
   mayPublish(subject: string): boolean {
     return this.#publish.allows(subject, undefined);
+  }
+
+  deniesPublish(subject: string): boolean {
+    return this.#publish.denies(subject, undefined);
   }
 
   maySubscribe(subject: string, queue: string | undefined): boolean {

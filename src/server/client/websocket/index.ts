@@ -7,9 +7,9 @@ import type { Client } from '../client.ts';
 import type { AcceptConnection, FrontEnd } from '../front-end.ts';
 import type { Authenticator } from '../rights/connection-auth.ts';
 import type { ServerInfo } from '../../../protocol/index.ts';
-import { type AdmitLeaf, WebSocketListener } from './websocket-listener.ts';
+import { type AdmitLeaf, type CreateWebSocketDoor, WebSocketListener } from './websocket-listener.ts';
 
-export type { AdmitLeaf, WebSocketListener } from './websocket-listener.ts';
+export type { AdmitLeaf, CreateWebSocketDoor, WebSocketListener } from './websocket-listener.ts';
 export { WebSocketStream } from './websocket-stream.ts';
 
 /**
@@ -30,6 +30,7 @@ export async function listenForWebSockets(parts: {
   readonly admitLeaf: () => AdmitLeaf | undefined;
   /** Undefined: no MQTT client may connect. */
   readonly acceptMqtt?: () => AcceptConnection<Client> | undefined;
+  readonly createDoor?: CreateWebSocketDoor | undefined;
 }): Promise<WebSocketListener> {
   const { options, frontEnd, runtime, logger, admitLeaf, acceptMqtt = () => undefined, authenticator } = parts;
   const { loginTimeoutMs, pingIntervalMs } = options;
@@ -52,6 +53,7 @@ export async function listenForWebSockets(parts: {
     accept,
     admitLeaf,
     acceptMqtt,
+    createDoor: parts.createDoor,
   });
   await listener.listen();
   const scheme = options.tls === undefined ? 'ws' : 'wss';

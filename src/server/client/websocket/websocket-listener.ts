@@ -14,7 +14,7 @@ import { connectionSecurity, type TlsHandshakes } from '../../tls/index.ts';
 import { ClientListener } from '../client-listener.ts';
 import type { Client } from '../client.ts';
 import type { ConnectionOrigin } from '../connection.ts';
-import type { AcceptConnection } from '../front-end.ts';
+import type { AcceptConnection, ClientDoor } from '../front-end.ts';
 import { answerHandshake, isLeafPath, isMqttPath, type HandshakeAnswer } from './handshake.ts';
 import { WebSocketStream } from './websocket-stream.ts';
 
@@ -31,6 +31,9 @@ export type AdmitLeaf = (
   origin: Pick<ConnectionOrigin, 'host' | 'port' | 'security' | 'place'>,
 ) => { readonly isOpen: boolean };
 
+/** Replaces the TCP listener by another source of transports. */
+export type CreateWebSocketDoor = (accept: (socket: Duplex, origin: Handshake['origin']) => void) => ClientDoor;
+
 interface WebSocketListenerOptions {
   readonly options: WebSocketOptions;
   /** Undefined if clients connect without TLS. */
@@ -43,6 +46,7 @@ interface WebSocketListenerOptions {
   readonly admitLeaf: () => AdmitLeaf | undefined;
   /** Returns undefined if MQTT clients may not connect. */
   readonly acceptMqtt?: () => AcceptConnection<Client> | undefined;
+  readonly createDoor?: CreateWebSocketDoor | undefined;
 }
 
 /** A connection whose handshake has not finished. */
@@ -54,7 +58,7 @@ interface Handshake {
 
 export class WebSocketListener {
   readonly #parts: WebSocketListenerOptions;
-  readonly #listener: ClientListener;
+  readonly #listener: ClientDoor;
   readonly #http: Server;
   readonly #log: LimitedLog;
   /** Undefined if clients connect without TLS. */
@@ -73,21 +77,23 @@ export class WebSocketListener {
     this.#http.on('upgrade', (request, socket, head) => {
       this.#upgrade(request, socket, head);
     });
-    this.#listener = new ClientListener('websocket', {
-      runtime,
-      logger,
-      onSocket: (socket, address, hasRoom) => {
-        const tls = this.#tls;
-        if (tls === undefined) {
-          this.#awaitRequest(socket, address, hasRoom);
-          return;
-        }
-        tls.begin(socket, (stream) => {
-          const security = connectionSecurity(stream, tls.options, true);
-          this.#awaitRequest(stream, { ...address, security }, hasRoom);
-        });
-      },
-    });
+    this.#listener =
+      parts.createDoor?.(this.#awaitRequest.bind(this)) ??
+      new ClientListener('websocket', {
+        runtime,
+        logger,
+        onSocket: (socket, address, hasRoom) => {
+          const tls = this.#tls;
+          if (tls === undefined) {
+            this.#awaitRequest(socket, address, hasRoom);
+            return;
+          }
+          tls.begin(socket, (stream) => {
+            const security = connectionSecurity(stream, tls.options, true);
+            this.#awaitRequest(stream, { ...address, security }, hasRoom);
+          });
+        },
+      });
   }
 
   get port(): number {
@@ -106,7 +112,7 @@ export class WebSocketListener {
     for (const socket of this.#handshakes.keys()) socket.destroy();
   }
 
-  #awaitRequest(socket: Duplex, origin: Handshake['origin'], hasRoom: boolean): void {
+  #awaitRequest(socket: Duplex, origin: Handshake['origin'], hasRoom = true): void {
     const { runtime, options } = this.#parts;
     const timer = runtime.after(options.handshakeTimeoutMs, () => {
       this.#logRefusal(socket, 'handshake timeout');

@@ -7,8 +7,8 @@ import { parseObject } from '../../../base/json-fields.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { randomToken } from '../../../base/random-token.ts';
 import type { Authenticator, Identity, Refusal } from '../../client/rights/connection-auth.ts';
-import { mayPublish } from '../../client/rights/permissions.ts';
 import { DEFAULT_OPTIONS, type Credentials } from '../../../protocol/index.ts';
+import { mayPublish } from '../../router/index.ts';
 import type { Router } from '../../router/types.ts';
 import { ConsoleError } from './console-error.ts';
 
@@ -158,7 +158,7 @@ export class UserSession {
       throw new ConsoleError(413, `The message is larger than max_payload, which is ${limit} bytes`);
     }
     const given = { ...message, subject: byteString(message.subject), reply };
-    const outcome = router.publishAsClient(identity.account, given, (subject) => mayPublish(identity, subject));
+    const outcome = router.publishAsClient(identity.account, given, identity);
     if (outcome === 'refused') throw notPermitted(message.subject);
     router.flushSoon();
     return outcome === 'taken';

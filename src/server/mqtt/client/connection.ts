@@ -25,16 +25,15 @@ import type { ConnectionContext, ConnectionLimits } from '../../client/connectio
 import type { ConnectionReport, SubscriptionReport, TrafficCounters } from '../../client/connection-report.ts';
 import type { ConnectionOrigin } from '../../client/connection.ts';
 import { mqttAttempt, type MqttLogin } from '../../client/mqtt/mqtt-login.ts';
-import { AllowedAnswers } from '../../client/rights/allowed-answers.ts';
 import type { AuthenticationAttempt, AuthenticationOutcome, Identity } from '../../client/rights/connection-auth.ts';
 import { logIn } from '../../client/rights/pending-login.ts';
-import { mayPublish } from '../../client/rights/permissions.ts';
 import { refusalText } from '../../client/rights/refusal-text.ts';
 import { printable, quoted } from '../../logging/printable.ts';
 import type { Publisher } from '../../router/types.ts';
 import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
-import { Superseded } from '../sessions/claim.ts';
+import { Author } from '../publish/author.ts';
+import { ForeignSession, Superseded } from '../sessions/claim.ts';
 import type { StoreError } from '../store/store-error.ts';
 import { DeviceData } from './device-data.ts';
 import type { Device, Ending } from './device.ts';
@@ -65,7 +64,6 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   readonly data: DeviceData;
   readonly traffic: TrafficCounters = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
   identity: Identity | undefined;
-  answers: AllowedAnswers | undefined;
   closeReason: CloseReason | undefined;
   maxPayload: number;
   readonly #origin: ConnectionOrigin;
@@ -75,6 +73,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   #output: PacketOutput | undefined;
   #login: MqttLogin | undefined;
   #lifecycle: SessionLifecycle | undefined;
+  #author: Author | undefined;
   #withdrawLogin: (() => void) | undefined;
   #refusedUser = '';
   #isAccepted = false;
@@ -154,9 +153,12 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   changeIdentity(identity: Identity): void {
     this.identity = identity;
     this.transport.idleUntilMs = 0;
-    this.answers = identity.responses && new AllowedAnswers(this.#context.runtime, identity.responses);
+    const { account, user, grant } = identity;
+    const login = { user, connectionType: this.#context.connectionType, grant };
+    this.#lifecycle?.intake?.forgetLastTopic();
+    this.#author = new Author(this.#broker.context, identity, { account, user, login, publisher: this });
     this.termsChanged();
-    this.#lifecycle?.rightsChanged();
+    this.#lifecycle?.session?.rightsChanged();
   }
 
   reviewLogin(): void {
@@ -164,6 +166,9 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     if (before === undefined) return;
     this.#context.authenticator.authenticate(this.#attempt, (outcome) => {
       if (this.closed || this.identity !== before) return;
+      // Only the callout service knows that its user is gone, so no later check would stop the will.
+      if (outcome.kind === 'refused' && outcome.reason === 'Authentication Failure' && before.grant !== undefined)
+        this.#lifecycle?.dropWill();
       if (outcome.kind === 'refused') this.close(outcome.reason, undefined, refusalText(outcome));
       else if (outcome.identity.account !== before.account)
         this.close('Authentication Failure', undefined, 'connection closed: the user is in another account now');
@@ -374,8 +379,12 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     return { name: '', user, signed, host: this.#origin.host, lang: '', version: '', clientType: 'mqtt', startUs };
   }
 
+  get author(): Author {
+    return this.#author!;
+  }
+
   mayPublish(subject: string): boolean {
-    return mayPublish(this.rights, Buffer.from(subject));
+    return this.author.gate.allows(Buffer.from(subject));
   }
 
   pause(): void {
@@ -417,7 +426,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
       this.#lifecycle!.evict(REASON.takenOver);
       return;
     }
-    this.#broker.context.counters.storeFailures++;
+    if (!(error instanceof ForeignSession)) this.#broker.context.counters.storeFailures++;
     this.end(storeEnding(error, this.#isAccepted));
   }
 

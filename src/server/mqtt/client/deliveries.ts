@@ -3,7 +3,7 @@
  * subscription of QoS 0, comes live from the router. The rest comes from the session's consumer, or from that of a
  * shared subscription. The outbox then decides what is sent when.
  */
-import { byteString, fromByteString } from '../../../base/byte-string.ts';
+import { byteString } from '../../../base/byte-string.ts';
 import { headerValue } from '../../../base/headers/header-block.ts';
 import {
   bareQos,
@@ -11,7 +11,6 @@ import {
   type Delivery,
   FeedPosition,
   type Filter,
-  isHiddenFrom,
   Outbox,
   type OutboxEffects,
   type OutboxState,
@@ -23,38 +22,38 @@ import {
   type Qos,
   shareKey,
   storedMatches,
-  subjectOfTopic,
+  storedShares,
   type TopicMessage,
   topicOfSubject,
 } from '../../../mqtt/index.ts';
 import { canSharePayload, type Message } from '../../../protocol/index.ts';
+import type { Identity } from '../../client/rights/connection-auth.ts';
 import { type Subscriber, Subscription } from '../../router/index.ts';
 import type { Publisher } from '../../router/types.ts';
 import type { MqttAccount } from '../account.ts';
 import { type BrokerContext, wallMs } from '../context.ts';
+import { storedMessageOf, subjectOf } from '../message-layout.ts';
+import { replySubjectOf } from '../publish/response-routes.ts';
+import { mayReceive, maySubscribe } from '../sessions/readers.ts';
+import type { Share, SharedJob, ShareMember } from '../sessions/share.ts';
 import { type ConsumerInfo, MAX_REPEAT_MS, SHARE_QUEUE } from '../store/consumers.ts';
 import { asStoreError } from '../store/store-error.ts';
-import { MESSAGE_PREFIX } from '../store/streams.ts';
 import type { Device } from './device.ts';
 
 /** With more than this on its kind to the client, stored messages stay in their stream. */
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
+/** A member has at most this part of a shared subscription's unacknowledged messages, so that it can't stop the others. */
+const SHARED_PART = 1 / 8;
 const DOLLAR = 0x24;
 
-/** A subscription in the router, with the kind of messages that it brings. */
+/** A subscription in the router. */
 class DeviceSubscription extends Subscription {
-  readonly kind: 'live' | 'stored' | 'shared';
-  /** Undefined for `stored`. */
+  /** Undefined: it takes the deliveries of the session's consumer. */
   readonly filter: Filter | undefined;
 
-  constructor(
-    subscriber: Subscriber,
-    kind: DeviceSubscription['kind'],
-    terms: { subject: string; queue?: string | undefined; filter?: Filter },
-  ) {
+  constructor(subscriber: Subscriber, terms: { subject: string; queue?: string | undefined; filter?: Filter }) {
     const { subject, queue, filter } = terms;
     super(subscriber, { subject: byteString(subject), queue: queue === undefined ? undefined : byteString(queue) });
-    this.kind = kind;
     this.filter = filter;
   }
 }
@@ -94,7 +93,7 @@ export interface DeliveryTerms {
   readonly save: () => void;
 }
 
-export class Deliveries implements Subscriber, OutboxEffects {
+export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
   readonly echo = true;
   readonly wantsNoResponders = false;
   readonly outbox: Outbox;
@@ -104,10 +103,12 @@ export class Deliveries implements Subscriber, OutboxEffects {
   readonly #context: BrokerContext;
   readonly #account: MqttAccount;
   readonly #device: Device;
+  readonly #firstRights: Identity;
   readonly #key: string;
   readonly #position: FeedPosition;
   #filters: readonly Filter[] = [];
   #subscriptions: DeviceSubscription[] = [];
+  #shares: Map<Filter, Share> | undefined;
   /** `paused`: the client's backlog is too large, and the consumer must restart when that is gone. */
   #feed: DeviceSubscription | 'paused' | undefined;
   #isRestarting = false;
@@ -125,6 +126,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
     this.#context = context;
     this.#account = account;
     this.#device = device;
+    this.#firstRights = device.rights;
     this.#key = terms.key;
     this.save = terms.save;
     this.#position = new FeedPosition(terms.state.floor);
@@ -159,19 +161,24 @@ export class Deliveries implements Subscriber, OutboxEffects {
   }
 
   /** The subscriptions of the filters, for monitoring. */
-  subscriptions(): Subscription[] {
-    return this.#subscriptions.filter(({ kind }) => kind === 'live');
+  subscriptions(): readonly Subscription[] {
+    return this.#subscriptions;
   }
 
   /** Subscribes to exactly these filters. */
   setFilters(filters: readonly Filter[]): void {
     const subjects = this.#account.link.account;
     const [before, wanted] = [new Set(this.#filters), new Set(filters)];
-    const added = filters.filter((filter) => !before.has(filter)).flatMap((filter) => this.#subscriptionsOf(filter));
+    const fresh = filters.filter((filter) => !before.has(filter));
+    const added = fresh.flatMap((filter) => this.#subscriptionsOf(filter));
     for (const each of added) subjects.subscribe(each);
     for (const each of this.#subscriptions) if (!wanted.has(each.filter!)) subjects.unsubscribe(each);
     this.#subscriptions = this.#subscriptions.filter(({ closed }) => !closed).concat(added);
     this.#filters = filters;
+    const { shares } = this.#account;
+    for (const filter of this.#shares?.keys() ?? [])
+      if (!wanted.has(filter) && this.#shares!.delete(filter)) shares.detach(this, filter);
+    for (const filter of storedShares(fresh)) (this.#shares ??= new Map()).set(filter, shares.attach(this, filter));
   }
 
   /** Starts taking from the session's consumer, unless it does already. `info`: of a consumer without subscribers. */
@@ -192,11 +199,10 @@ export class Deliveries implements Subscriber, OutboxEffects {
 
   deliver(subscription: Subscription, message: Message, publisher: Publisher | undefined): boolean {
     if (!(subscription instanceof DeviceSubscription) || subscription.closed || this.#device.closed) return false;
-    const { kind, filter } = subscription;
-    if (kind === 'stored') return this.#takeStored(message);
-    if (kind === 'shared') return this.#takeShared(filter!, message);
-    if (filter!.noLocal && publisher?.connectionId === this.#device.connectionId) return false;
-    const outcome = this.#takePlain(filter!, message) || this.#takeLive(filter!, message);
+    const { filter } = subscription;
+    if (filter === undefined) return this.#takeStored(message);
+    if (filter.noLocal && publisher?.connectionId === this.#device.connectionId) return false;
+    const outcome = this.#takePlain(filter, message) || this.#takeLive(filter, message);
     if (outcome !== true) return outcome === 'comesStored';
     subscription.delivered++;
     this.#device.transport.checkBacklog(publisher, this.outbox.queuedBytes);
@@ -204,11 +210,11 @@ export class Deliveries implements Subscriber, OutboxEffects {
   }
 
   send(message: Outgoing, id: number, dup: boolean): boolean {
-    const isSent = !this.#device.closed && this.#device.output.publish(message, id, dup);
-    const { answers } = this.#device;
-    const responseTopic = message.properties?.responseTopic;
-    if (isSent && answers !== undefined && responseTopic !== undefined)
-      answers.requested(byteString(subjectOfTopic(responseTopic) ?? ''));
+    const isSent =
+      !this.#device.closed && this.#isStillPermitted(message) && this.#device.output.publish(message, id, dup);
+    const { answers } = this.#device.author.gate;
+    const reply = isSent && answers !== undefined ? replySubjectOf(message.properties) : undefined;
+    if (reply !== undefined) answers!.requested(byteString(reply));
     // A message that a closed connection has swallowed stays in flight, for the next connection.
     return isSent || this.#device.closed;
   }
@@ -244,6 +250,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
     for (const reply of this.#sharedAcks ?? []) link.tell(reply);
     this.#floorReply = '';
     this.#sharedAcks = undefined;
+    for (const share of this.#shares?.values() ?? []) share.serve(this);
     this.#chargeQueue();
     if (this.#feed === 'paused' && this.pendingBytes === 0 && !this.isCongested) void this.#restart();
   }
@@ -281,23 +288,38 @@ export class Deliveries implements Subscriber, OutboxEffects {
     this.#shared = undefined;
   }
 
-  /** Whether the client's permissions, and the rule for `$` topics, let it have the message through this filter. */
   mayReceive(filter: Filter, subject: string): boolean {
-    const mayReceive = this.#device.rights.permissions?.mayReceive;
-    return (
-      !isHiddenFrom(filter, subject) &&
-      mayReceive?.(byteString(subject), filter.group && byteString(filter.group)) !== false
-    );
+    return mayReceive(this.#device.rights, filter, subject);
+  }
+
+  get hasRoomForShared(): boolean {
+    const most = this.#context.options().maxAckPending * SHARED_PART;
+    return (this.#shared?.size ?? 0) < most && this.outbox.sendsAtOnce && !this.isCongested;
+  }
+
+  hasShared(delivery: Delivery): boolean {
+    return this.#shared?.has(identityOf(delivery)) === true;
+  }
+
+  takeShared(filter: Filter, { delivery, reply, message }: SharedJob): void {
+    const copy = this.#copyFor([filter], message, delivery, 1);
+    (this.#shared ??= new Map()).set(identityOf(delivery), reply);
+    this.outbox.shared(delivery.seq, reply, copy, this.#context.runtime.monotonicMs());
+    this.outboxChanged();
+  }
+
+  /** The permissions may have changed while the message waited in the outbox. */
+  #isStillPermitted({ subject, filters }: Outgoing): boolean {
+    const { rights } = this.#device;
+    if (rights === this.#firstRights) return true;
+    return filters.some((filter) => maySubscribe(rights, filter) && mayReceive(rights, filter, subject));
   }
 
   #subscriptionsOf(filter: Filter): DeviceSubscription[] {
     const subscriber = /^[*>]/.test(filter.subjects[0]!) ? new WideSubscriber(this) : this;
-    const live = filter.subjects.map(
-      (subject) => new DeviceSubscription(subscriber, 'live', { subject, queue: filter.group, filter }),
+    return filter.subjects.map(
+      (subject) => new DeviceSubscription(subscriber, { subject, queue: filter.group, filter }),
     );
-    if (filter.group === undefined || filter.qos === 0) return live;
-    const subject = this.#account.consumers.deliverSubject(shareKey(filter));
-    return [...live, new DeviceSubscription(this, 'shared', { subject, queue: SHARE_QUEUE, filter })];
   }
 
   /** Quick path for a message of QoS 0 that has nothing but a topic and a payload. False: it needs `#takeLive`. */
@@ -324,6 +346,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
     if (replyEnd > replyStart && envelope.properties?.responseTopic === undefined) {
       const responseTopic = topicOfSubject(replyBuffer.toString('utf8', replyStart, replyEnd));
       envelope = { ...envelope, properties: { ...envelope.properties, responseTopic } };
+      this.#device.author.gate.answers?.requested(replyBuffer.toString('latin1', replyStart, replyEnd));
     }
     const nowMs = wallMs(this.#context);
     const message = { subject, envelope, payload: given.buffer.subarray(given.payloadStart, given.payloadEnd) };
@@ -393,29 +416,6 @@ export class Deliveries implements Subscriber, OutboxEffects {
     return this.#copyFor(matches, message, delivery, 2);
   }
 
-  /** False lets the router try another member. */
-  #takeShared(filter: Filter, given: Message): boolean {
-    const reply = given.replyBuffer.toString('latin1', given.replyStart, given.replyEnd);
-    const delivery = parseDelivery(reply);
-    if (delivery === undefined) return false;
-    if (this.#shared?.has(identityOf(delivery)) === true) return true;
-    if (this.isCongested) return false;
-    const message = storedMessageOf(given);
-    if (!this.mayReceive(filter, message.subject)) {
-      this.ackShared(reply);
-      return true;
-    }
-    (this.#shared ??= new Map()).set(identityOf(delivery), reply);
-    this.outbox.shared(
-      delivery.seq,
-      reply,
-      this.#copyFor([filter], message, delivery, 1),
-      this.#context.runtime.monotonicMs(),
-    );
-    this.outboxChanged();
-    return true;
-  }
-
   #copyFor(matches: readonly Filter[], message: TopicMessage, { storedMs }: Delivery, maxQos: Qos): Outgoing {
     return outgoing(message, matches, { maxQos, publishedMs: storedMs, nowMs: wallMs(this.#context) });
   }
@@ -432,7 +432,7 @@ export class Deliveries implements Subscriber, OutboxEffects {
   }
 
   #subscribeToFeed(): void {
-    this.#feed = new DeviceSubscription(this, 'stored', { subject: this.#account.consumers.deliverSubject(this.#key) });
+    this.#feed = new DeviceSubscription(this, { subject: this.#account.consumers.deliverSubject(this.#key) });
     this.#account.link.account.subscribe(this.#feed);
   }
 
@@ -453,17 +453,4 @@ export function subscribingOf(subscriber: Subscriber): Promise<void> | undefined
 
 function identityOf({ consumer, seq }: Delivery): string {
   return `${consumer} ${seq}`;
-}
-
-function subjectOf({ subjectBuffer, subjectStart, subjectEnd }: Message): string {
-  return fromByteString(subjectBuffer.toString('latin1', subjectStart, subjectEnd));
-}
-
-function storedMessageOf(given: Message): TopicMessage {
-  const { buffer, headersStart, headersEnd, payloadStart, payloadEnd } = given;
-  return {
-    subject: subjectOf(given).slice(MESSAGE_PREFIX.length),
-    envelope: decodeHeaders(buffer.subarray(headersStart, headersEnd), 'stored', 1),
-    payload: buffer.subarray(payloadStart, payloadEnd),
-  };
 }

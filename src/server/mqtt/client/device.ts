@@ -2,9 +2,9 @@
 import type { CloseReason } from '../../../protocol/index.ts';
 import type { ConnectionLimits } from '../../client/connection-context.ts';
 import type { TrafficCounters } from '../../client/connection-report.ts';
-import type { AllowedAnswers } from '../../client/rights/allowed-answers.ts';
 import type { Identity } from '../../client/rights/connection-auth.ts';
 import type { Publisher } from '../../router/types.ts';
+import type { Author } from '../publish/author.ts';
 import type { StoreError } from '../store/store-error.ts';
 import type { DeviceData } from './device-data.ts';
 import type { PacketOutput } from './packet-output.ts';
@@ -23,8 +23,7 @@ export interface Ending {
 export interface Device extends Publisher {
   readonly closed: boolean;
   readonly rights: Identity;
-  /** Undefined: the user has no additional permission to answer requests. */
-  readonly answers: AllowedAnswers | undefined;
+  readonly author: Author;
   readonly limits: ConnectionLimits;
   readonly maxPayload: number;
   readonly data: DeviceData;
@@ -33,6 +32,7 @@ export interface Device extends Publisher {
   /** Output that the client has not read yet. */
   readonly outputBytes: number;
   readonly transport: PacketTransport;
+  mayPublish(subject: string): boolean;
   /** Reads no further packet until `resume`, but notices if the client disconnects. */
   hold(): void;
   /** Logs, at a bounded rate, that an operation was refused. `kind` is a fixed text. */

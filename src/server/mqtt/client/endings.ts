@@ -2,7 +2,7 @@
 import { type PacketError, REASON } from '../../../mqtt/index.ts';
 import type { CloseReason } from '../../../protocol/index.ts';
 import type { MqttCounters } from '../counters.ts';
-import { HashTaken } from '../sessions/claim.ts';
+import { ForeignSession, HashTaken } from '../sessions/claim.ts';
 import { API_CODE, type StoreError } from '../store/store-error.ts';
 import type { Ending } from './device.ts';
 
@@ -47,6 +47,7 @@ export function failureEnding({ reason: code, message }: PacketError): Ending {
 export function storeEnding(error: StoreError, isAccepted: boolean): Ending {
   const { code, isPassing, message } = error;
   if (error instanceof HashTaken) return { code: REASON.invalidClientId, reason: 'Protocol Violation', why: message };
+  if (error instanceof ForeignSession) return endingOf('Authentication Failure', message);
   const ending = { reason: 'JetStream Failure', why: `connection closed: ${message}` } as const;
   if (code === API_CODE.storeFailed) return { ...ending, code: REASON.quotaExceeded };
   if (!isAccepted) return { ...ending, code: REASON.unavailable };

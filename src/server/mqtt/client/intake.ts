@@ -4,14 +4,13 @@
  * The publishes of QoS 1 and 2 from one read form a batch, and the next batch waits until that is acknowledged. So
  * acknowledgements keep their order, and a message that a failing leader loses is never overtaken by a later one.
  */
-import { byteString } from '../../../base/byte-string.ts';
+import { fromByteString } from '../../../base/byte-string.ts';
 import { copyBytes } from '../../../base/bytes/byte-writing.ts';
 import {
   BARE_HEADERS,
   encodeHeaders,
   type Envelope,
   isText,
-  OWN_PREFIX,
   PacketError,
   type Properties,
   PUBACK,
@@ -23,12 +22,11 @@ import {
   type TopicMessage,
   writeOrdinarySubject,
 } from '../../../mqtt/index.ts';
-import { isServerSubject, Message } from '../../../protocol/index.ts';
-import { mayPublish } from '../../client/rights/permissions.ts';
-import { Source } from '../../router/index.ts';
+import { Message } from '../../../protocol/index.ts';
+import type { Permitted, PublishGate } from '../../router/index.ts';
 import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
-import { type Author, Receipts } from '../publish/dispatch.ts';
+import { Receipts } from '../publish/dispatch.ts';
 import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
 import { subscribingOf } from './deliveries.ts';
 import type { Device } from './device.ts';
@@ -46,7 +44,7 @@ const [PLAIN_HEADERS] = BARE_HEADERS;
  * publish of that client to the same topic only replaces the payload.
  */
 const plain = {
-  source: undefined as Source | undefined,
+  gate: undefined as PublishGate | undefined,
   topic: Buffer.allocUnsafeSlow(MAX_PLAIN_TOPIC_BYTES),
   topicBytes: 0,
   buffer: Buffer.allocUnsafeSlow(MAX_PLAIN_TOPIC_BYTES + PLAIN_HEADERS.length + MAX_PLAIN_PAYLOAD_BYTES),
@@ -85,7 +83,6 @@ export class Intake {
   readonly #account: MqttAccount;
   readonly #device: Device;
   readonly #session: IntakeSession;
-  readonly #source: Source;
   #aliases: Map<number, string> | undefined;
   #batch: Acknowledgement[] = [];
   #unsettled = 0;
@@ -105,7 +102,6 @@ export class Intake {
     this.#account = account;
     this.#device = device;
     this.#session = session;
-    this.#source = new Source('client', account.link.account, device);
   }
 
   /** False: the packet must wait. @throws {PacketError} */
@@ -133,9 +129,9 @@ export class Intake {
     if (this.#isBatchClosed && this.#unsettled === 0) this.#acknowledge();
   }
 
-  /** Call it when the client's permissions have changed, and when it has gone. */
+  /** Call it when the client has gone. */
   forgetLastTopic(): void {
-    if (plain.source === this.#source) plain.source = undefined;
+    if (plain.gate === this.#device.author.gate) plain.gate = undefined;
   }
 
   /** Resolves when all that the client has sent is stored, or has failed. */
@@ -151,22 +147,23 @@ export class Intake {
     if (retain || properties !== undefined || topicBytes > MAX_PLAIN_TOPIC_BYTES) return false;
     if (payloadBytes > MAX_PLAIN_PAYLOAD_BYTES || payloadBytes + PLAIN_HEADERS.length > this.#device.maxPayload)
       return false;
-    const source = this.#source;
+    const { gate } = this.#device.author;
     const { message } = plain;
-    const isSame = plain.source === source && plain.topicBytes === topicBytes && isLastTopic(buffer, topicStart);
+    const isSame = plain.gate === gate && plain.topicBytes === topicBytes && isLastTopic(buffer, topicStart);
     if (!isSame) {
-      plain.source = undefined;
+      plain.gate = undefined;
       if (writeOrdinarySubject(plain.buffer, 0, buffer, topicStart, topicEnd) < 0) return false;
       if (topicBytes > this.#device.limits.maxControlLine) return false;
-      if (!mayPublish(this.#device.rights, plain.buffer, 0, topicBytes)) return false;
       plain.topicBytes = copyBytes(plain.topic, 0, buffer, topicStart, topicEnd);
       copyBytes(plain.buffer, topicBytes, PLAIN_HEADERS, 0, PLAIN_HEADERS.length);
       message.setBuffer(plain.buffer);
       message.subjectEnd = topicBytes;
     }
-    source.begin(message, isSame);
-    if (source.mapping !== undefined) return false;
-    plain.source = source;
+    // The gate need not read the headers, which are always the same.
+    message.setBody(plain.buffer, topicBytes, topicBytes, topicBytes);
+    const permitted = gate.admit(message, isSame);
+    if (permitted !== message) return false;
+    plain.gate = gate;
     const bodyAt = topicBytes + PLAIN_HEADERS.length;
     message.setBody(
       plain.buffer,
@@ -174,7 +171,7 @@ export class Intake {
       bodyAt,
       copyBytes(plain.buffer, bodyAt, buffer, payloadStart, payloadEnd),
     );
-    this.#context.router.path.deliver(source, source.match(message), message);
+    gate.publish(permitted, message);
     return true;
   }
 
@@ -187,9 +184,9 @@ export class Intake {
     const envelope = { qos, retain, from, properties: forwarded(packet.properties) };
     const payload = packet.buffer.subarray(packet.payloadStart, packet.payloadEnd);
     this.forgetLastTopic();
-    const { message, reason } = admitted({ topic, envelope, payload }, this.#device, this.#source, this.#context);
+    const { message, reason } = admitted({ topic, envelope, payload }, this.#device, this.#context);
     if (qos === 0) {
-      if (message !== undefined) this.#account.dispatch.publish(message, this.#author());
+      if (message !== undefined) this.#account.dispatch.publish(message, this.#device.author);
       return;
     }
     if (qos === 2 && message !== undefined) this.#countHeld(id);
@@ -203,7 +200,7 @@ export class Intake {
     }
     const receipts = new Receipts(this.#settled);
     ack.outcome = receipts;
-    this.#account.dispatch.publish(message, this.#author(), receipts);
+    this.#account.dispatch.publish(message, this.#device.author, receipts);
   }
 
   /**
@@ -214,7 +211,7 @@ export class Intake {
     if (this.#hasWaited) return false;
     const subject = Buffer.from(subjectOfTopic(buffer.toString('utf8', topicStart, topicEnd)) ?? '');
     if (subject.length === 0) return false;
-    const { plain: matches } = this.#source.account.match(subject, 0, subject.length);
+    const { plain: matches } = this.#account.link.account.match(subject, 0, subject.length);
     const waits = matches.flatMap(({ subscriber }) => subscribingOf(subscriber) ?? []);
     if (waits.length === 0) return false;
     this.#device.hold();
@@ -223,10 +220,6 @@ export class Intake {
       this.#device.resume();
     });
     return true;
-  }
-
-  #author(): Author {
-    return { user: this.#device.rights.user, publisher: this.#device };
   }
 
   #topicOf({ buffer, topicStart, topicEnd, properties }: PublishView): string {
@@ -263,6 +256,7 @@ export class Intake {
       claim,
       messageId: `${claim}-${++this.#holdCount}`,
       dup,
+      isAnswer: !this.#device.mayPublish(message.subject),
       publisher: this.#device,
     };
     // The first message of a session waits here for a write of its record.
@@ -312,7 +306,7 @@ export class Intake {
     const { heldAs } = this.#session;
     while (this.#releases.length > 0) {
       const ids = this.#releases.slice(0, RELEASES_AT_ONCE);
-      const outcomes = await this.#account.releases.release(heldAs, ids, this.#author());
+      const outcomes = await this.#account.releases.release(heldAs, ids, this.#device.author);
       this.#releases.splice(0, ids.length);
       for (const [at, outcome] of outcomes.entries()) {
         if (outcome instanceof StoreError) {
@@ -359,31 +353,21 @@ export function forwarded(given: Properties | undefined): Properties | undefined
 export function admitted(
   { topic, envelope, payload }: { readonly topic: string; readonly envelope: Envelope; readonly payload: Buffer },
   device: Device,
-  source: Source,
   context: BrokerContext,
-): { readonly message?: TopicMessage; readonly reason: number } {
+): { readonly message?: Permitted<TopicMessage>; readonly reason: number } {
   const own = subjectOfTopic(topic);
   if (own === undefined) throw new PacketError(REASON.invalidTopic, 'a topic is empty or has a wildcard');
-  let bytes: Buffer = Buffer.from(own);
-  if (bytes.length > device.limits.maxControlLine)
+  if (Buffer.byteLength(own) > device.limits.maxControlLine)
     throw new PacketError(REASON.invalidTopic, 'a topic is longer than max_control_line');
-  if (encodeHeaders(envelope, 'live').length + payload.length > device.maxPayload)
+  const headers = encodeHeaders(envelope, 'live');
+  if (headers.length + payload.length > device.maxPayload)
     throw new PacketError(REASON.tooLarge, 'maximum payload exceeded');
-  let subject = own;
-  if (source.account.mappings !== undefined) {
-    const given = new Message();
-    given.setBuffer(bytes);
-    given.subjectEnd = bytes.length;
-    const mapped = context.router.path.map(source, given, false);
-    if (source.mapping !== undefined && source.isLost) return { reason: REASON.success };
-    bytes = mapped.subjectBuffer.subarray(mapped.subjectStart, mapped.subjectEnd);
-    subject = bytes.toString();
-  }
-  const isAnswer = (): boolean =>
-    !isServerSubject(bytes, 0, bytes.length) && device.answers?.take(byteString(subject)) === true;
-  if (!subject.startsWith(OWN_PREFIX) && (mayPublish(device.rights, bytes) || isAnswer()))
-    return { message: { subject, envelope, payload }, reason: REASON.success };
+  const { gate } = device.author;
+  const subject = gate.map(own);
+  if (subject === undefined) return { reason: REASON.success };
+  const message = gate.permit({ subject, envelope, payload }, headers);
+  if (message !== undefined) return { message, reason: REASON.success };
   context.counters.dropped.permission++;
-  device.logRefusal('Publish Violation', subject);
+  device.logRefusal('Publish Violation', fromByteString(gate.violation!.subject));
   return { reason: REASON.notAuthorized };
 }

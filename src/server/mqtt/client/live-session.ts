@@ -2,7 +2,6 @@
  * Owns a session while its client is connected: resuming it, changing its subscriptions, and keeping its record and its
  * consumer in step with them. A subscription is acknowledged only when both have it.
  */
-import { byteString } from '../../../base/byte-string.ts';
 import { filterMemoryBytes } from '../../../base/subjects.ts';
 import {
   encodeSuback,
@@ -13,7 +12,6 @@ import {
   isFailure,
   isStored,
   type Outgoing,
-  OWN_PREFIX,
   parseFilter,
   type Qos,
   REASON,
@@ -24,6 +22,7 @@ import {
 import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
 import { type Claim, Superseded } from '../sessions/claim.ts';
+import { mayReceive, maySubscribe } from '../sessions/readers.ts';
 import { removeFormerConsumers } from '../sessions/reference-session.ts';
 import type { ConsumerInfo } from '../store/consumers.ts';
 import { SharedRun } from '../store/shared-run.ts';
@@ -64,6 +63,8 @@ export class LiveSession implements IntakeSession {
   #changes: Promise<void> | undefined;
   #holding: Promise<string> | undefined;
   #retainedFeed: RetainedFeed | undefined;
+  /** Differs from the record's filters while a SUBSCRIBE is being stored. */
+  #usedFilters: readonly Filter[] = [];
   #keptBytes = 0;
 
   /** `window`: most unacknowledged messages. */
@@ -93,15 +94,13 @@ export class LiveSession implements IntakeSession {
   /** Prepares the session, calls `accept` to send CONNACK, and then sends what was in flight. @throws {StoreError} */
   async resume(accept: () => void): Promise<void> {
     const { record } = this.claim;
-    const { consumers, sessions } = this.#account;
-    const { isOutboxFinal, filters: before } = record;
+    const { consumers } = this.#account;
+    const { isOutboxFinal } = record;
     record.isOutboxFinal = false;
-    record.filters = before.filter((filter) => this.#maySubscribe(filter));
     const needsConsumer = record.filters.some(isStored);
-    if (record.filters.length < before.length || (needsConsumer && !record.hasConsumer)) {
-      record.hasConsumer ||= needsConsumer;
+    if (needsConsumer && !record.hasConsumer) {
+      record.hasConsumer = true;
       await this.#saves.run();
-      await sessions.leaveShares(before.filter((filter) => !record.filters.includes(filter)));
     }
     const [info] = await Promise.all([
       needsConsumer ? consumers.confirmSession(record, this.#window) : this.#fitConsumer(),
@@ -211,11 +210,14 @@ export class LiveSession implements IntakeSession {
     });
   }
 
-  /** Ends the subscriptions that new permissions forbid. MQTT has no way to tell the client. */
+  /** MQTT can't tell a client that a subscription has ended. So one that is forbidden stays, and gets no messages. */
   rightsChanged(): void {
-    if (this.deliveries === undefined || this.claim.record.filters.every((filter) => this.#maySubscribe(filter)))
-      return;
-    void this.#change(() => this.#setFilters(this.claim.record.filters.filter((filter) => this.#maySubscribe(filter))));
+    const { record } = this.claim;
+    const before = record.login;
+    record.login = this.#device.author.login;
+    if (this.deliveries === undefined) return;
+    this.#useFilters(this.#usedFilters);
+    if (record.login?.grant?.claims !== before?.grant?.claims) this.#saveSoon();
   }
 
   /** Call it after the connection has closed. Resolves when the record has the last state, and no write is open. */
@@ -248,7 +250,7 @@ export class LiveSession implements IntakeSession {
 
   async #setFilters(filters: readonly Filter[]): Promise<void> {
     const { record } = this.claim;
-    const { consumers, sessions } = this.#account;
+    const { consumers, shares } = this.#account;
     const before = record.filters;
     const isSame = record.hasConsumer && storedSubjects(before).join(' ') === storedSubjects(filters).join(' ');
     record.filters = filters;
@@ -262,7 +264,7 @@ export class LiveSession implements IntakeSession {
     ]);
     if (info !== undefined && !this.#device.closed) this.deliveries!.attach(info);
     const kept = new Set(storedShares(filters).map(({ filter }) => filter));
-    await sessions.leaveShares(before.filter(({ filter }) => !kept.has(filter)));
+    await shares.leave(before.filter(({ filter }) => !kept.has(filter)));
   }
 
   /** Creates, updates or deletes the session's consumer, as the saved filters demand. */
@@ -281,7 +283,8 @@ export class LiveSession implements IntakeSession {
   #useFilters(filters = this.claim.record.filters): void {
     const { key } = this.claim.record;
     if (this.#device.closed) return;
-    this.deliveries!.setFilters(filters);
+    this.#usedFilters = filters;
+    this.deliveries!.setFilters(filters.filter((filter) => maySubscribe(this.#device.rights, filter)));
     this.from = filters.some(({ noLocal }) => noLocal) ? key : undefined;
     this.#charge(SESSION_BYTES + memoryOfFilters(filters));
   }
@@ -306,15 +309,8 @@ export class LiveSession implements IntakeSession {
     const qos = Math.min(request.qos, mostQos) as Qos;
     const filter = { filter: text, subjects, group, qos, noLocal, retainAsPublished, subscriptionId, afterSeq };
     // Both versions get the code that the reference server gives, and that Eclipse Paho's conformance tests expect.
-    return this.#maySubscribe(filter) ? filter : this.#refuse('Subscription Violation', subject, REASON.unspecified);
-  }
-
-  #maySubscribe({ subjects, group }: Filter): boolean {
-    const { permissions } = this.#device.rights;
-    const queue = group === undefined ? undefined : byteString(group);
-    return subjects.every(
-      (subject) => !subject.startsWith(OWN_PREFIX) && permissions?.maySubscribe(byteString(subject), queue) !== false,
-    );
+    if (maySubscribe(this.#device.rights, filter)) return filter;
+    return this.#refuse('Subscription Violation', subject, REASON.unspecified);
   }
 
   #refuse(kind: string, subject: string, reason: number): number {
@@ -344,7 +340,6 @@ export class LiveSession implements IntakeSession {
   /** The retained messages that the last connection has left unacknowledged, by packet id. */
   async #retainedInFlight(): Promise<Map<number, Outgoing>> {
     const { outbox, filters } = this.claim.record;
-    const { permissions } = this.#device.rights;
     const found = new Map<number, Outgoing>();
     const flights = outbox.flights.filter(({ source, step }) => source === 'retained' && step === 'sent');
     if (flights.length === 0) return found;
@@ -352,9 +347,11 @@ export class LiveSession implements IntakeSession {
     const bySeq = new Map(messages.map((message) => [message.seq, message]));
     for (const { seq, id } of flights) {
       const message = bySeq.get(seq);
-      if (message === undefined || permissions?.mayReceive?.(byteString(message.subject), undefined) === false)
-        continue;
-      const matches = storedMatches(filters, '', message, Infinity);
+      if (message === undefined) continue;
+      const { rights } = this.#device;
+      const matches = storedMatches(filters, '', message, Infinity).filter(
+        (filter) => maySubscribe(rights, filter) && mayReceive(rights, filter, message.subject),
+      );
       if (matches.length > 0) found.set(id, retainedCopy(this.#context, message, matches));
     }
     return found;

@@ -2,7 +2,6 @@
  * Owns the course of one connection from its login to its end: taking the session, CONNACK, and afterwards storing how
  * the connection ended. That last step outlasts the connection, and is repeated until the streams answer.
  */
-import { byteString } from '../../../base/byte-string.ts';
 import { shortHash } from '../../../base/short-hash.ts';
 import {
   type Acceptance,
@@ -14,7 +13,7 @@ import {
   type SessionRecord,
   type Will,
 } from '../../../mqtt/index.ts';
-import { Source } from '../../router/index.ts';
+import type { Identity } from '../../client/rights/connection-auth.ts';
 import type { MqttAccount } from '../account.ts';
 import { type BrokerContext, delay, maxExpiryMs, wallMs } from '../context.ts';
 import { type Claim, Superseded } from '../sessions/claim.ts';
@@ -54,7 +53,12 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
     this.#device = device;
     this.keepAliveS = mostS > 0xffff ? keepAliveS : Math.min(keepAliveS || mostS, mostS);
     const expiryS = version === 5 ? (properties.sessionExpiryS ?? 0) : cleanStart ? 0 : NEVER_S;
-    this.#arrival = { clientId, version, user: device.rights.user, expiryS, will: this.#willOf(connect) };
+    const { user, login } = device.author;
+    this.#arrival = { clientId, version, user, login, expiryS, will: this.#willOf(connect) };
+  }
+
+  get rights(): Identity {
+    return this.#device.rights;
   }
 
   get claim(): Claim | undefined {
@@ -63,10 +67,12 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
 
   /** Takes the session, and resolves when it is served or has failed. `accept` sends CONNACK. */
   async begin(connect: Connect, accept: (acceptance: Acceptance) => void): Promise<void> {
-    const { holdings } = this.#account.sessions;
-    this.#holding = holdings.enter(shortHash(this.#arrival.clientId), this, REASON.takenOver);
+    const { sessions } = this.#account;
+    const hash = shortHash(this.#arrival.clientId);
     try {
-      await holdings.turnOf(this.#holding);
+      sessions.checkMayEvict(hash, this.rights);
+      this.#holding = sessions.holdings.enter(hash, this, REASON.takenOver);
+      await sessions.holdings.turnOf(this.#holding);
       await this.#serve(connect, accept);
     } catch (error) {
       this.#failed(error);
@@ -121,13 +127,8 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
     if (reason === REASON.success) record.will = undefined;
   }
 
-  rightsChanged(): void {
-    const record = this.claim?.record;
-    const subject = record?.will?.message.subject;
-    if (subject !== undefined && this.#device.rights.permissions?.mayPublish(byteString(subject)) === false)
-      record!.will = undefined;
-    this.intake?.forgetLastTopic();
-    this.session?.rightsChanged();
+  dropWill(): void {
+    if (this.claim !== undefined) this.claim.record.will = undefined;
   }
 
   /** Call it when the connection has ended. */
@@ -151,7 +152,7 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
     } catch (error) {
       this.#failed(error);
     }
-    await this.#account.sessions.holdings.leave(this.#holding!);
+    if (this.#holding !== undefined) await this.#account.sessions.holdings.leave(this.#holding);
     this.#context.departures.remove();
     this.#device.data.release();
   }
@@ -183,8 +184,7 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
     if (qos === 2 && this.#context.options().rejectQos2Publish)
       throw new PacketError(REASON.qosNotSupported, 'a will of QoS 2 is refused by reject_qos2_publish');
     const envelope = { qos, retain, properties: forwarded(properties) };
-    const source = new Source('client', this.#account.link.account, this.#device);
-    const { message, reason } = admitted({ topic, envelope, payload }, this.#device, source, this.#context);
+    const { message, reason } = admitted({ topic, envelope, payload }, this.#device, this.#context);
     if (reason !== REASON.success && version === 5)
       throw new PacketError(reason, 'no permission for the topic of the will');
     return message && { message, delayS: properties.willDelayS ?? 0 };

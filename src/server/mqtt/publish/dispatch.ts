@@ -5,28 +5,22 @@
  *     QoS 1 and 2  ─▶ `$MQTT_msgs`, here and in each account that an import leads to
  *     retain flag  ─▶ `$MQTT_rmsgs`
  *
- * With QoS 1 and 2 it is published once all of these streams have acknowledged it, the users' own included.
+ * It takes only messages that the gate of their author has permitted. With QoS 1 and 2 a message is published once all of these streams have acknowledged it, the users' own included.
  */
 import { withHeader } from '../../../base/headers/header-block.ts';
 import { certificateOf, encodeHeaders, type TopicMessage } from '../../../mqtt/index.ts';
-import { type MatchResult, Source, streamsIn } from '../../router/index.ts';
+import { type MatchResult, type Permitted, Source, streamsIn } from '../../router/index.ts';
 import type { Publisher } from '../../router/types.ts';
 import type { BrokerContext } from '../context.ts';
-import { messageOf } from '../message-layout.ts';
+import { MESSAGE_PREFIX, messageOf } from '../message-layout.ts';
 import type { RetainedMessages } from '../store/retained.ts';
 import { StoreError } from '../store/store-error.ts';
 import type { Awaiting, Stored, StreamLink } from '../store/stream-link.ts';
-import { MESSAGE_PREFIX } from '../store/streams.ts';
+import type { Author } from './author.ts';
 import { importedCopies } from './imported-copies.ts';
 import { ResponseRoutes } from './response-routes.ts';
 
 const MESSAGE_ID = 'Nats-Msg-Id';
-
-export interface Author {
-  readonly user: string;
-  /** Undefined: the message has no connection. */
-  readonly publisher?: Publisher | undefined;
-}
 
 /** Gathers the answers of the streams to one message. The first failure counts. */
 export class Receipts implements Awaiting {
@@ -70,8 +64,8 @@ export class Dispatch {
   constructor(context: BrokerContext, parts: DispatchParts) {
     this.#context = context;
     this.#parts = parts;
-    this.responses = new ResponseRoutes(context, parts.link.account.name, (message) => {
-      this.#route(message, undefined, 'all');
+    this.responses = new ResponseRoutes(context, parts.link.account.name, (message, author) => {
+      this.#route(message, author, 'all');
     });
     let loggedMs = -Infinity;
     this.#unawaited = {
@@ -86,15 +80,15 @@ export class Dispatch {
   }
 
   /** Copies what it keeps. Without `receipts`, the message must have QoS 0. */
-  publish(message: TopicMessage, author: Author, receipts?: Receipts): void {
-    if (message.envelope.qos === 0) this.#route(message, author.publisher, 'all');
-    else this.#store(message, author, receipts!, { match: this.#route(message, author.publisher, 'subscribers') });
+  publish(message: Permitted<TopicMessage>, author: Author, receipts?: Receipts): void {
+    if (message.envelope.qos === 0) this.#route(message, author, 'all');
+    else this.#store(message, author, receipts!, { match: this.#route(message, author, 'subscribers') });
     this.#retain(message, author, receipts);
     receipts?.answered();
   }
 
   /** Like `publish`. @throws {StoreError} */
-  async published(message: TopicMessage, author: Author): Promise<void> {
+  async published(message: Permitted<TopicMessage>, author: Author): Promise<void> {
     const { failure } = await new Promise<Receipts>((resolve) => {
       this.publish(message, author, new Receipts(resolve));
     });
@@ -105,19 +99,19 @@ export class Dispatch {
    * Publishes a message that may have been published before with the same id. Streams then keep only the first, and
    * subscribers get it only if the streams didn't have it. @throws {StoreError}
    */
-  async publishOnce(message: TopicMessage, author: Author, messageId: string): Promise<void> {
+  async publishOnce(message: Permitted<TopicMessage>, author: Author, messageId: string): Promise<void> {
     const { failure, isDuplicate } = await this.storeOnce(message, author, messageId);
     if (!isDuplicate && failure?.isPassing !== true) this.announce(message, author);
     if (failure !== undefined) throw failure;
   }
 
   /** The part of publishing that nobody acknowledges. */
-  announce(message: TopicMessage, { publisher }: Author): void {
-    this.#route(message, publisher, message.envelope.qos === 0 ? 'all' : 'subscribers');
+  announce(message: Permitted<TopicMessage>, author: Author): void {
+    this.#route(message, author, message.envelope.qos === 0 ? 'all' : 'subscribers');
   }
 
   /** The part of publishing that streams acknowledge. It may be repeated with the same id. */
-  storeOnce(message: TopicMessage, author: Author, messageId: string): Promise<Receipts> {
+  storeOnce(message: Permitted<TopicMessage>, author: Author, messageId: string): Promise<Receipts> {
     return new Promise((resolve) => {
       const receipts = new Receipts(resolve);
       const subject = Buffer.from(message.subject);
@@ -129,14 +123,11 @@ export class Dispatch {
   }
 
   /** Returns the receivers of the message's subject. */
-  #route(
-    { subject, envelope, payload }: TopicMessage,
-    publisher: Publisher | undefined,
-    to: 'all' | 'subscribers',
-  ): MatchResult {
+  #route({ subject, envelope, payload }: TopicMessage, author: Author, to: 'all' | 'subscribers'): MatchResult {
     const { path } = this.#context.router;
     const { account } = this.#parts.link;
-    const reply = this.responses.replyFor(envelope.properties);
+    const { publisher } = author;
+    const reply = this.responses.replyFor(envelope.properties, author);
     const message = messageOf({ subject, headers: encodeHeaders(envelope, 'live'), payload }, reply);
     const source = new Source('server', account, publisher);
     const match = account.match(message.buffer, 0, message.subjectEnd);
@@ -199,8 +190,10 @@ export class Dispatch {
     if (certificate === undefined) {
       if (envelope.retain) this.#parts.retained.put(message, author, receipts?.expecting() ?? this.#unawaited);
     } else if (!envelope.retain) {
-      const copy = { ...message, subject: certificate, envelope: { ...envelope, retain: true } };
-      this.publish(copy, author, receipts?.expecting());
+      const copy = { subject: certificate, envelope: { ...envelope, retain: true }, payload: message.payload };
+      const permitted = author.permit(copy, 'derived');
+      if (permitted === undefined) this.#context.counters.dropped.permission++;
+      else this.publish(permitted, author, receipts?.expecting());
     }
   }
 }

@@ -4,7 +4,8 @@ import type { BrokerContext } from '../context.ts';
 import type { HeldMessage, HeldMessages } from '../store/held-messages.ts';
 import { PacedReads, payloadBytes } from '../store/paced-reads.ts';
 import { asStoreError, StoreError } from '../store/store-error.ts';
-import type { Author, Dispatch } from './dispatch.ts';
+import type { Author } from './author.ts';
+import type { Dispatch } from './dispatch.ts';
 
 const READS_AT_ONCE = 256;
 
@@ -12,12 +13,14 @@ const READS_AT_ONCE = 256;
 export type ReleaseOutcome = number | StoreError;
 
 export class Releases {
+  readonly #context: BrokerContext;
   readonly #held: HeldMessages;
   readonly #dispatch: Dispatch;
   readonly #reads: PacedReads;
 
   constructor(context: BrokerContext, held: HeldMessages, dispatch: Dispatch) {
     const share = context.memoryBudget.shares.publishes;
+    this.#context = context;
     this.#held = held;
     this.#dispatch = dispatch;
     this.#reads = new PacedReads(context, { share, mostAtOnce: READS_AT_ONCE, mustWait: () => share.isUsedUp });
@@ -35,7 +38,7 @@ export class Releases {
     for (let read = reads.shift(); read !== undefined; read = reads.shift()) {
       const found = await read;
       if (found instanceof StoreError) return [...(await Promise.all(outcomes)), found];
-      outcomes.push(found === undefined ? Promise.resolve(REASON.idNotFound) : this.#publish(found, author));
+      outcomes.push(found === undefined ? Promise.resolve(REASON.idNotFound) : this.publish(found, author));
     }
     return Promise.all(outcomes);
   }
@@ -47,12 +50,27 @@ export class Releases {
     );
   }
 
-  /** The message is removed before PUBCOMP, because the client then uses its packet id for another one. */
-  #publish(message: HeldMessage, author: Author): Promise<ReleaseOutcome> {
-    const { seq, messageId } = message;
-    return this.#dispatch
-      .publishOnce(message, author, messageId)
-      .then(() => this.#held.remove({ seq }))
-      .then(() => REASON.success, asStoreError);
+  /**
+   * Publishes a held message if its author still may, and removes it. That comes before PUBCOMP, because the client then
+   * uses its packet id for another one. `author` undefined: the user is gone.
+   */
+  async publish(held: HeldMessage, author: Author | undefined): Promise<ReleaseOutcome> {
+    const message = author?.permit(held, held.isAnswer ? 'answered' : undefined);
+    try {
+      if (message === undefined) this.#denied(held, author);
+      else await this.#dispatch.publishOnce(message, author!, held.messageId);
+      await this.#held.remove(held);
+      return message === undefined ? REASON.idNotFound : REASON.success;
+    } catch (error) {
+      return asStoreError(error);
+    }
+  }
+
+  #denied({ subject }: HeldMessage, author: Author | undefined): void {
+    this.#context.counters.dropped.permission++;
+    this.#context.denials.write('warn', { kind: 'release', source: author?.user ?? '' }, () => 'mqtt.releaseDenied', {
+      user: author?.user,
+      subject,
+    });
   }
 }

@@ -34,6 +34,12 @@ export class HashTaken extends StoreError {
   }
 }
 
+export class ForeignSession extends StoreError {
+  constructor() {
+    super(0, 'connection refused: the session of this client id belongs to a user with other permissions');
+  }
+}
+
 /** @throws {StoreError} */
 export async function loadRecord({ streams, directory }: Records, hash: string): Promise<Loaded> {
   const knownSeq = directory.entries.get(hash)?.seq ?? 0;

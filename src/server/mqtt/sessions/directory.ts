@@ -2,7 +2,15 @@
  * Owns this node's summary of all session records in the account. It lags behind the stream, so it only says where to
  * look: whoever acts on an entry reads the record first, and writes it on condition that it hasn't changed.
  */
-import { type Absence, decodeRecord, type SessionRecord, shareKey, storedShares } from '../../../mqtt/index.ts';
+import type { PastLogin } from '../../../base/past-login.ts';
+import {
+  type Absence,
+  decodeRecord,
+  loginOf,
+  type SessionRecord,
+  shareKey,
+  storedShares,
+} from '../../../mqtt/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { SESSIONS, type Streams } from '../store/streams.ts';
 import { SharedRun } from '../store/shared-run.ts';
@@ -18,6 +26,8 @@ export interface Entry
   readonly filterCount: number;
   /** Keys of the shared subscriptions whose consumers it needs. */
   readonly shares: readonly string[];
+  /** Defined if it has such subscriptions. */
+  readonly login: PastLogin | undefined;
 }
 
 export function entryOf(seq: number, record: SessionRecord): Entry {
@@ -37,6 +47,7 @@ export function entryOf(seq: number, record: SessionRecord): Entry {
     will: will && { delayS: will.delayS },
     filterCount: filters.length,
     shares: shares.length === 0 ? NO_SHARES : shares,
+    login: shares.length === 0 ? undefined : loginOf(record),
   };
 }
 

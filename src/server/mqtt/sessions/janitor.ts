@@ -178,7 +178,7 @@ export class Janitor {
     for (const key of unused) {
       const info = await this.#infoIfUnbound(consumers.nameOf(key));
       if (info === undefined) continue;
-      if (info.config.deliver_group !== undefined) await this.#sessions.dropShareIfUnused(key);
+      if (info.config.deliver_group !== undefined) await this.#stores.shares.dropIfUnused(key);
       else if ((await loadRecord(this.#stores, key.split('-')[0]!)).record?.key !== key)
         await consumers.remove(info.name);
     }

@@ -7,25 +7,30 @@
  */
 import { randomToken } from '../../../base/random-token.ts';
 import { shortHash } from '../../../base/short-hash.ts';
-import {
-  endsAtMs,
-  type Filter,
-  newRecord,
-  REASON,
-  type SessionRecord,
-  shareKey,
-  storedShares,
-  willDueAtMs,
-} from '../../../mqtt/index.ts';
+import { endsAtMs, loginOf, newRecord, REASON, type SessionRecord, willDueAtMs } from '../../../mqtt/index.ts';
+import type { Identity } from '../../client/rights/connection-auth.ts';
 import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
-import type { Author, Dispatch } from '../publish/dispatch.ts';
+import { Author } from '../publish/author.ts';
+import type { Dispatch } from '../publish/dispatch.ts';
+import type { Releases } from '../publish/releases.ts';
 import type { Consumers } from '../store/consumers.ts';
 import type { HeldMessages } from '../store/held-messages.ts';
-import { API_CODE, asStoreError } from '../store/store-error.ts';
-import { Claim, HashTaken, type Loaded, loadRecord, NO_RECORD, type Records, Superseded } from './claim.ts';
+import { API_CODE, StoreError } from '../store/store-error.ts';
+import {
+  Claim,
+  ForeignSession,
+  HashTaken,
+  type Loaded,
+  loadRecord,
+  NO_RECORD,
+  type Records,
+  Superseded,
+} from './claim.ts';
 import { Holdings } from './holdings.ts';
 import { Owners } from './owners.ts';
+import { type Handover, mayTakeOver, mayTakeOverMessage } from './readers.ts';
 import { progressOf, removeFormerConsumers } from './reference-session.ts';
+import type { Shares } from './shares.ts';
 
 const TOKEN_LENGTH = 8;
 const MAX_ATTEMPTS = 8;
@@ -34,11 +39,14 @@ export interface SessionStores extends Records {
   readonly consumers: Consumers;
   readonly held: HeldMessages;
   readonly dispatch: Dispatch;
+  readonly releases: Releases;
+  readonly shares: Shares;
 }
 
-export type Arrival = Pick<SessionRecord, 'clientId' | 'version' | 'user' | 'expiryS' | 'will'>;
+export type Arrival = Pick<SessionRecord, 'clientId' | 'version' | 'user' | 'login' | 'expiryS' | 'will'>;
 
 export interface ArrivingClient {
+  readonly rights: Identity;
   /** Is asked with each record that is loaded for the client, or without one. False ends the attempt. */
   takes(record: SessionRecord | undefined): boolean;
 }
@@ -82,7 +90,7 @@ export class Sessions {
       // Most new clients have no record. If the directory is wrong about that, the write fails.
       const isKnown = attempt > 1 || this.#stores.directory.entries.has(hash);
       try {
-        const loaded = isKnown ? await this.#loadReleased(hash, REASON.takenOver) : NO_RECORD;
+        const loaded = isKnown ? await this.#loadReleased(hash, REASON.takenOver, client.rights) : NO_RECORD;
         return client.takes(loaded.record) ? await this.#open(hash, loaded, arrival, isCleanStart) : undefined;
       } catch (error) {
         if (!(error instanceof Superseded) || attempt === MAX_ATTEMPTS) throw error;
@@ -106,7 +114,7 @@ export class Sessions {
     claim.record.isOutboxFinal = false;
     await claim.save();
     claim.record.isOutboxFinal = isOutboxFinal;
-    if (hasEnded) await this.leaveShares(former.filters);
+    if (hasEnded) await this.#stores.shares.leave(former.filters);
     return { claim, isPresent: !hasEnded };
   }
 
@@ -118,10 +126,11 @@ export class Sessions {
     if (record.will?.isPostponed === true) return;
     if (hasEnded) {
       await claim.remove();
-      await this.leaveShares(record.filters);
+      await this.#stores.shares.leave(record.filters);
       return;
     }
-    if (claim.hasDoubts && record.heldAs !== undefined) await this.#finishReleases(record.heldAs, record);
+    if (claim.hasDoubts && record.heldAs !== undefined)
+      await this.#finishReleases(record.heldAs, this.#authorOf(record));
     record.owner = undefined;
     await claim.save();
     this.onAbsent?.(claim.hash, record);
@@ -144,34 +153,44 @@ export class Sessions {
     });
   }
 
-  /** Call it after the record has ceased to name these filters. A failure leaves the work to the janitor. */
-  async leaveShares(filters: readonly Filter[]): Promise<void> {
-    for (const filter of storedShares(filters)) await this.dropShareIfUnused(shareKey(filter)).catch(asStoreError);
+  /** Call it before a client evicts the session's holder on this node. @throws {ForeignSession} */
+  checkMayEvict(hash: string, rights: Identity): void {
+    const record = this.holdings.get(hash)?.holder.claim?.record;
+    const users = record && this.#handover(record, rights);
+    if (users !== undefined && !mayTakeOver(record!, users)) throw new ForeignSession();
   }
 
-  /** A session that joins meanwhile may have found the consumer, so its deletion is checked afterwards. */
-  async dropShareIfUnused(key: string): Promise<void> {
-    const { consumers } = this.#stores;
-    if ((await this.#anyMember(key)) !== undefined) return;
-    await consumers.remove(consumers.nameOf(key));
-    const filter = await this.#anyMember(key);
-    if (filter !== undefined) await consumers.putShare(filter);
+  /** @throws {StoreError} or `ForeignSession` */
+  async #checkMayTake(record: SessionRecord, rights: Identity): Promise<void> {
+    const users = this.#handover(record, rights);
+    if (users === undefined) return;
+    if (!mayTakeOver(record, users)) throw new ForeignSession();
+    if (record.heldAs === undefined) return;
+    for await (const page of this.#stores.held.all(record.heldAs))
+      if (!page.every((message) => mayTakeOverMessage(message, users))) throw new ForeignSession();
   }
 
-  async #anyMember(key: string): Promise<Filter | undefined> {
-    const { directory } = this.#stores;
-    await directory.sync();
-    for (const [hash] of [...directory.entries].filter(([, { shares }]) => shares.includes(key))) {
-      const { record } = await loadRecord(this.#stores, hash);
-      const filter = storedShares(record?.filters ?? []).find((each) => shareKey(each) === key);
-      if (filter !== undefined) return filter;
-    }
-    return undefined;
+  /** Undefined: the session has no other user that could lose anything. */
+  #handover(record: SessionRecord, to: Identity): Handover | undefined {
+    if (record.user === to.user || to.permissions === undefined) return undefined;
+    if (record.owner === undefined && endsAtMs(record, maxExpiryMs(this.#context)) <= wallMs(this.#context))
+      return undefined;
+    const from = this.#context.authenticator.rightsOf?.(to.account, loginOf(record));
+    return from && { from, to };
   }
 
-  /** Loads the record, after its owner on another node has had the chance to close its connection. */
-  async #loadReleased(hash: string, reason: number): Promise<Loaded> {
+  /** Undefined: the session's user is gone. */
+  #authorOf(record: SessionRecord): Author | undefined {
+    return Author.absent(this.#context, this.#stores.streams.link.account.name, loginOf(record));
+  }
+
+  /**
+   * Loads the record, after its owner on another node has had the chance to close its connection. `taker`: the rights of
+   * the client that wants the session.
+   */
+  async #loadReleased(hash: string, reason: number, taker?: Identity): Promise<Loaded> {
     const loaded = await loadRecord(this.#stores, hash);
+    if (taker !== undefined && loaded.record !== undefined) await this.#checkMayTake(loaded.record, taker);
     const owner = loaded.record?.owner;
     if (owner === undefined || owner === this.#context.serverId || !this.owners.isReachable(owner)) return loaded;
     await this.owners.askToRelease(owner, hash, reason);
@@ -211,23 +230,31 @@ export class Sessions {
   }
 
   /** The client may repeat its PUBREL later than the streams remember ids. A message that one refuses stays held. */
-  async #finishReleases(heldAs: string, author: Author): Promise<void> {
-    const { held, dispatch } = this.#stores;
+  async #finishReleases(heldAs: string, author: Author | undefined): Promise<void> {
+    const { held, releases } = this.#stores;
     for await (const message of held.halfReleased(heldAs)) {
-      const failure = await dispatch.publishOnce(message, author, message.messageId).catch(asStoreError);
-      if (failure === undefined) await held.remove(message);
-      else if (failure.isPassing) throw failure;
+      const outcome = await releases.publish(message, author);
+      if (outcome instanceof StoreError && outcome.isPassing) throw outcome;
     }
   }
 
   /** No client repeats a will, so one for which a disk or a node's memory has no room stays in the record. */
   async #publishWill(claim: Claim): Promise<void> {
     const { record } = claim;
-    const { counters, logger } = this.#context;
+    const { counters, logger, denials } = this.#context;
     const { dispatch } = this.#stores;
     const will = record.will!;
-    if (will.isPostponed !== true) dispatch.announce(will.message, record);
-    const { failure } = await dispatch.storeOnce(will.message, record, `${record.key} will ${record.sinceMs}`);
+    const author = this.#authorOf(record);
+    const message = author?.permit(will.message);
+    if (author === undefined || message === undefined) {
+      const { clientId: client, user } = record;
+      counters.dropped.permission++;
+      denials.write('warn', { kind: 'will', source: user }, () => 'mqtt.willDenied', { client, user });
+      record.will = undefined;
+      return;
+    }
+    if (will.isPostponed !== true) dispatch.announce(message, author);
+    const { failure } = await dispatch.storeOnce(message, author, `${record.key} will ${record.sinceMs}`);
     if (failure?.isPassing === true) throw failure;
     const fields = { client: record.clientId, reason: failure?.message };
     if (failure?.code !== API_CODE.noRoom) {

@@ -1,8 +1,9 @@
 /** Owns the consumers of `$MQTT_msgs`: one for each session with QoS 1 or 2, and one for each shared subscription. */
 import { type Filter, shareKey, storedSubjects, type SessionRecord } from '../../../mqtt/index.ts';
 import type { BrokerContext } from '../context.ts';
+import { MESSAGE_PREFIX } from '../message-layout.ts';
 import { API_CODE, tolerating } from './store-error.ts';
-import { DELIVER_PREFIX, MESSAGE_PREFIX, MESSAGES, NS_PER_MS, type Streams } from './streams.ts';
+import { DELIVER_PREFIX, MESSAGES, NS_PER_MS, type Streams } from './streams.ts';
 
 /** A delivery that is lost between nodes, with none after it, is noticed when the consumer repeats it. */
 export const MAX_REPEAT_MS = 5000;

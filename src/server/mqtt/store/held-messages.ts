@@ -3,20 +3,24 @@
  * message ever has, by which the streams recognise a release that is repeated after a failure.
  */
 import { headerValue } from '../../../base/headers/header-block.ts';
+import { HeaderCursor } from '../../../base/headers/header-cursor.ts';
 import { isLiteralSubject } from '../../../base/subjects.ts';
 import { NO_BYTES } from '../../../protocol/index.ts';
 import { decodeHeaders, encodeHeaders, type TopicMessage } from '../../../mqtt/index.ts';
 import type { Publisher } from '../../router/types.ts';
+import { MESSAGE_PREFIX } from '../message-layout.ts';
 import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
-import { HELD, HELD_PREFIX, MESSAGE_PREFIX, type StreamMessage, type Streams } from './streams.ts';
+import { HELD, HELD_PREFIX, type StreamMessage, type Streams } from './streams.ts';
 
 const SUBJECT = 'Nmqtt-Subject';
 const MAPPED = 'Nmqtt-Mapped';
+const ANSWER = 'Nmqtt-Answer';
 const MESSAGE_ID = 'Nats-Msg-Id';
 
 export interface HeldMessage extends TopicMessage {
   readonly seq: number;
   readonly messageId: string;
+  readonly isAnswer: boolean;
 }
 
 export interface Holding {
@@ -28,6 +32,8 @@ export interface Holding {
   /** Names the connection. */
   readonly claim: string;
   readonly dup: boolean;
+  /** True if only `allow_responses` has permitted the message. */
+  readonly isAnswer: boolean;
   readonly publisher: Publisher;
 }
 
@@ -42,7 +48,7 @@ export class HeldMessages {
   async hold({ subject, envelope, payload }: TopicMessage, holding: Holding): Promise<void> {
     const { heldAs, packetId, messageId, publisher } = holding;
     const lines = [`${SUBJECT}:${subject}`, `${MESSAGE_ID}:${messageId}`, 'Nats-Expected-Last-Subject-Sequence:0'];
-    const headers = encodeHeaders(envelope, 'stored', lines);
+    const headers = encodeHeaders(envelope, 'stored', holding.isAnswer ? [...lines, `${ANSWER}:1`] : lines);
     const request = { subject: subjectOf(heldAs, packetId), headers, payload, publisher };
     if ((await tolerating(this.#streams.link.store(request), API_CODE.wrongLastSequence)) !== undefined) return;
     const held = await this.find(heldAs, packetId);
@@ -70,13 +76,18 @@ export class HeldMessages {
     await tolerating(purge, API_CODE.streamNotFound);
   }
 
+  /** Yields a session's messages, in pages. @throws {StoreError} */
+  async *all(heldAs: string): AsyncGenerator<HeldMessage[]> {
+    for await (const page of this.#streams.read(HELD, [subjectOf(heldAs, '*')]))
+      yield page.map(heldOf).filter(({ subject }) => isLiteralSubject(subject));
+  }
+
   /**
    * Yields the messages whose release was cut short after `$MQTT_msgs` had stored them. A stream reports a duplicate
    * before it checks expectations, so asking stores nothing. @throws {StoreError}
    */
   async *halfReleased(heldAs: string): AsyncGenerator<HeldMessage> {
-    for await (const page of this.#streams.read(HELD, [subjectOf(heldAs, '*')])) {
-      const messages = page.map(heldOf).filter(({ subject }) => isLiteralSubject(subject));
+    for await (const messages of this.all(heldAs)) {
       const answers = await Promise.all(messages.map((held) => this.#isPublished(held)));
       yield* messages.filter((_, at) => answers[at]);
     }
@@ -99,6 +110,12 @@ function subjectOf(heldAs: string, packetId: number | '*'): string {
   return `${HELD_PREFIX}${heldAs}.${packetId}`;
 }
 
+/** Unlike `headerValue`, it keeps control characters at either end, which are part of the subject. */
+function subjectIn(headers: Buffer, name: string): string | undefined {
+  const header = new HeaderCursor().open(headers);
+  return header.find(name) ? headers.toString('utf8', header.valueStart, header.valueEnd) : undefined;
+}
+
 /** The reference server writes the flags of the PUBLISH after its QoS, and no id. */
 function heldOf({ seq, storedMs, headers, payload }: StreamMessage): HeldMessage {
   const envelope = decodeHeaders(headers, 'stored', 2);
@@ -106,7 +123,8 @@ function heldOf({ seq, storedMs, headers, payload }: StreamMessage): HeldMessage
   return {
     seq,
     messageId: headerValue(headers, MESSAGE_ID) ?? `held-${seq}-${storedMs}`,
-    subject: headerValue(headers, MAPPED) ?? headerValue(headers, SUBJECT) ?? '',
+    subject: subjectIn(headers, MAPPED) ?? subjectIn(headers, SUBJECT) ?? '',
+    isAnswer: headerValue(headers, ANSWER) === '1',
     envelope: { ...envelope, retain: envelope.retain || (flags & 1) === 1 },
     payload,
   };

@@ -4,6 +4,7 @@ import { randomToken } from '../../../base/random-token.ts';
 import { parseDelivery } from '../../../mqtt/index.ts';
 import type { MessageInPlace } from '../../router/types.ts';
 import type { BrokerContext } from '../context.ts';
+import { MESSAGE_PREFIX } from '../message-layout.ts';
 import { type PacedReads, payloadBytes, readsForOutput } from './paced-reads.ts';
 import { SharedRun } from './shared-run.ts';
 import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
@@ -15,7 +16,6 @@ export const HELD = '$MQTT_qos2in';
 export const RELEASES = '$MQTT_out';
 export const RETAINED = '$MQTT_rmsgs';
 
-export const MESSAGE_PREFIX = '$MQTT.msgs.';
 export const HELD_PREFIX = '$MQTT.qos2.in.';
 export const RELEASE_PREFIX = '$MQTT.out.pubrel.';
 export const RETAINED_PREFIX = '$MQTT.rmsgs.';

@@ -11,7 +11,8 @@
  * served as well. Only older versions look at the filter.
  * A group that begins with a blank is not a queue group: it names the cluster of the server beyond a leaf link that the
  * message came from. Receivers deliver to their own subscribers only, and to servers beyond their leaf links: a message
- * only goes on to another node if the queue group that it names has no member left.
+ * only goes on to another node if no member of the queue group that it names takes it. If members have refused it, a
+ * group `!` says so, and `!name` names each earlier node that has refused.
  *
  * TRACED says that the message's sender has requested a trace of the message's path; nodes that don't know the flag
  * deliver the message like any other. Trace-only messages, which must not be delivered, travel in frames with a
@@ -44,10 +45,16 @@ const MAX_STAMP_NUMBER_BYTES = 8;
 const RECORD_FRAMING_BYTES = 1 + 6 * MAX_VARINT_BYTES + 4 * MAX_STAMP_NUMBER_BYTES;
 
 const BLANK = 0x20;
+const REFUSAL = 0x21;
 
 /** Returns the entry in a record's groups that names the cluster of a spoke. */
 export function spokeKey(cluster: string): Buffer {
   return Buffer.from(` ${cluster}`);
+}
+
+/** Returns the entry in a record's groups that names a node whose members have refused. Empty: the sending node. */
+export function refusalKey(node: string): Buffer {
+  return Buffer.from(`!${node}`);
 }
 
 /** Returns the notice that a subscriber of `filter`, a byte string, falls behind. */
@@ -147,6 +154,7 @@ function writeStamp(frame: Buffer, start: number, { group, term, consumerId, con
 /** Reads the messages in a frame. It comes from another server, so every length is checked against the frame's end. */
 export class RoutedFrameReader {
   /** The current frame and message, as the receiver sees them. */
+  sender = '';
   account = '';
   subjectStart = 0;
   subjectEnd = 0;
@@ -228,6 +236,16 @@ export class RoutedFrameReader {
       if (equalBytes(this.#frame, blank + 1, end, nameBytes)) return true;
     }
     return false;
+  }
+
+  /** The nodes whose members have refused the message. A queue group has a blank before its name. */
+  get refusedBy(): string[] {
+    const nodes: string[] = [];
+    for (let i = 0; i < this.groupCount; i++) {
+      const key = this.#frame.subarray(this.groupStarts[i], this.groupEnds[i]);
+      if (key[0] === REFUSAL && !key.includes(BLANK)) nodes.push(key.toString('utf8', 1) || this.sender);
+    }
+    return nodes;
   }
 
   /** Cluster of the spoke that the message came from. Empty: none. */

@@ -5,8 +5,9 @@
 import type { Timer } from '../../../../src/base/runtime.ts';
 import type { Socket } from '../machine/network.ts';
 import type { ServerNode } from '../server-node.ts';
-import { CLIENT_PORT, type World } from '../world.ts';
+import { CLIENT_PORT, WEBSOCKET_PORT, type World } from '../world.ts';
 import { type Message, MessageReader } from './message-reader.ts';
+import { frameOf, FrameReader, HANDSHAKE } from './websocket-framing.ts';
 
 /** A server that has sent nothing for two of these intervals is given up. */
 const PING_MS = 2000;
@@ -22,6 +23,7 @@ export interface ClientOptions {
   readonly reconnectMs?: number;
   /** Default: `app`. */
   readonly user?: string;
+  readonly overWebSocket?: boolean;
 }
 
 export interface PublishOptions {
@@ -127,7 +129,8 @@ export class Client {
 
   #write(text: string): void {
     this.#world.history.traffic?.(this.name, `> ${this.node.name}`, text);
-    this.#socket!.write(Buffer.from(text, 'latin1'));
+    const bytes = Buffer.from(text, 'latin1');
+    this.#socket!.write(this.#options.overWebSocket === true ? frameOf(bytes) : bytes);
   }
 
   #connect(): void {
@@ -138,13 +141,15 @@ export class Client {
         this.#line(line);
       },
     });
-    this.#socket = network.connect(clients, `${this.node.host}:${CLIENT_PORT}`);
+    const frames = this.#options.overWebSocket === true ? new FrameReader() : undefined;
+    this.#socket = network.connect(clients, `${this.node.host}:${frames ? WEBSOCKET_PORT : CLIENT_PORT}`);
+    if (frames !== undefined) this.#socket.write(Buffer.from(HANDSHAKE));
     this.#socket.events = {
       data: (bytes) => {
         this.#silentIntervals = 0;
         history.received(bytes);
         history.traffic?.(this.name, `< ${this.node.name}`, bytes.toString('latin1'));
-        reader.read(bytes);
+        reader.read(frames?.read(bytes) ?? bytes);
       },
       ended: () => {
         this.#reconnect();

@@ -34,6 +34,7 @@ export function simulatedMachine({ process, network, volume, writesCanSync, isSh
     },
     createClientDoor: (accept) => simulatedDoor(network, process, accept),
     createMqttDoor: (accept) => simulatedDoor(network, process, accept),
+    createWebSocketDoor: (accept) => simulatedDoor(network, process, accept),
     leafLinks: { createDoor: (admit) => simulatedDoor(network, process, admit), dial: simulatedDial(network, process) },
     memory: memoryMeter(isShortOfMemory),
     createIdentity: () => identityOf(process),

@@ -2,11 +2,15 @@
  * Owns `allow_responses`: a connection may publish to the reply subject of a request that it received, for a limited
  * number of answers and a limited time.
  */
-import type { Runtime } from '../../../base/runtime.ts';
-import type { ResponseOptions } from '../../config/index.ts';
+import type { Runtime } from '../../base/runtime.ts';
 
 /** The most open requests per connection. Beyond that, the oldest can no longer be answered. */
 const MAX_OPEN = 16_384;
+
+export interface AnswerTerms {
+  readonly max: number;
+  readonly expiresMs: number;
+}
 
 interface Open {
   answers: number;
@@ -15,11 +19,11 @@ interface Open {
 
 export class AllowedAnswers {
   readonly #runtime: Runtime;
-  readonly #terms: ResponseOptions;
+  readonly #terms: AnswerTerms;
   /** Oldest first. All expire after the same time. */
   readonly #open = new Map<string, Open>();
 
-  constructor(runtime: Runtime, terms: ResponseOptions) {
+  constructor(runtime: Runtime, terms: AnswerTerms) {
     this.#runtime = runtime;
     this.#terms = terms;
   }
