@@ -21,7 +21,13 @@ function deliveryOf(seq: number, consumerSeq = 1, attempts = 1): Delivery {
 }
 
 function messageOf(text: string, qos: Qos, wasRetained = false): Outgoing {
-  const nothing = { properties: undefined, subscriptionIds: undefined, expiresAtMs: Infinity };
+  const nothing = {
+    subject: 't',
+    filters: [],
+    properties: undefined,
+    subscriptionIds: undefined,
+    expiresAtMs: Infinity,
+  };
   return { topic: 't', payload: Buffer.from(text), qos, retain: false, wasRetained, ...nothing };
 }
 
