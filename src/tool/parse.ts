@@ -75,7 +75,7 @@ class WordReader {
     const key = this.#keyOfFlag.get(name);
     if (key === undefined) throw new UsageError(`unknown option ${name}${didYouMean(name, this.#keyOfFlag.keys())}`);
     if (this.#parameters[key]!.kind === 'switch') {
-      this.#give(key, switchText(name, inline));
+      this.#give(key, switchText(name, inline, name.startsWith('--no-') && name !== `--${optionName(key)}`));
       return false;
     }
     const value = inline ?? following;
@@ -120,8 +120,8 @@ export function isHelp(word: string): boolean {
   return word === '--help' || word === '-h';
 }
 
-function switchText(name: string, inline: string | undefined): string {
-  const negated = name.startsWith('--no-');
+/** `negated`: "no-" was put before the option's name, and is not part of it as in `--no-mirror`. */
+function switchText(name: string, inline: string | undefined, negated: boolean): string {
   if (inline === undefined) return String(!negated);
   if (negated || (inline !== 'true' && inline !== 'false')) throw new UsageError(`${name} takes no value ${inline}`);
   return inline;

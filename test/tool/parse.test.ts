@@ -162,3 +162,9 @@ describe('parsing the command line', () => {
     assert.throws(() => parse(one, ['a', 'b', 'c']), /unexpected argument "c"/);
   });
 });
+
+test('a flag whose own name begins with "no" is set by that name', () => {
+  const parameters = { noMirror: flag('Stop mirroring') };
+  assert.deepEqual(parse(parameters, ['--no-mirror']), { kind: 'input', values: { noMirror: true } });
+  assert.deepEqual(parse(parameters, []), { kind: 'input', values: { noMirror: false } });
+});
