@@ -421,6 +421,11 @@ export class Upstream implements DeliveryReceiver {
       this.#status(delivery);
       return;
     }
+    // A user's consumer keeps its deliver subject if it is created again, which may be on another stream of that name.
+    if (reply.deliverySeq === 1 && reply.attempts === 1 && this.#deliverySeq > 0) {
+      this.#lost('the consumer has started again');
+      return;
+    }
     // A redelivered message was already handled the first time.
     if (reply.attempts > 1 || reply.deliverySeq <= this.#deliverySeq) return;
     if (reply.deliverySeq !== this.#deliverySeq + 1) {

@@ -94,6 +94,11 @@ export class FakeUpstream implements UpstreamPort {
     for (const changed of [...this.#watchers]) changed();
   }
 
+  /** Lets the consumer start again at the first message, on the same deliver subject and without a notice. */
+  rewindConsumer(): void {
+    this.#consumer &&= { ...this.#consumer, next: 1, deliverySeq: 0 };
+  }
+
   /** Answers all open requests. */
   answer(): void {
     for (const [request, answered] of this.#asked.splice(0)) this.#answer(request, answered);

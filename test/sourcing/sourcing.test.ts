@@ -157,6 +157,21 @@ for (const storage of ['file', 'memory'] as const) {
   });
 }
 
+test('a mirror takes nothing from a consumer that was created again on another stream behind its back', async () => {
+  const taking = mirroring({ mirror: FAR_ORIGIN });
+  const { upstream, pass } = taking;
+  upstream.messages = numbered(2);
+  await pass(20);
+  upstream.deliver(10);
+  await pass(20);
+  Object.assign(upstream, { identity: 'ANOTHER', messages: numbered(3, 101) });
+  upstream.rewindConsumer();
+  upstream.deliver(10);
+  await pass(3000);
+  assert.deepEqual(payloads(taking), ['1', '2']);
+  assert.equal(taking.sourcing.info()[0]?.isStopped, true);
+});
+
 test('a flow control request is answered only when all earlier messages are stored', async () => {
   const { upstream, pass, runtime, group } = mirroring();
   upstream.messages = numbered(3);

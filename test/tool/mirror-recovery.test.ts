@@ -104,6 +104,9 @@ test('a mirror stops if the disk of its origin was put back, whether or not that
     await stops(`${stream}_COPY`);
     assert.equal(await leaf.content(`${stream}_COPY`), '1:a 2:b');
   }
+  await leaf.output('stream edit SHORT_COPY --no-mirror --subjects promoted');
+  await leaf.publish('promoted', 'c');
+  assert.equal(await leaf.content('SHORT_COPY'), '1:a 2:b 3:c');
   await leaf.output('stream purge LONG_COPY --force');
   await holds('LONG_COPY', '1:a 2:x 3:y');
 });
