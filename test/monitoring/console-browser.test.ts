@@ -275,6 +275,7 @@ async function endJobAndQueue(page: Page, received: readonly string[]): Promise<
   await answer(page, 'Retry');
   await page.getByText('Message 3 was delivered 3 times').waitFor();
   await button(poison, 'Terminate …').click();
+  await page.getByText('It becomes a dead letter').waitFor();
   await answer(page, 'Terminate', { Reason: 'bad address' });
   await waitFor('the jobs behind it', () => received.length === 5);
   await page.locator('details', { hasText: /jobs.eu.*term/ }).waitFor();

@@ -102,7 +102,7 @@ test('a kill at any rename loses no run, and the next backup finishes the work',
   const { rename } = fs.promises;
   context.mock.method(fs.promises, 'rename', (from: string, to: string) => {
     states.push(join(root, `killed-${states.length}`));
-    cpSync(directory, states.at(-1)!, { recursive: true, filter: (path) => !path.endsWith('.lock') });
+    cpSync(directory, states.at(-1)!, { recursive: true, filter: (path) => !path.endsWith('-lock') });
     return rename(from, to);
   });
   syncBuiltinESMExports();
@@ -162,13 +162,30 @@ test('--keep deletes only chains that ended long enough ago, and none while the 
   assert.equal((await stage.run(`account backup ${directory} --keep 1h`)).code, 2);
 });
 
+test('files that a user has put beside or into a backup are never deleted', async () => {
+  const directory = join(root, 'shared');
+  await stage.add('S', 'a');
+  await stage.output(`server backup ${directory}`);
+  for (const folder of ['S', 'notes', 'notes.new', 'notes.old']) {
+    mkdirSync(join(directory, folder), { recursive: true });
+    writeFileSync(join(directory, folder, 'mine.txt'), '');
+  }
+  await stage.removeAll();
+  await stage.add('S', 'b');
+  await stage.backUp(`server backup ${directory}`);
+  await stage.output(`server backup ${directory} --keep 0s`);
+  assert.equal(chainNames(directory), 'S S.* notes notes.new notes.old');
+  for (const folder of readdirSync(directory).filter((name) => name !== 'S'))
+    assert.deepEqual(readdirSync(join(directory, folder)), ['mine.txt']);
+});
+
 test('a second run is refused while the first one lives, and the lock of a killed run does not count', async () => {
   const directory = join(root, 'locked');
   await stage.add('S', 'a');
   await stage.output(`server backup ${directory}`);
   for (const [lock, line] of [
-    ['.lock', `server backup ${directory}`],
-    ['S.lock', `stream backup S ${directory}/S --incremental`],
+    ['.millrace-lock', `server backup ${directory}`],
+    ['S.millrace-lock', `stream backup S ${directory}/S --incremental`],
   ] as const) {
     const path = join(directory, lock);
     writeFileSync(path, `${servers.first.pid!} ${hostname()}\n`);
@@ -221,4 +238,27 @@ test('an import from a backup takes the current chains, and fails if one is unfi
   await assert.rejects(stage.output(`import --from ${directory}`), /SILENT\/backup.json/);
   await stage.output(`import --from ${directory} S`);
   assert.equal(await stage.content('S'), '1:new');
+});
+
+test('a stream that is restored from increments takes nothing twice from its source, even what it had removed', async () => {
+  const directory = join(root, 'sourced');
+  const holds = (content: string): Promise<boolean> =>
+    waitFor(`INTO to hold ${content}`, async () => (await stage.content('INTO')) === content);
+  await stage.add('FROM', 'a');
+  await stage.output('stream add INTO --source FROM');
+  await stage.output(`server backup ${directory}`);
+  await stage.publish('FROM', 'b');
+  await holds('1:a 2:b');
+  await stage.output('stream purge INTO --force');
+  await stage.output(`server backup ${directory}`);
+  await stage.removeAll();
+  await stage.output(`server restore ${directory}`);
+  await stage.publish('FROM', 'c');
+  await holds('3:c');
+});
+
+test('an edit asks before it lets interest retention remove messages', async () => {
+  await stage.add('S', 'a');
+  await assert.rejects(stage.output('stream edit S --retention interest'), /not done without --force/);
+  assert.equal(await stage.content('S'), '1:a');
 });

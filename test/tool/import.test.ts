@@ -196,6 +196,19 @@ describe('import', () => {
     assert.deepEqual([state.first_seq, state.last_seq, state.messages], [5, 3010, 3004]);
   });
 
+  test('an import that follows keeps its copy, and ends, if the source is deleted and created again', async () => {
+    await add({ name: 'REPLACED', subjects: ['replaced.>'] });
+    await publish('replaced.a', 3);
+    const following = await millrace.begin(['import', ...from, 'REPLACED', '--follow']);
+    await following.saying('up to date');
+    await (await jetstreamManager(there, PATIENCE)).streams.delete('REPLACED');
+    await add({ name: 'REPLACED', subjects: ['replaced.>'], first_seq: 100 });
+    await following.saying('millrace: ');
+    assert.equal((await following.interrupt()).code, 1);
+    const { state } = await (await jetstreamManager(here, PATIENCE)).streams.info('REPLACED');
+    assert.deepEqual([state.messages, state.last_seq], [3, 3]);
+  });
+
   test('mirrors, counters and schedules come as a whole', async () => {
     await add({ name: 'ORIGIN', subjects: ['origin.>'] });
     await publish('origin.a', 10);

@@ -20,6 +20,7 @@ import {
 import { streamInfo } from '../streams/configure.ts';
 import { sendArchive } from '../streams/restore.ts';
 import { openSnapshot } from '../streams/snapshot.ts';
+import { formatCountOf } from '../units.ts';
 import { compareAll, compareSome, difference } from './comparison.ts';
 import { takesFromOthers } from './configurations.ts';
 import type { MirrorCopy } from './copying.ts';
@@ -238,6 +239,9 @@ export class Finish {
     const { state } = await sendArchive(to, name, { config, state: snapshot.state }, encodeArchive(content));
     progress.end();
     this.#opened.add(name);
+    const lacking = snapshot.state.messages - state.messages;
+    if (lacking > 0)
+      this.#context.note(`${name} changed while it was copied, and lacks ${formatCountOf(lacking, 'message')}`);
     const compared = await compareSome(this.#sides, name);
     return { stream: name, messages: state.messages, consumers: consumers.length, compared };
   }

@@ -11,7 +11,7 @@ import { argument, flag } from '../parameters/index.ts';
 import { applyKeep, backUp, checkKeep, KEEP, withChainLock, type BackupOptions } from '../streams/backup.ts';
 import { finishRenames, leftOut, runAt, setAside, streamChainsIn, type Run } from '../streams/backup-chains.ts';
 import { holdsBackup, readBackup } from '../streams/backup-files.ts';
-import { withLock } from '../streams/backup-lock.ts';
+import { LOCK, withLock } from '../streams/backup-lock.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { Rehearsal } from '../streams/restore-rehearsal.ts';
 import { restore, RESTORE_OPTIONS, timeOf } from '../streams/restore.ts';
@@ -96,7 +96,7 @@ async function backUpAccount(input: AccountBackup, context: Context): Promise<vo
   checkKeep(input);
   const api = await context.api();
   await mkdir(directory, { recursive: true });
-  await withLock(join(directory, '.lock'), async () => {
+  await withLock(join(directory, LOCK), async () => {
     const report = new Report(context);
     const listed = await api.list<string>('STREAM.NAMES', 'streams');
     // A list in pages can skip a stream while others are deleted, so each one with a backup is asked for by name.

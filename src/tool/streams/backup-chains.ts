@@ -3,11 +3,11 @@
  * `STREAM.<time>`, and only `removeOlder` deletes it. Its successor is written as `STREAM.new`, so a run that is killed
  * may leave that behind, or `STREAM.old` if it was of a version before 0.3.
  */
-import { readdir, rename, rm } from 'node:fs/promises';
+import { readdir, rename } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { ToolError } from '../failure.ts';
-import { CONFIG_FILE, DATA_FILE, holdsBackup, isThere, readBackup, type Backup } from './backup-files.ts';
+import { CONFIG_FILE, DATA_FILE, holdsBackup, isThere, readBackup, removeChain, type Backup } from './backup-files.ts';
 
 /** Has no colons, which some file systems refuse. */
 const SET_ASIDE = /^(.+)\.(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)$/;
@@ -40,7 +40,8 @@ export async function chainsIn(parent: string): Promise<ReadonlyMap<string, Chai
   const all = new Map<string, { directory: string; ended: EndedChain[] }>();
   const entries = (await readdir(parent, { withFileTypes: true })).filter((entry) => !entry.isFile());
   for (const entry of entries.map(({ name }) => name).sort()) {
-    const [, stem, hour, minute, second] = SET_ASIDE.exec(entry) ?? LEFT_BEHIND.exec(entry) ?? [];
+    const isLeftBehind = LEFT_BEHIND.test(entry) && (await holdsBackup(join(parent, entry)));
+    const [, stem, hour, minute, second] = (isLeftBehind ? LEFT_BEHIND : SET_ASIDE).exec(entry) ?? [];
     const name = stem ?? entry;
     const chains = all.get(name) ?? { directory: join(parent, name), ended: [] };
     all.set(name, chains);
@@ -130,8 +131,8 @@ export async function succeed(directory: string): Promise<string | undefined> {
 export async function finishRenames(directory: string): Promise<void> {
   const [next, former] = [`${directory}.new`, `${directory}.old`];
   if (await holdsBackup(next)) await succeed(directory);
-  else await rm(next, { recursive: true, force: true });
-  if (!(await isThere(former))) return;
+  else await removeChain(next);
+  if (!(await isThere(join(former, DATA_FILE)))) return;
   if (await isThere(directory)) await setAside(directory, await beginOf(directory).catch(() => Date.now()), former);
   else await renameDurably(former, directory);
 }
@@ -148,11 +149,9 @@ async function renameDurably(from: string, to: string): Promise<void> {
 
 /** Deletes the chains that were set aside more than `keepMs` ago, and returns their directories. */
 export async function removeOlder({ ended }: Chains, keepMs: number): Promise<readonly string[]> {
-  const old = ended.filter(({ endMs }) => endMs < Date.now() - keepMs).map(({ directory }) => directory);
-  for (const directory of old) {
-    // Without this file, a chain that is half deleted doesn't pass for a backup.
-    await rm(join(directory, CONFIG_FILE), { force: true });
-    await rm(directory, { recursive: true, force: true });
+  const removed: string[] = [];
+  for (const { directory, endMs } of ended) {
+    if (endMs < Date.now() - keepMs && (await removeChain(directory))) removed.push(directory);
   }
-  return old;
+  return removed;
 }

@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { rm, stat } from 'node:fs/promises';
+import { readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { StreamState } from '@nats-io/jetstream';
@@ -20,6 +20,8 @@ export const CONFIG_FILE = 'backup.json';
 /** Name that the `nats` tool expects. */
 export const DATA_FILE = 'stream.tar.s2';
 export const INCREMENTS_FILE = 'increments.json';
+/** All files of a chain, also while they are written. */
+const CHAIN_FILE = /^(backup\.json|stream\.tar\.s2|increments\.json|increment-\d+\.(s2|live))(\.new|\.part)?$/;
 const READ_BYTES = 128 * 1024;
 /** Without the list, version 0.2 fails to restore a chain. With a longer one, reading the chain takes much memory. */
 const MOST_LISTED_RANGES = 500_000;
@@ -114,6 +116,17 @@ export function filesOfPart(position: number): { readonly archive: string; reado
 /** Removes the files of a part that its chain doesn't list. */
 export async function discardPart(directory: string, position: number): Promise<void> {
   for (const file of Object.values(filesOfPart(position))) await rm(join(directory, file), { force: true });
+}
+
+/** Deletes the files of a chain, and its directory unless a user has put others there. False: there were none. */
+export async function removeChain(directory: string): Promise<boolean> {
+  if (!(await isThere(directory))) return false;
+  const all = await readdir(directory);
+  // `backup.json` sorts first. Without it, a chain that is half deleted doesn't pass for a backup.
+  const own = all.filter((file) => CHAIN_FILE.test(file)).sort();
+  for (const file of own) await rm(join(directory, file));
+  if (own.length === all.length) await rmdir(directory);
+  return own.length > 0;
 }
 
 /** Returns the sequences after the first message that were not live at the part's cut, ascending. */

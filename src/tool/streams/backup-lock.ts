@@ -8,6 +8,9 @@ import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ToolError } from '../failure.ts';
 
+/** The name of a lock, or its end. Users have locks of their own, such as `.lock`. */
+export const LOCK = '.millrace-lock';
+
 const TOUCH_MS = 1000;
 /** How long the lock of a run on another machine lasts without being touched. */
 const LEASE_MS = 20_000;

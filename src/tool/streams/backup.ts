@@ -19,7 +19,7 @@ import {
   writeWhole,
   type Backup,
 } from './backup-files.ts';
-import { withLock } from './backup-lock.ts';
+import { LOCK, withLock } from './backup-lock.ts';
 import { receiveIncrement, receiveWhole, type Wanted } from './backup-transfer.ts';
 import { NAME, streamInfo } from './configure.ts';
 import type { Snapshot } from './snapshot.ts';
@@ -128,7 +128,7 @@ export async function withChainLock<T>(directory: string, work: () => Promise<T>
     () => false,
   );
   if (!isBeside) await mkdir(directory, { recursive: true });
-  return withLock(isBeside ? `${directory}.lock` : join(directory, '.lock'), work);
+  return withLock(isBeside ? directory + LOCK : join(directory, LOCK), work);
 }
 
 /** Writes a full backup. If messages were removed before it had read them, an increment makes it equal to a later cut. */

@@ -103,7 +103,8 @@ export async function editStream(
     if (context.output.json) await context.output.document(after, String);
     return;
   }
-  if (tightens(before, after)) await context.confirm('Messages beyond the new limits are removed. Continue?', force);
+  if (tightens(before, after))
+    await context.confirm('Messages that the new configuration does not keep are removed. Continue?', force);
   const info = await update(context, after, pedantic);
   await context.output.document(info, () => text(info));
 }
