@@ -173,7 +173,14 @@ test('a list of streams names those whose leaders do not answer', async () => {
   cluster.leaders.delete('A');
   const list = await node.call('STREAM.LIST');
   assert.deepEqual([list?.['total'], list?.['missing']], [2, ['A']]);
-  assert.equal((list!['streams'] as object[]).length, 1);
+  const listed = list!['streams'] as { config: { name: string }; cluster: { leader?: string } }[];
+  assert.deepEqual(
+    listed.map(({ config, cluster }) => [config.name, 'leader' in cluster]),
+    [
+      ['A', false],
+      ['B', true],
+    ],
+  );
 });
 
 test('a node whose replica is not up to date forwards direct gets to another node', async () => {

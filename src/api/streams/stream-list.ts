@@ -1,13 +1,18 @@
 /**
  * Owns STREAM.LIST: asks the leaders of one page of streams at the same time. Streams whose leader does not answer in
- * time are listed in `missing`.
+ * time are named in `missing`. They are listed too, with an empty state: clients find the next page by counting.
  */
 import { int, subjectText } from '../../base/api-decoder.ts';
 import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../base/asset.ts';
+import { formatRfc3339 } from '../../base/time/rfc3339.ts';
+import type { StreamAssignment } from '../../cluster/index.ts';
+import type { ApiBackend } from '../backend.ts';
 import { clampOffset, decodeOptionalBody, failure, pageOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
-import { askForStreamInfo } from './stream-info-json.ts';
+import { peerId } from '../wire.ts';
+import { askForStreamInfo, assignedConfig } from './stream-info-json.ts';
 import { streamsWithSubject } from './stream-names.ts';
+import { streamConfigJson, UNKNOWN_STATE_JSON } from './stream-wire.ts';
 
 const STREAMS_PER_PAGE = 256;
 const GATHER_TIMEOUT_MS = 4000;
@@ -28,17 +33,45 @@ export const STREAM_LIST: Endpoint = {
     const matching = streamsWithSubject(call, body.value.subject);
     const offset = clampOffset(body.value.offset, matching.length);
     const { page, limit } = pageOf(matching.slice(offset, offset + STREAMS_PER_PAGE), STREAMS_PER_PAGE);
-    const infos = await Promise.all(page.map((stream) => askForStreamInfo(call.backend, stream, GATHER_TIMEOUT_MS)));
+    const { backend } = call;
+    const infos = await Promise.all(
+      page.map(async (stream) =>
+        mayHaveLeader(backend, stream) ? askForStreamInfo(backend, stream, GATHER_TIMEOUT_MS) : undefined,
+      ),
+    );
     const missing = page.filter((_, index) => infos[index] === undefined).map(({ name }) => name);
     return success({
       total: matching.length,
       offset,
       limit,
-      streams: infos.filter((info) => info !== undefined).map((info) => asListed(info, call.backend.clustered)),
+      streams: infos.map((info, at) => (info ? asListed(info, backend.clustered) : asMissing(backend, page[at]!))),
       missing: missing.length > 0 ? missing : undefined,
     });
   },
 };
+
+/** False if the stream has no leader, and too few of its nodes are up to elect one. */
+function mayHaveLeader(backend: ApiBackend, stream: StreamAssignment): boolean {
+  const isMajority = (nodes: StreamAssignment['members']): boolean =>
+    2 * nodes.filter((node) => backend.isUp(node)).length > nodes.length;
+  const { members, reconfiguration } = stream;
+  return backend.leaderOf(stream) !== undefined || [members, reconfiguration?.origin.members ?? []].some(isMajority);
+}
+
+/** Describes a stream by what the catalogue knows. */
+function asMissing(backend: ApiBackend, stream: StreamAssignment): object {
+  const config = assignedConfig(stream);
+  const replicas = stream.members.map((name) => {
+    return { name, current: false, offline: !backend.isUp(name) || undefined, active: 0, peer: peerId(name) };
+  });
+  return {
+    config: streamConfigJson(config, storedPart(config.metadata)),
+    created: formatRfc3339(stream.createdUs),
+    state: UNKNOWN_STATE_JSON,
+    cluster: backend.clustered ? { name: backend.clusterName, replicas } : undefined,
+    ts: formatRfc3339(backend.runtime.wallUs()),
+  };
+}
 
 /** Removes what lists do not show: dynamic metadata and alternates, and on a standalone server the cluster. */
 function asListed(info: Record<string, unknown>, clustered: boolean): object {

@@ -60,3 +60,15 @@ export function streamStateJson(state: StreamState, details: StateDetails): obje
     consumer_count: state.consumerCount,
   };
 }
+
+const NO_TIME = '0001-01-01T00:00:00Z';
+/** Stands for the state of a stream that did not answer. */
+export const UNKNOWN_STATE_JSON = {
+  messages: 0,
+  bytes: 0,
+  first_seq: 0,
+  first_ts: NO_TIME,
+  last_seq: 0,
+  last_ts: NO_TIME,
+  consumer_count: 0,
+} as const;

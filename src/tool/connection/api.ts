@@ -88,7 +88,9 @@ export class ApiClient {
     const silent: string[] = [];
     for (let offset = 0; ;) {
       const page = await this.request<Page & Lists<T>>(call, { ...filter, offset });
-      found.push(...(page[key] ?? []));
+      // A stream that did not answer is listed all the same, with an empty state.
+      const isSilent = (each: T): boolean => page.missing?.includes((each as Named).config?.name ?? '') === true;
+      found.push(...(page[key] ?? []).filter((each) => !isSilent(each)));
       silent.push(...(page.missing ?? []));
       offset += page.limit;
       if (!(page.limit > 0 && offset < page.total)) return { found, silent };
@@ -101,6 +103,10 @@ export class ApiClient {
     if (silent.length > 0) throw this.#explained(new ToolError(noAnswerFrom(silent)));
     return found;
   }
+}
+
+interface Named {
+  readonly config?: { readonly name?: string };
 }
 
 export function noAnswerFrom(names: readonly string[]): string {
