@@ -11,6 +11,12 @@ export function transformOf(mapping: SubjectMapping | undefined, random: () => n
   return compiled.ok ? compiled.transform : undefined;
 }
 
+/** Returns `subject` itself if the transform doesn't apply to it. */
+export function transformed(subject: Buffer, transform: SubjectTransform | undefined): Buffer {
+  const length = transform?.apply(subject, 0, subject.length) ?? -1;
+  return length < 0 ? subject : Buffer.from(transform!.output.subarray(0, length));
+}
+
 export class SubjectRewriter implements MessageRewriter {
   readonly #transform: SubjectTransform;
 
@@ -19,8 +25,7 @@ export class SubjectRewriter implements MessageRewriter {
   }
 
   rewrite(message: MessageDraft): undefined {
-    const { subject } = message;
-    const length = this.#transform.apply(subject, 0, subject.length);
-    if (length >= 0) message.subject = Buffer.from(this.#transform.output.subarray(0, length));
+    const subject = transformed(message.subject, this.#transform);
+    if (subject !== message.subject) message.subject = subject;
   }
 }

@@ -9,6 +9,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import { DeadlineHeap } from '../expiry/deadline-heap.ts';
 import type { MessageReader } from '../records/message-reader.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
+import { transformed, transformOf } from '../publish/subject-rewriter.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import { productOf, ScheduleMessage } from './schedule-message.ts';
 import { lastSeqOf } from '../store/store-queries.ts';
@@ -151,9 +152,18 @@ export class ScheduleKeeper {
     const nowUs = this.#runtime.wallUs();
     const next = schedule?.next({ ...this.#startOf(seq), nowUs, streamUs: this.#streamUs() });
     if (schedule === undefined || next === undefined || next.atUs > nowUs) return undefined;
-    const source = schedule.source === '' ? 0 : lastSeqOf(this.#state.store, subjectFilter([schedule.source]));
+    const { store, config } = this.#state;
+    const transform = transformOf(config.subjectTransform, () => this.#runtime.random());
+    const stored = (subject: string): Buffer => transformed(Buffer.from(subject), transform);
+    const lastOn = (subject: string): number => lastSeqOf(store, subjectFilter([subject]));
+    // The source may be named as it is stored, or as it is published.
+    const source = schedule.source === '' ? 0 : lastOn(schedule.source) || lastOn(stored(schedule.source).toString());
     const content = source === 0 ? undefined : await this.#reader.read(source);
-    const options = { nextUs: schedule.nextAfter(next.dueUs), leastTtl: leastTtl(this.#state.config) };
+    const options = {
+      nextUs: schedule.nextAfter(next.dueUs),
+      leastTtl: leastTtl(config),
+      subject: stored(schedule.target),
+    };
     return { message: productOf(schedule, content, options), basis: seq, dueUs: next.dueUs };
   }
 

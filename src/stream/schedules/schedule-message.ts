@@ -95,13 +95,14 @@ export class ScheduleMessage {
 
 /**
  * Creates the schedule's message from `content`, or from the schedule itself. `nextUs`: when the schedule fires again.
+ * `subject`: its target, as the stream stores that.
  */
 export function productOf(
   schedule: ScheduleMessage,
   content: MessageCopy | undefined,
-  options: { readonly nextUs: number | undefined; readonly leastTtl: number },
+  options: { readonly nextUs: number | undefined; readonly leastTtl: number; readonly subject: Buffer },
 ): Buffer {
-  const { nextUs, leastTtl } = options;
+  const { nextUs, leastTtl, subject } = options;
   const ttl = schedule.productTtl(leastTtl);
   const from = content ?? schedule.message;
   const headers = MessageHeaders.parse(from.headers);
@@ -110,5 +111,5 @@ export function productOf(
   headers.add('Nats-Schedule-Next', nextUs === undefined ? PURGE_SCHEDULE : formatRfc3339(nextUs));
   if (ttl !== '') headers.add('Nats-TTL', ttl);
   if (schedule.productRollup !== '') headers.add('Nats-Rollup', schedule.productRollup);
-  return encodeMessage({ subject: Buffer.from(schedule.target), headers: headers.encode(), payload: from.payload });
+  return encodeMessage({ subject, headers: headers.encode(), payload: from.payload });
 }

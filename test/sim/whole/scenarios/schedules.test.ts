@@ -1,7 +1,7 @@
-/** Tests scheduled messages on an interest stream, where consumers decide which messages stay. */
+/** Tests scheduled messages on an interest stream, where consumers decide which messages stay, and with a transform. */
 import assert from 'node:assert/strict';
-import { api, outcomeOf, streamInfo } from '../clients/jetstream.ts';
-import { contentOf, restartLeader, scenario } from '../scenario.ts';
+import { api, outcomeOf, readStream, streamInfo } from '../clients/jetstream.ts';
+import { contentOf, createStream, restartLeader, scenario } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
 
 async function addStream(stage: Stage): Promise<void> {
@@ -35,3 +35,29 @@ scenario('a schedule that no consumer wants is removed when a message replaces i
   await publish(stage, 's.plan', { Reason: 'cancelled' });
   assert.equal((await streamInfo(stage.operator.admin, 'S'))?.state.messages, 0);
 });
+
+scenario(
+  'a scheduled message is stored under its transformed subject, with its source',
+  { nodes: 1 },
+  async (stage) => {
+    const { world, operator } = stage;
+    const config = {
+      subjects: ['in.*'],
+      allow_msg_schedules: true,
+      subject_transform: { src: 'in.*', dest: 'kept.$1' },
+    };
+    await createStream(stage, 'S', config);
+    await operator.admin.request('in.level', '42');
+    await publish(stage, 'in.plan', {
+      'Nats-Schedule': '@at 2000-01-01T00:00:00Z',
+      'Nats-Schedule-Target': 'in.due',
+      'Nats-Schedule-Source': 'in.level',
+    });
+    await world.sleep(1_000);
+    const stored = await stage.eventually('S is read', () => readStream(world, operator.admin, 'S'));
+    assert.deepEqual(
+      stored.map(({ subject, payload }) => `${subject} ${payload}`),
+      ['kept.level 42', 'kept.due 42'],
+    );
+  },
+);
