@@ -41,6 +41,7 @@ export class StreamHolder {
       limits: parts.accounts,
       totals,
       usedElsewhere: (account) => this.usage.elsewhere(account),
+      usedWhenFull: (account, storage, tier) => this.usage.whenFull(account, storage, tier),
     });
     this.limits = new StoreLimits({
       ...parts,
@@ -111,12 +112,13 @@ export class StreamHolder {
           const assignment = cluster.catalogue.streamOfGroup(group);
           return assignment === undefined ? 1 : assignedConfig(assignment).numReplicas;
         };
+        const hasMaxBytes = (): boolean => (cluster.catalogue.streamOfGroup(group)?.config.maxBytes ?? 0) > 0;
         const seekRoom = (): boolean => this.#handover.seekRoom(group, storage);
         const isLedHere = (): boolean => {
           const status = this.#parts.streams.get(group)?.instance.status;
           return status?.role === 'leader' && status.ready;
         };
-        return this.limits.gate({ account, group, storage, replicas, isLedHere, seekRoom });
+        return this.limits.gate({ account, group, storage, replicas, hasMaxBytes, isLedHere, seekRoom });
       },
       statusChanged: (group, status) => {
         cluster.groupStatusChanged(group, status);

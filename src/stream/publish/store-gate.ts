@@ -70,7 +70,11 @@ export class StoreAdmission {
   }
 
   #heldBytes(): number {
-    return this.#options.state.store.bytes + this.#options.proposer.pendingBytes;
+    const { state, proposer } = this.#options;
+    const { bytes } = state.store;
+    const { maxBytes } = state.config;
+    // The messages being stored can't take the stream beyond its own limit.
+    return Math.min(bytes + proposer.pendingBytes, maxBytes > 0 ? Math.max(bytes, maxBytes) : Infinity);
   }
 
   #shortage(bytes: number): Shortage | undefined {

@@ -33,8 +33,13 @@ export function scenario(
   });
 }
 
-export async function createStream(stage: Stage, name: string, config: object = {}): Promise<void> {
-  await stage.eventually(`${name} is created`, () => addStream(stage.operator.admin, name, config));
+export async function createStream(
+  stage: Stage,
+  name: string,
+  config: object = {},
+  client = stage.operator.admin,
+): Promise<void> {
+  await stage.eventually(`${name} is created`, () => addStream(client, name, config));
 }
 
 /** Kills the nodes at once. Resolves when they run again and all nodes are healthy. */

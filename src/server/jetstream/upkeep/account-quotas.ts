@@ -2,6 +2,9 @@
  * Owns the storage limits of accounts: publishes are refused if the account would exceed one. The usage on this node is
  * always known, that on other nodes is fetched at intervals. Meanwhile an account may exceed its limit by what other
  * leaders store.
+ *
+ * The fetched usage also lags behind removals. So a stream with `max_bytes` is not judged by it, as long as the account has
+ * room for all such streams to be full.
  */
 import { ACCOUNT_RESOURCES_EXCEEDED, NO_LIMITS_FOR_TIER } from '../../../base/api-errors.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
@@ -19,6 +22,8 @@ export interface AccountQuotaOptions {
   readonly totals: StoreTotals;
   /** Fetches an account's usage on all other nodes together. */
   readonly usedElsewhere: (account: string) => Promise<AccountUsage>;
+  /** See `ClusterUsage.whenFull`. */
+  readonly usedWhenFull: (account: string, storage: Storage, tier: number) => number;
 }
 
 /** The storage limits of an account, or of one of its tiers. */
@@ -74,7 +79,11 @@ export class AccountQuotas {
   shortage(
     account: string,
     storage: Storage,
-    { bytes, replicas }: { readonly bytes: number; readonly replicas: number },
+    {
+      bytes,
+      replicas,
+      hasMaxBytes,
+    }: { readonly bytes: number; readonly replicas: number; readonly hasMaxBytes: boolean },
   ): Shortage | undefined {
     const quotas = this.#bounded.get(account);
     if (quotas === undefined || bytes <= 0) return undefined;
@@ -85,7 +94,9 @@ export class AccountQuotas {
     if (limitBytes[storage] < 0) return undefined;
     const usedBytes = this.#options.totals.held(storage, account, tier) + elsewhere[storage];
     const roomBytes = (limitBytes[storage] - usedBytes) / replicas;
-    return bytes <= roomBytes ? undefined : { kind: 'refused', error: ACCOUNT_RESOURCES_EXCEEDED, roomBytes };
+    if (bytes <= roomBytes) return undefined;
+    if (hasMaxBytes && this.#options.usedWhenFull(account, storage, tier) <= limitBytes[storage]) return undefined;
+    return { kind: 'refused', error: ACCOUNT_RESOURCES_EXCEEDED, roomBytes };
   }
 
   /** A stream that this node leads has grown by `bytes`, or shrunk. Its other replicas count here until they report it. */

@@ -1,15 +1,23 @@
 /** Owns adding up an account's stored bytes, consumers and API calls over all nodes. */
 import type { ClusterNode } from '../../../cluster/index.ts';
-import { NO_USAGE, sumOfUsage, tierName, type AccountUsage } from '../../../api/index.ts';
+import { assignedConfig, NO_USAGE, sumOfUsage, tierName, type AccountUsage } from '../../../api/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
 import { summaryOf } from '../stream-summary.ts';
+import { ALL_STREAMS, type Storage } from './store-totals.ts';
 
 const SERVICE = 'usage';
 const TIMEOUT_MS = 2_000;
 
+interface NodeUsage extends AccountUsage {
+  /** The sizes of the node's streams without `max_bytes`, by group. Nodes of version 0.2 don't report them. */
+  readonly unlimited?: readonly (readonly [group: number, bytes: number])[];
+}
+
 export class ClusterUsage {
   readonly #cluster: ClusterNode;
   readonly #streams: LocalStreams;
+  /** By account: the latest `unlimited` of the other nodes. Missing if one of them did not report that. */
+  readonly #unlimited = new Map<string, ReadonlyMap<number, number>>();
   /** Returns the account's calls that this node has handled. The API sets it when it starts. */
   callsHere: ((account: string) => AccountUsage['callsElsewhere']) | undefined;
 
@@ -18,9 +26,11 @@ export class ClusterUsage {
     this.#streams = streams;
     cluster.serve(SERVICE, (_from, body) => {
       const account = body.toString();
-      return Promise.resolve(
-        Buffer.from(JSON.stringify({ ...this.#here(account), callsElsewhere: this.callsHere?.(account) })),
-      );
+      const unlimited = [...streams.all()]
+        .filter(({ instance }) => instance.account === account && instance.config.maxBytes <= 0)
+        .map(({ assignment, instance }) => [assignment.group, instance.state().bytes] as const);
+      const usage = { ...this.#here(account), callsElsewhere: this.callsHere?.(account), unlimited };
+      return Promise.resolve(Buffer.from(JSON.stringify(usage)));
     });
   }
 
@@ -35,7 +45,24 @@ export class ClusterUsage {
       .filter(({ node }) => node !== this.#cluster.node && this.#cluster.isResponsive(node));
     const answers = others.map(({ node }) => this.#cluster.request(node, SERVICE, Buffer.from(account), TIMEOUT_MS));
     const answered = (await Promise.allSettled(answers)).filter((answer) => answer.status === 'fulfilled');
-    return sumOfUsage(answered.map(({ value }) => JSON.parse(value.toString()) as AccountUsage));
+    const usages = answered.map(({ value }) => JSON.parse(value.toString()) as NodeUsage);
+    if (usages.some(({ unlimited }) => unlimited === undefined)) this.#unlimited.delete(account);
+    else this.#unlimited.set(account, new Map(usages.flatMap(({ unlimited = [] }) => unlimited)));
+    return sumOfUsage(usages);
+  }
+
+  /** What the account's streams with `tier` replicas would use if all that have `max_bytes` were full. */
+  whenFull(account: string, storage: Storage, tier: number): number {
+    const told = this.#unlimited.get(account);
+    let sum = 0;
+    for (const stream of this.#cluster.catalogue.streams(account)) {
+      const { maxBytes, numReplicas } = assignedConfig(stream);
+      if (stream.storage !== storage || (tier !== ALL_STREAMS && tier !== numReplicas)) continue;
+      const held = this.#streams.get(stream.group)?.instance.state().bytes;
+      const bytes = maxBytes > 0 ? maxBytes : (held ?? (told === undefined ? Infinity : (told.get(stream.group) ?? 0)));
+      sum += bytes * numReplicas;
+    }
+    return sum;
   }
 
   #here(account: string): AccountUsage {

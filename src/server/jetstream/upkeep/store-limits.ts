@@ -45,6 +45,7 @@ export class StoreLimits {
     readonly group: GroupId;
     readonly storage: Storage;
     readonly replicas: () => number;
+    readonly hasMaxBytes: () => boolean;
     readonly isLedHere: () => boolean;
     /** Returns true if another member with room is about to lead the stream. */
     readonly seekRoom: () => boolean;
@@ -71,7 +72,11 @@ export class StoreLimits {
         if (isLow || (bytes > 0 && bytes > roomBytes)) {
           return stream.seekRoom() ? { kind: 'moving' } : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes };
         }
-        return quotas.shortage(account, storage, { bytes, replicas: stream.replicas() });
+        return quotas.shortage(account, storage, {
+          bytes,
+          replicas: stream.replicas(),
+          hasMaxBytes: stream.hasMaxBytes(),
+        });
       },
     };
   }
