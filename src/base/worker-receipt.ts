@@ -9,11 +9,13 @@ export const NO_WORKER = '0';
 export const UNKNOWN_WORKER = '';
 
 export const RECEIPT_PREFIX = '+GOT ';
+/** As long as `RECEIPT_PREFIX`. It goes before an in-progress ack, and names the connection that has sent that. */
+export const CLAIM_PREFIX = '=HAS ';
 /** In place of a receipt, from the witness of a delivery: the message found no subscriber on that node. */
 export const UNHEARD = '=GONE';
 const MAX_WORKER_BYTES = 32;
 
-/** The worker that the receipt in payload[start, end) names. */
+/** The worker that the receipt or claim in payload[start, end) names. */
 export function receiptWorker(payload: Buffer, start: number, end: number): string {
   const from = start + RECEIPT_PREFIX.length;
   for (let at = from; at < end; at++) if (!isLetterOrDigit(payload[at]!)) return UNKNOWN_WORKER;

@@ -330,6 +330,7 @@ export class ConsumerRegistry {
     after.sentTimes = before.sentTimes;
     // Dead messages before the new start are not delivered again, so they still need their dead letters.
     for (const message of before.jobs?.dead.through(seq - 1) ?? []) after.withJobs().dead.add(message);
+    after.noteReset(before, seq);
     this.#byId.delete(before.id);
     this.#byId.set(after.id, registration);
     this.#pages.deleted(before);

@@ -416,6 +416,7 @@ function stepTexts(steps: string[]): ProgressSteps {
     witnesses: (list) => steps.push(`witnesses ${list}`),
     redirect: (seq) => steps.push(`redirect ${seq}`),
     scheduleReplay: ({ throughSeq }) => steps.push(`schedule a replay through ${throughSeq}`),
+    takeBack: (_, seq) => steps.push(`take back what follows ${seq}`),
     finish: range('finish'),
     finishThrough: (_, seq) => steps.push(`finish through ${seq}`),
     exhaust: (seq) => steps.push(`exhaust ${seq}`),

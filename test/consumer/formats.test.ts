@@ -132,6 +132,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     witnesses: note('witnesses'),
     redirect: note('redirect'),
     scheduleReplay: note('scheduleReplay'),
+    takeBack: note('takeBack'),
     finish: note('finish'),
     finishThrough: note('finishThrough'),
     exhaust: note('exhaust'),

@@ -26,9 +26,15 @@ interface Job {
   answer?: { readonly atMs: number; readonly notBeforeMs: number } | undefined;
   attempts: number;
   isFinished: boolean;
+  /** True if a filter has left it out, and a later job was delivered meanwhile. */
+  isSkipped?: boolean;
 }
 
 const keyOf = ({ subject }: Job): string => subject.split('.')[2]!;
+
+function isWanted({ subject }: Job, { filterSubjects }: ConsumerConfig): boolean {
+  return filterSubjects.length === 0 || filterSubjects.some((filter) => subject.startsWith(filter.slice(0, -1)));
+}
 
 export class JobPromises {
   #config: ConsumerConfig;
@@ -38,7 +44,7 @@ export class JobPromises {
   #deliveredMs: number[] = [];
   readonly #isOver: (seq: number) => boolean;
 
-  /** `isOver`: the job has left the stream, or has a dead letter. */
+  /** `isOver`: the job is done, or dead. */
   constructor(config: ConsumerConfig, isOver: (seq: number) => boolean) {
     this.#config = config;
     this.#isOver = isOver;
@@ -54,6 +60,25 @@ export class JobPromises {
 
   isFinished(seq: number): boolean {
     return this.#jobs[seq - 1]!.isFinished;
+  }
+
+  isSkipped(seq: number): boolean {
+    return this.#jobs[seq - 1]!.isSkipped === true;
+  }
+
+  /** Outside a work queue, the filter of `config` applies to the jobs after the last delivery, and to no others. */
+  refiltered(config: ConsumerConfig, lastDelivered: number): void {
+    for (const job of this.#jobs.slice(0, lastDelivered)) {
+      if (job.attempts === 0 && !(isWanted(job, this.#config) && isWanted(job, config))) job.isSkipped = true;
+    }
+  }
+
+  /** The worker has died with these attempts, which may be released `afterMs` from now. */
+  abandoned(attempts: readonly Attempt[], atMs: number, afterMs: number): void {
+    for (const { seq, number } of attempts) {
+      const { running } = this.#jobs[seq - 1]!;
+      if (running?.attempt.number === number) running.untilMs = atMs + afterMs - UNOBSERVED_MS;
+    }
   }
 
   delivered(attempt: Attempt): void {
@@ -100,10 +125,13 @@ export class JobPromises {
     for (const { running } of this.#jobs) if (running !== undefined) running.isCounted = false;
   }
 
-  /** All jobs start again. */
-  reset(): void {
+  /** All jobs that are still stored start again. */
+  reset(isStored: (seq: number) => boolean): void {
     this.#deliveredMs = [];
-    for (const job of this.#jobs) Object.assign(job, { running: undefined, answer: undefined, attempts: 0 });
+    for (const [at, job] of this.#jobs.entries()) {
+      Object.assign(job, { running: undefined, answer: undefined, attempts: 0, isSkipped: false });
+      if (isStored(at + 1)) job.isFinished = false;
+    }
   }
 
   #runningAt(atMs: number): Job[] {
@@ -123,15 +151,14 @@ export class JobPromises {
   }
 
   #checkKey({ seq, atMs }: Attempt, job: Job): void {
-    const { filterSubjects, jobs } = this.#config;
+    const { jobs } = this.#config;
     if (jobs?.order === undefined) return;
     const running = this.#runningAt(atMs).filter((other) => keyOf(other) === keyOf(job));
     assert.ok(running.length < (jobs.order.maxPerKey ?? 1), `${seq} is above the limit of its key`);
     if (jobs.order.maxPerKey !== undefined && jobs.order.maxPerKey > 1) return;
     for (const [at, earlier] of this.#jobs.slice(0, seq - 1).entries()) {
-      const isWanted =
-        filterSubjects.length === 0 || filterSubjects.some((filter) => earlier.subject.startsWith(filter.slice(0, -1)));
-      if (isWanted && keyOf(earlier) === keyOf(job)) assert.ok(this.#isOver(at + 1), `${seq} has passed ${at + 1}`);
+      if (!isWanted(earlier, this.#config) || keyOf(earlier) !== keyOf(job)) continue;
+      assert.ok(this.#isOver(at + 1), `${seq} has passed ${at + 1}`);
     }
   }
 

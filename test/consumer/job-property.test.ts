@@ -1,8 +1,14 @@
-/** Tests a job queue in random histories of prefetching workers, edits, resets, restores, expiry and leader changes. */
+/**
+ * Tests a job queue in random histories of prefetching workers, reconnects, edits, resets, restores, expiry and leader
+ * changes, on a work queue and on a stream that keeps its messages.
+ */
 import assert from 'node:assert/strict';
 import type { Seq } from '../../src/base/brand.ts';
 import { withWorker } from '../../src/base/worker-header.ts';
+import { CLAIM_PREFIX, RECEIPT_PREFIX, UNKNOWN_WORKER } from '../../src/base/worker-receipt.ts';
 import type { ConsumerConfig, DeadLetterBatch, DeadLetterResult } from '../../src/consumer/index.ts';
+import { WorkerWatch } from '../../src/consumer/acks/worker-watch.ts';
+import { SkippedMessages } from '../../src/consumer/leader/skipped-messages.ts';
 import { WorkerLimits } from '../../src/consumer/pull/worker-limits.ts';
 import { Custody } from '../../src/consumer/state/custody.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
@@ -15,9 +21,11 @@ import type { Sent } from './fake-outlet.ts';
 import { JobPromises, type Attempt } from './job-promises.ts';
 import { MS_NS, place } from './scenario.ts';
 
-const RUNS = Number(process.env['SIM_SEEDS'] ?? 10);
+const RUNS = Number(process.env['SIM_SEEDS'] ?? 12);
 const ACTIONS = 120;
 const SETTLING_ROUNDS = 1000;
+const HOUR_MS = 3_600_000;
+const RELEASE_MS = 20;
 const WORKERS = ['w1', 'w2', 'w3'];
 const FILTERS = [[], ['jobs.a.*'], ['jobs.b.*'], ['jobs.a.*', 'jobs.c.*']];
 
@@ -26,21 +34,30 @@ class JobHistory {
   readonly #group: FakeGroup;
   readonly #promises: JobPromises;
   readonly #maxDeliver: number;
+  readonly #isQueue: boolean;
+  /** True: only the end of its worker's connection frees a job, so workers fail instead of leaders. */
+  readonly #releases: boolean;
+  /** The number of each worker's connection. */
+  readonly #connections = new Map(WORKERS.map((worker) => [worker, 0]));
   #config: ConsumerConfig;
   /** Attempts that workers have got and not answered. */
   #buffered: Attempt[] = [];
-  /** Sequences of the jobs with a stored dead letter. */
+  /** Sequences of the jobs with a dead letter since their last reset, and the message ids of all letters. */
   readonly #letters = new Set<number>();
+  readonly #letterIds = new Set<string>();
   #takesLetters = true;
   #pulls = 0;
 
   constructor(seed: number) {
     this.#random = new Random(seed * 104_729);
     const deadLetters = { store: (batch: DeadLetterBatch) => Promise.resolve(this.#storeLetters(batch)) };
-    this.#group = new FakeGroup({ replicas: 3, seed, stream: { retention: 'workqueue' }, deadLetters });
+    this.#isQueue = seed % 2 === 1;
+    this.#releases = seed % 3 === 0;
+    const stream = { retention: this.#isQueue ? 'workqueue' : 'limits' } as const;
+    this.#group = new FakeGroup({ replicas: 3, seed, stream, deadLetters });
     this.#maxDeliver = this.#random.pick([2, 3, 50]);
     this.#config = this.#drawConfig();
-    this.#promises = new JobPromises(this.#config, (seq) => !this.#isLive(seq) || this.#isDead(seq));
+    this.#promises = new JobPromises(this.#config, (seq) => this.#isOver(seq));
   }
 
   async run(): Promise<void> {
@@ -65,13 +82,13 @@ class JobHistory {
       deadLetter: { prefix: 'dead', onMaxDeliver: true, onTerm: true, onExpired: true },
       nakDelaysMs: [],
       maxDelayed: random.pick([0, 2]),
-      releaseAfterDisconnectMs: 0,
+      releaseAfterDisconnectMs: this.#releases ? RELEASE_MS : 0,
       ...(random.chance(0.7) && { order }),
       ...(random.chance(0.7) && { maxPerWorker: random.pick([1, 3]) }),
       ...(random.chance(0.2) && { rate: { count: 5, periodMs: 50 } }),
     } as const;
     const limits = {
-      ackWaitMs: random.pick([30, 80, 400]),
+      ackWaitMs: this.#releases ? HOUR_MS : random.pick([30, 80, 400]),
       maxAckPending: random.pick([5, 1000]),
       maxDeliver: this.#maxDeliver,
     };
@@ -84,15 +101,15 @@ class JobHistory {
     const dice = random.integer(0, 100);
     if (dice < 12) this.#store(random.integer(1, 10));
     else if (dice < 38) this.#pull(random.pick(WORKERS));
-    else if (dice < 72) this.#answer();
+    else if (dice < 72) await this.#work();
     else if (dice < 75) this.#expire(random.integer(1, this.#promises.count + 2));
     else if (dice < 78) this.#takesLetters = !this.#takesLetters;
-    else if (dice < 81) this.#failOver(true);
+    else if (dice < 81) this.#crash();
     else if (dice < 84) await this.#handOver();
     else if (dice < 88) await group.restart((group.leaderAt + random.integer(1, 3)) % 3);
-    else if (dice < 91) await this.#widen();
+    else if (dice < 91) await (this.#isQueue ? this.#widen() : this.#edit({ ...this.#config, filterSubjects: [] }));
     else if (dice < 96) await this.#edit(this.#drawConfig());
-    else if (dice < 99) await this.#restore();
+    else if (dice < 98 && !this.#releases) await this.#restore();
     else await this.#reset();
   }
 
@@ -111,6 +128,37 @@ class JobHistory {
     this.#group.pull({ batch: 20, expires: 40 * MS_NS }, `${worker}.${++this.#pulls}`, 'C', withWorker('', worker));
   }
 
+  async #work(): Promise<void> {
+    if (!this.#releases || this.#random.chance(0.8)) {
+      this.#answer();
+      return;
+    }
+    const worker = this.#random.pick(WORKERS);
+    this.#disconnect(worker);
+    await this.#pass(this.#random.integer(0, RELEASE_MS / 2));
+    for (const { reply } of this.#buffered.filter((attempt) => attempt.worker === worker)) {
+      this.#group.ack(reply, CLAIM_PREFIX + this.#connectionOf(worker));
+      this.#group.ack(reply, '+WPI');
+    }
+  }
+
+  #connectionOf(worker: string): string {
+    return `${worker}c${this.#connections.get(worker)}`;
+  }
+
+  #disconnect(worker: string): void {
+    for (const { outlet } of this.#group.replicas) outlet.leave(this.#connectionOf(worker));
+    this.#connections.set(worker, this.#connections.get(worker)! + 1);
+  }
+
+  /** Another process takes the worker's place, and knows nothing of its jobs. */
+  #kill(worker: string): void {
+    const own = this.#buffered.filter((attempt) => attempt.worker === worker);
+    this.#promises.abandoned(own, this.#group.time.nowMs, RELEASE_MS);
+    this.#buffered = this.#buffered.filter((attempt) => attempt.worker !== worker);
+    this.#disconnect(worker);
+  }
+
   #answer(): void {
     const [attempt] = this.#buffered.splice(this.#random.integer(0, this.#buffered.length), 1);
     if (attempt === undefined) return;
@@ -125,9 +173,13 @@ class JobHistory {
     this.#group.ack(attempt.reply, payload);
   }
 
-  #storeLetters({ letters }: DeadLetterBatch): DeadLetterResult[] {
+  /** Like a stream, it drops a letter whose message id it has had. */
+  #storeLetters({ origin, letters }: DeadLetterBatch): DeadLetterResult[] {
     if (!this.#takesLetters) return letters.map(() => ({ kind: 'refused', problem: 'full' }));
-    for (const { seq } of letters) this.#letters.add(seq);
+    for (const { seq } of letters) {
+      if (!this.#letterIds.has(`${origin}.${seq}`)) this.#letters.add(seq);
+      this.#letterIds.add(`${origin}.${seq}`);
+    }
     return letters.map(() => ({ kind: 'stored' }));
   }
 
@@ -138,6 +190,11 @@ class JobHistory {
 
   // ---- operators and faults -------------------------------------------------------------------------------------
 
+  #crash(): void {
+    if (this.#releases) this.#kill(this.#random.pick(WORKERS));
+    else this.#failOver(true);
+  }
+
   #failOver(isCrash: boolean): void {
     const { outlet, time } = this.#group;
     this.#group.failOver({ lose: true });
@@ -147,6 +204,8 @@ class JobHistory {
 
   async #handOver(): Promise<void> {
     await this.#during(this.#group.consumers.beforeHandover());
+    // The receipts of the last deliveries are recorded too.
+    if (this.#releases) await this.#pass(8);
     this.#failOver(false);
   }
 
@@ -161,6 +220,7 @@ class JobHistory {
 
   #edit(config: ConsumerConfig): Promise<void> {
     return this.#atRest(async () => {
+      if (!this.#isQueue) this.#promises.refiltered(config, this.#group.info().delivered.streamSeq);
       this.#config = config;
       this.#promises.edited(config);
       await this.#during(this.#group.consumers.create(config, 'update'));
@@ -190,7 +250,8 @@ class JobHistory {
   #reset(): Promise<void> {
     return this.#atRest(async () => {
       await this.#during(this.#group.consumers.reset('C', 1));
-      this.#promises.reset();
+      this.#promises.reset((seq) => this.#isLive(seq));
+      for (const seq of this.#letters) if (this.#isLive(seq)) this.#letters.delete(seq);
       this.#buffered = [];
     });
   }
@@ -215,6 +276,7 @@ class JobHistory {
       const attempt = { seq, number, worker: one.to.split('.')[0]!, reply: one.reply, atMs: this.#group.time.nowMs };
       this.#promises.delivered(attempt);
       this.#buffered.push(attempt);
+      if (this.#releases) this.#group.ack(one.reply, RECEIPT_PREFIX + this.#connectionOf(attempt.worker));
     }
   }
 
@@ -222,8 +284,13 @@ class JobHistory {
     return this.#group.leader.stream.isLive(seq as Seq);
   }
 
-  #isDead(seq: number): boolean {
-    return this.#group.consumers.archived('C')?.state.jobs?.dead.some((dead) => dead.seq === seq) === true;
+  #isOver(seq: number): boolean {
+    if (!this.#isLive(seq)) return true;
+    const { deliveredStreamSeq, pending, jobs } = this.#group.consumers.archived('C')!.state;
+    if (jobs?.dead.some((dead) => dead.seq === seq) === true) return true;
+    if (this.#isQueue) return false;
+    const isOpen = pending.some(({ streamSeq }) => streamSeq === seq) || jobs?.deferred.includes(seq) === true;
+    return this.#letters.has(seq) || (seq <= deliveredStreamSeq && !isOpen);
   }
 
   #checkReplicas(): void {
@@ -243,19 +310,24 @@ class JobHistory {
     this.#takesLetters = true;
     await this.#edit({ ...this.#drawConfig(), filterSubjects: [] });
     const { stream } = this.#group.leader;
-    for (let round = 0; round < SETTLING_ROUNDS && stream.state().messages > 0; round++) {
+    for (let round = 0; round < SETTLING_ROUNDS; round++) {
       await this.#pass(10);
       const { numPending, numAckPending, jobs } = this.#group.info();
       const left = numPending + numAckPending + jobs!.numDead;
       assert.ok(left <= stream.state().messages, `the consumer counts ${left} of ${stream.state().messages} jobs`);
+      if (left === 0 && (!this.#isQueue || stream.state().messages === 0)) break;
       for (const worker of WORKERS) this.#pull(worker);
       for (const attempt of this.#buffered.splice(0)) this.#send(attempt, '+ACK', Infinity);
       if (numPending + numAckPending === 0) await this.#group.run(500);
     }
-    assert.equal(stream.state().messages, 0);
-    assert.equal(this.#group.info().numPending, 0);
-    for (let seq = 1; seq <= this.#promises.count; seq++)
-      assert.ok(this.#promises.isFinished(seq) || this.#letters.has(seq), `${seq} is lost`);
+    const { numPending, numAckPending } = this.#group.info();
+    assert.equal(numAckPending, 0, 'a job is never released');
+    assert.equal(numPending, 0);
+    if (this.#isQueue) assert.equal(stream.state().messages, 0);
+    for (let seq = 1; seq <= this.#promises.count; seq++) {
+      const isDone = this.#promises.isFinished(seq) || this.#letters.has(seq);
+      assert.ok(isDone || this.#promises.isSkipped(seq), `${seq} is lost`);
+    }
   }
 }
 
@@ -267,6 +339,7 @@ for (const seed of seeds) {
     new JobHistory(seed).run());
 }
 
+const claimed = Reflect.get(WorkerWatch.prototype, 'claimed');
 const PLANTED = [
   { what: 'workers without limits', bug: faulty(WorkerLimits, { judge: () => 'serve' }), finding: /limit|not alone/ },
   {
@@ -283,13 +356,33 @@ const PLANTED = [
     }),
     finding: /pending already|two hands|counts/,
   },
+  {
+    what: 'a new filter that begins after the jobs that wait for their key',
+    bug: faulty(SkippedMessages, { atRest: (_config, change) => change() }),
+    finding: /is lost/,
+    onlyEvenSeeds: true,
+  },
+  {
+    what: 'dead letters with the same ids after a reset',
+    bug: faulty(ReplicatedConsumer, { roundOf: () => 0 }),
+    finding: /is lost/,
+  },
+  {
+    what: 'a worker that is not watched after its reconnect',
+    bug: faulty(WorkerWatch, {
+      claimed(tokens) {
+        claimed.call(this, tokens, UNKNOWN_WORKER);
+      },
+    }),
+    finding: /never released/,
+  },
 ];
 
-for (const { what, bug, finding } of PLANTED) {
+for (const { what, bug, finding, onlyEvenSeeds = false } of PLANTED) {
   test(`the histories reveal a planted bug: ${what}`, () =>
     withFaulty(bug, () =>
       assert.rejects(async () => {
-        for (let seed = 1; seed <= 50; seed++) await new JobHistory(seed).run();
+        for (let seed = 2; seed <= 100; seed += onlyEvenSeeds ? 2 : 1) await new JobHistory(seed).run();
       }, finding),
     ));
 }

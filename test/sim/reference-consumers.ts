@@ -168,6 +168,7 @@ export class ReferenceConsumers {
       revokeCleared: sentAhead,
       reserve: sentAhead,
       skipReserved: sentAhead,
+      takeBack: sentAhead,
       markDead: unexpected,
       explain: unexpected,
       endDead: unexpected,

@@ -2,10 +2,11 @@
 import { startsWith } from '../../base/bytes/starts-with.ts';
 import { parseDurationNs } from '../../base/time/go-duration.ts';
 import { isInt64, parsePlainJson } from '../../base/json.ts';
-import { RECEIPT_PREFIX, UNHEARD } from '../../base/worker-receipt.ts';
+import { CLAIM_PREFIX, RECEIPT_PREFIX, UNHEARD } from '../../base/worker-receipt.ts';
 
 /** `ignored`: the client gets its answer, but the message stays pending. */
-export type AckKind = 'ack' | 'nak' | 'repeatedNak' | 'progress' | 'next' | 'term' | 'receipt' | 'unheard' | 'ignored';
+export type AckKind =
+  'ack' | 'nak' | 'repeatedNak' | 'progress' | 'next' | 'term' | 'receipt' | 'claim' | 'unheard' | 'ignored';
 
 const MINUS_NAK = Buffer.from('-NAK');
 /** As long as `-NAK`, so that the delay is read in the same way. Earlier versions ignore it. */
@@ -16,6 +17,7 @@ const PLUS_WPI = Buffer.from('+WPI');
 const PLUS_NXT = Buffer.from('+NXT');
 const PLUS_TERM = Buffer.from('+TERM');
 const RECEIPT = Buffer.from(RECEIPT_PREFIX);
+const CLAIM = Buffer.from(CLAIM_PREFIX);
 const UNHEARD_NOTICE = Buffer.from(UNHEARD);
 /** Longest argument of a `-NAK` that is read. A delay is one number, so longer text can't be one. */
 const MAX_DELAY_BYTES = 4096;
@@ -23,7 +25,7 @@ const MAX_DETAIL_BYTES = 1024;
 
 /** True if a worker has sent the ack, about an attempt that it has. */
 export function isFromWorker(kind: AckKind): boolean {
-  return kind !== 'receipt' && kind !== 'unheard' && kind !== 'ignored';
+  return kind !== 'receipt' && kind !== 'claim' && kind !== 'unheard' && kind !== 'ignored';
 }
 
 export function ackKind(payload: Buffer, start: number, end: number): AckKind {
@@ -36,6 +38,7 @@ export function ackKind(payload: Buffer, start: number, end: number): AckKind {
   if (startsWith(payload, start, end, PLUS_WPI)) return length === PLUS_WPI.length ? 'progress' : 'ignored';
   if (startsWith(payload, start, end, PLUS_OK)) return length === PLUS_OK.length ? 'ack' : 'ignored';
   if (startsWith(payload, start, end, REPEATED_NAK)) return 'repeatedNak';
+  if (startsWith(payload, start, end, CLAIM)) return 'claim';
   if (startsWith(payload, start, end, UNHEARD_NOTICE)) return 'unheard';
   return startsWith(payload, start, end, RECEIPT) ? 'receipt' : 'ignored';
 }

@@ -1,7 +1,7 @@
 /** Owns the effect of each kind of ack on the consumer, and when the client gets its answer. */
 import type { TimestampUs } from '../../base/brand.ts';
 import { isOneWitness } from '../../base/delivery-stamp.ts';
-import { receiptWorker } from '../../base/worker-receipt.ts';
+import { receiptWorker, UNKNOWN_WORKER } from '../../base/worker-receipt.ts';
 import type { AttemptFacts } from '../advisories.ts';
 import type { ConsumerEffects } from '../core/effects.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
@@ -80,10 +80,13 @@ export class Acks {
         this.#nak(tokens, nakDelayMs(payload, start, end));
         break;
       case 'progress':
-        this.#progress(tokens.seq);
+        this.#progress(tokens);
         break;
       case 'receipt':
         this.workers?.received(tokens, receiptWorker(payload, start, end));
+        break;
+      case 'claim':
+        this.workers?.claimed(tokens, receiptWorker(payload, start, end));
         break;
       case 'unheard':
         this.#unheard(tokens);
@@ -135,12 +138,14 @@ export class Acks {
     if (wasFull) this.#effects.turn = true;
   }
 
-  #progress(seq: number): void {
+  #progress(tokens: AckTokens): void {
+    const { seq } = tokens;
     const ledger = this.#ledger;
     // The timer of a worker may send one more `+WPI` after its nak. In a job queue, that doesn't end the delay.
     if (ledger.state.config.jobs !== undefined && ledger.state.isGivenBack(seq)) return;
     ledger.touch(seq, this.#environment.nowMs());
-    this.workers?.progressed(seq);
+    // A worker that no claim has named is behind a leaf link, or on a node of version 0.2.
+    this.workers?.claimed(tokens, UNKNOWN_WORKER);
   }
 
   #terminate(tokens: AckTokens, reason: string): void {

@@ -53,10 +53,13 @@ export class WorkerWatch {
     this.#watch(worker);
   }
 
-  /** A client works on message `seq`. If its worker is gone, that client has another connection now. */
-  progressed(seq: number): void {
-    const worker = this.#ledger.state.jobs?.workers.get(seq);
-    if (worker !== undefined && this.#goneSinceMs.has(worker)) this.#ledger.assign(seq, UNKNOWN_WORKER);
+  /** `named` works on the attempt in `tokens`. If the worker of that is gone, this is its new connection. */
+  claimed({ seq, attempts }: AckTokens, named: string): void {
+    const { pending, jobs } = this.#ledger.state;
+    const worker = jobs?.workers.get(seq);
+    if (worker === undefined || !this.#goneSinceMs.has(worker) || pending.attempts(seq) !== attempts) return;
+    this.#ledger.assign(seq, named);
+    this.#watch(named);
   }
 
   /** Notes the workers that have left, and those that are back because the link to their node is. */

@@ -261,7 +261,7 @@ export class ConsumerCore {
   withdrawPulls(inbox: string, received: ReceivedPosition | undefined): void {
     this.#pulls.withdraw(inbox);
     if (received === undefined) return;
-    continueAfter(received, { ledger: this.ledger, source: this.#source, stream: this.#environment.stream });
+    continueAfter(received, { ledger: this.ledger, source: this.#source, environment: this.#environment });
   }
 
   /** Handles an ack whose kind is in payload[start, end). `reply` is empty if the client wants no answer. */
@@ -352,6 +352,8 @@ export class ConsumerCore {
       this.#source.rewind(rewoundTo, [...ledger.replicated.trackedAhead(), ...state.trackedAhead()]);
     }
     if (before.filterSubjects.join(' ') !== config.filterSubjects.join(' ')) {
+      // The source may have found a later message that no client could take, and passed others on its way.
+      this.#source.rewind(state.deliveredStreamSeq + 1, []);
       this.#source.setFilter(subjectFilter(config.filterSubjects));
     }
     if (changesOrder(before, config)) {

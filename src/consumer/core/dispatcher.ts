@@ -84,6 +84,8 @@ export class Dispatcher {
   rate: DeliveryRate;
   /** Time at which a postponed delivery may be tried again. */
   retryAtMs = Infinity;
+  /** True if the last turn ended at a message that is being loaded from disk. */
+  isLoading = false;
   /** Undefined until the first delivery, because thousands of consumers may be idle. */
   #reply: AckReplyWriter | undefined;
   /** The message that is delivered again, or was deferred. */
@@ -162,6 +164,7 @@ export class Dispatcher {
   beginTurn(): void {
     this.#nowMs = this.#environment.nowMs();
     this.#nowUs = this.#environment.runtime.wallUs();
+    this.isLoading = false;
     this.#wantsWitnesses = this.#environment.isInCluster === true && this.#canResend();
     this.order?.lookUpKeys();
   }
@@ -183,6 +186,7 @@ export class Dispatcher {
     const queue = this.#pulls.planLastAttempt() ? redelivery.alone : redelivery.ordinary;
     if (!this.#hasClient()) return 'none';
     const attempt = this.#nextMessage(queue);
+    this.isLoading ||= attempt === LOADING;
     if (attempt <= 0) return attempt === DEFERRED ? 'deferred' : 'none';
     const message = this.#found === 'new' ? this.#source.view : this.#view;
     const step = this.#assign(message, attempt);

@@ -36,6 +36,8 @@ export interface DeadLetterOwner {
   /** The current subject prefix of the copies; undefined if the consumer has dead letters no longer. */
   prefix(): string | undefined;
   isDead(seq: number): boolean;
+  /** See `ReplicatedConsumer.roundOf`. */
+  roundOf(seq: number): number;
   /** The target has stored the copy of this message. */
   stored(seq: number): void;
   /** The copy of this message failed. Called at most once in each pause. */
@@ -46,6 +48,7 @@ type SenderStream = Pick<ConsumerHost, 'config' | 'runtime' | 'identity' | 'read
 
 interface Unsent {
   readonly dead: DeadMessage;
+  readonly round: number;
   /** True if an earlier attempt or leader may have stored the copy. */
   mayBeStored: boolean;
 }
@@ -84,14 +87,23 @@ export class DeadLetterSender {
   resume(messages: readonly DeadMessage[]): void {
     this.#fresh.clear();
     this.#failed.clear();
-    for (const dead of messages) this.#fresh.add({ dead, mayBeStored: true });
+    this.#keep(messages, true);
     if (messages.length > 0) this.#start();
   }
 
   /** Sends the copies of messages that have just died. */
   add(messages: readonly DeadMessage[]): void {
-    for (const dead of messages) this.#fresh.add({ dead, mayBeStored: false });
+    this.#keep(messages, false);
     this.#start();
+  }
+
+  #keep(messages: readonly DeadMessage[], mayBeStored: boolean): void {
+    for (const dead of messages) this.#fresh.add({ dead, round: this.#owner.roundOf(dead.seq), mayBeStored });
+  }
+
+  /** False if the message has its dead letter, has left the stream, or is offered again after a reset. */
+  #isWanted({ dead: { seq }, round }: Unsent): boolean {
+    return this.#owner.isDead(seq) && this.#owner.roundOf(seq) === round;
   }
 
   close(): void {
@@ -131,15 +143,16 @@ export class DeadLetterSender {
 
   /** Sends up to `most` dead letters from the head of `queue`. Resolves with the number that it took from there. */
   async #sendBatch(queue: Set<Unsent>, most: number): Promise<number> {
-    const source = await this.#source();
+    const [{ round } = { round: 0 }] = queue;
+    const source = await this.#source(round);
     const batch = new Map<Unsent, DeadLetter>();
     let taken = 0;
     let bytes = 0;
     for (const unsent of queue) {
-      if (taken === most || bytes >= MAX_BATCH_BYTES) break;
+      if (taken === most || bytes >= MAX_BATCH_BYTES || unsent.round !== round) break;
       taken++;
       queue.delete(unsent);
-      const message = await this.#copy(unsent.dead, source);
+      const message = await this.#copy(unsent, source);
       if (typeof message === 'string') this.#fail(unsent, message);
       if (!Buffer.isBuffer(message)) continue;
       batch.set(unsent, { seq: unsent.dead.seq, message });
@@ -176,11 +189,11 @@ export class DeadLetterSender {
     return this.#port.store(batch);
   }
 
-  /** A stream or consumer that is created again under its name gives its dead letters other ids. */
-  async #source(): Promise<DeadLetterSource> {
+  /** A stream or consumer that is created again under its name gives its dead letters other ids, and so does a reset. */
+  async #source(round: number): Promise<DeadLetterSource> {
     const { name: consumer, createdUs } = this.#owner;
     const stream = this.#stream.config.name;
-    const identity = shortHash(`${await this.#stream.identity()} ${createdUs}`);
+    const identity = shortHash(`${await this.#stream.identity()} ${createdUs}${round === 0 ? '' : ` ${round}`}`);
     return {
       stream,
       consumer,
@@ -190,11 +203,12 @@ export class DeadLetterSender {
   }
 
   /** Resolves with the dead letter, with the reason why there is none, or with undefined if none is needed any more. */
-  async #copy(dead: DeadMessage, source: DeadLetterSource): Promise<Buffer | string | undefined> {
+  async #copy(unsent: Unsent, source: DeadLetterSource): Promise<Buffer | string | undefined> {
+    const { dead } = unsent;
     const message = emptyStoredMessage();
     for (;;) {
       const prefix = this.#owner.prefix();
-      if (this.#closed || prefix === undefined || !this.#owner.isDead(dead.seq)) return undefined;
+      if (this.#closed || prefix === undefined || !this.#isWanted(unsent)) return undefined;
       let wake: (() => void) | undefined;
       switch (this.#stream.read(dead.seq as Seq, message, () => wake?.())) {
         case 'message':
@@ -209,10 +223,10 @@ export class DeadLetterSender {
     }
   }
 
-  #succeed({ dead }: Unsent): void {
+  #succeed(unsent: Unsent): void {
     if (this.#closed) return;
     this.#sent++;
-    this.#owner.stored(dead.seq);
+    if (this.#isWanted(unsent)) this.#owner.stored(unsent.dead.seq);
   }
 
   #fail(unsent: Unsent, problem: string): void {

@@ -123,8 +123,17 @@ export class Consumer implements Delivering, Doubting, Due, Recorded {
     return this.#core.ledger.state.tracksAny;
   }
 
+  /** True if it has, or had, order by key. */
+  get mayHaveDeferred(): boolean {
+    return this.config.jobs?.order !== undefined || this.#core.ledger.state.jobs !== undefined;
+  }
+
   get draining(): boolean {
     return this.#core.draining;
+  }
+
+  get isLoading(): boolean {
+    return !this.#closed && this.#core.dispatcher.isLoading;
   }
 
   /** True if a delivery is noted, and its message is not sent yet. */
@@ -486,6 +495,7 @@ export class Consumer implements Delivering, Doubting, Due, Recorded {
       createdUs: this.#core.ledger.state.createdUs,
       prefix: () => this.config.jobs?.deadLetter?.prefix,
       isDead: (seq) => this.#core.isDead(seq),
+      roundOf: (seq) => this.#core.ledger.state.roundOf(seq),
       stored: (seq) => {
         this.#core.deadLetterStored(seq);
         this.#carryOut();

@@ -29,6 +29,8 @@ export interface DeliveryBudget {
 export interface Delivering {
   /** True while the consumer waits for its turn. `DeliveryTurns` sets it; a closed consumer clears it. */
   awake: boolean;
+  /** True if it gets another turn as soon as its next message is loaded. */
+  readonly isLoading?: boolean;
   /** Delivers messages within `budget`. Returns true if more could be delivered in another turn. */
   deliver(budget: DeliveryBudget): boolean;
 }
@@ -42,6 +44,8 @@ export class DeliveryTurns {
   readonly #runtime: Runtime;
   readonly #leadership: LeaseHolder;
   #ring: Delivering[] = [];
+  /** Contains the consumers that wait for the disk. */
+  readonly #loading = new Set<Delivering>();
   readonly #budget: DeliveryBudget = { messages: 0, bytes: 0 };
   /** Callers of `afterTurn`. */
   #waiters: (() => void)[] = [];
@@ -62,7 +66,8 @@ export class DeliveryTurns {
 
   /** True if no turn is to come. */
   get isIdle(): boolean {
-    return !this.#scheduled || this.#closed;
+    for (const consumer of this.#loading) if (consumer.isLoading !== true) this.#loading.delete(consumer);
+    return (!this.#scheduled && this.#loading.size === 0) || this.#closed;
   }
 
   /** Resolves after the turn that is to come, if any. */
@@ -136,6 +141,8 @@ export class DeliveryTurns {
       messages -= sliceMessages - budget.messages;
       bytes -= SLICE_BYTES - budget.bytes;
       if (more) this.#again(consumer);
+      if (consumer.isLoading === true) this.#loading.add(consumer);
+      else if (this.#loading.size > 0) this.#loading.delete(consumer);
     }
     this.delivered += TURN_MESSAGES - messages;
     if (at < ring.length) this.#ring = [...ring.slice(at), ...this.#ring];

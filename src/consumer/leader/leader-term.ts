@@ -34,6 +34,8 @@ const HANDOVER_TIMEOUT_MS = 2_000;
 const UNSENT_CHECK_MS = 1;
 /** Longest wait of an API call for earlier pull requests and acks. Without a quorum or disk space they stay open. */
 const SETTLE_TIMEOUT_MS = 1_000;
+/** The first message to a pinned client may wait for the record of its pin, for the disk, and for its own record. */
+const SETTLE_ROUNDS = 4;
 const ADVISORIES_PER_SLICE = 256;
 
 /** Services that a leader's term uses and that outlive it. */
@@ -202,12 +204,12 @@ export class LeaderTerm {
     return waitAtMost(runtime, SETTLE_TIMEOUT_MS, this.#settle(work));
   }
 
-  /** A delivery that waits for a record, such as the first one to a pinned client, needs a second turn. */
   async #settle(work: ConsumerWork): Promise<void> {
-    await this.#turns.afterTurn();
-    if (!this.#lacksRecord(work)) return;
-    await this.recorder.allRecorded();
-    await this.#turns.afterTurn();
+    for (let round = 0; round < SETTLE_ROUNDS; round++) {
+      await this.#turns.afterTurn();
+      if (this.#lacksRecord(round === 0 ? work : 'deliveries')) await this.recorder.allRecorded();
+      else if (this.#turns.isIdle) return;
+    }
   }
 
   #lacksRecord(work: ConsumerWork): boolean {

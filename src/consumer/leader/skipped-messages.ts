@@ -3,15 +3,18 @@
  * consumer may deliver them, so the consumer is rewound to the first of them, in the same entry that changes the
  * filter.
  *
- * That is impossible while a replica runs version 0.1, or a sourcing consumer keeps finished messages in the stream.
- * Then the consumer restarts instead. A restart forgets which messages clients are working on, so deliveries stop first
- * until all acks have arrived, or a time limit has passed.
+ * With order by key, the position of any consumer can lie beyond its last delivery, at a message that waits for its key.
+ * It is rewound to that delivery, after which a new filter applies for every other consumer.
+ *
+ * On a work queue, a rewind is impossible while a replica runs version 0.1, or a sourcing consumer keeps finished
+ * messages in the stream. Then the consumer restarts instead. A restart forgets which messages clients are working
+ * on, so deliveries stop first until all acks have arrived, or a time limit has passed.
  */
 import type { Seq } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import { yieldToEventLoop, type Runtime } from '../../base/runtime.ts';
 import { SubjectMatcher } from '../../base/subjects.ts';
-import { subjectFilter, type ConsumerHost, type SubjectFilter } from '../../stream/index.ts';
+import { LEVEL_OF, subjectFilter, type ConsumerHost, type SubjectFilter } from '../../stream/index.ts';
 import type { Registration } from '../registration.ts';
 import type { ConsumerConfig } from '../types.ts';
 import type { Consumer } from './consumer.ts';
@@ -51,15 +54,27 @@ export class SkippedMessages {
   async atRest<T>(config: ConsumerConfig, change: (rewindTo?: number) => Promise<T>): Promise<T> {
     const { name } = config;
     const consumer = this.#options.consumer(name);
-    if (consumer === undefined || this.#options.host.config.retention !== 'workqueue') return change();
+    const isQueue = this.#options.host.config.retention === 'workqueue';
+    if (consumer === undefined || !(isQueue || consumer.mayHaveDeferred)) return change();
     consumer.drain(true);
     try {
       await this.#options.recorded(consumer);
+      if (!isQueue) return await change(this.#afterLastDelivery(name));
       const rewinds = config.deliverPolicy === 'all' && this.#options.canRewind();
       return await change(rewinds ? await this.#firstSkippedFor(config) : undefined);
     } finally {
       consumer.drain(false);
     }
+  }
+
+  /** Undefined unless the consumer has read on beyond its last delivery. */
+  #afterLastDelivery(name: string): number | undefined {
+    const { host, registration } = this.#options;
+    const state = registration(name)?.replicated;
+    if (state?.jobs === undefined || !host.rulesAreKnown(LEVEL_OF.rewindOnWiderFilter)) return undefined;
+    // The list of `last_per_subject` is read only once.
+    const seq = Math.max(state.jobs.highestDelivered, state.initial.seqs.at(-1) ?? 0, host.state().firstSeq - 1) + 1;
+    return seq <= state.deliveredStreamSeq ? seq : undefined;
   }
 
   /** First undelivered message before the consumer's position that only the filter of `config` matches; 0 if none. */

@@ -70,6 +70,9 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
     markDead: (seq, reason) => {
       if (stream.isLive(seq as Seq)) state.markDead(seq, reason);
     },
+    takeBack: (consumerSeq, seq) => {
+      state.takeBack(consumerSeq, seq);
+    },
     scheduleReplay: (replay) => {
       state.replay = replay;
     },

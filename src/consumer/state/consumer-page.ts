@@ -22,8 +22,9 @@ const VERSION_WITH_WITNESSES = 5;
 const ACTIVITY = 'active ';
 /** Prefix of the text with the end of a reservation (sent-ahead.ts). */
 const RESERVED = 'reserved ';
-/** Prefix of the text with the schedule of a replay. */
+/** Prefixes of the texts with the schedule of a replay, and with the latest resets. */
 const REPLAY = 'replay ';
+const RESETS = 'resets ';
 /** Number of sequences of an initial list per page. */
 export const LIST_PAGE_SEQS = 16_384;
 
@@ -56,6 +57,7 @@ export function encodeConsumer(state: ReplicatedConsumer): Buffer {
   for (const text of state.sentTimes) writer.text(text);
   if (state.lastDeliveryUs + state.lastAckUs > 0) writer.text(`${ACTIVITY}${state.lastDeliveryUs} ${state.lastAckUs}`);
   if (state.reservedThrough > 0) writer.text(`${RESERVED}${state.reservedThrough}`);
+  if (state.resets.length > 0) writer.text(RESETS + JSON.stringify(state.resets));
   if (state.replay !== undefined) writer.text(REPLAY + JSON.stringify(state.replay));
   return writer.copy();
 }
@@ -164,6 +166,8 @@ function decodeTexts(reader: ByteReader, state: ReplicatedConsumer): void {
       state.lastAckUs = Number(ackUs) as TimestampUs;
     } else if (text.startsWith(RESERVED)) {
       state.reservedThrough = Number(text.slice(RESERVED.length));
+    } else if (text.startsWith(RESETS)) {
+      state.resets = JSON.parse(text.slice(RESETS.length)) as ReplicatedConsumer['resets'];
     } else if (text.startsWith(REPLAY)) {
       state.replay = JSON.parse(text.slice(REPLAY.length)) as ReplaySchedule;
     } else {

@@ -13,7 +13,7 @@ import { RECORD_LAZILY_MS, RECORD_MS, RECORD_UNACKED_MS, type ConsumerEffects } 
 import type { CoreEnvironment } from '../core/environment.ts';
 import { HeldDeliveries } from '../delivery/held-deliveries.ts';
 import { Redeliveries } from '../delivery/redelivery.ts';
-import type { ConsumerConfig, DeadReason, ReplaySchedule } from '../types.ts';
+import type { ConsumerConfig, DeadReason, ReceivedPosition, ReplaySchedule } from '../types.ts';
 import { ProgressLog } from './progress-log.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 import { isConfirmedByFlow, UnconfirmedDeliveries } from './unconfirmed-deliveries.ts';
@@ -282,6 +282,13 @@ export class Ledger {
     this.#effects.record(0);
   }
 
+  /** Notes that the deliveries without acks after `last` reached no client. */
+  takeBack(last: ReceivedPosition): void {
+    this.state.takeBack(last.consumerSeq, last.seq);
+    this.log.takeBack(last.consumerSeq, last.seq);
+    this.#effects.record(0);
+  }
+
   /** Notes that the deferred message `seq` will not be delivered. */
   skip(seq: number): void {
     this.state.skip(seq);
@@ -356,6 +363,7 @@ export class Ledger {
    * recorded.
    */
   followFloor(): void {
+    if (this.state.config.ackPolicy === 'none') return;
     const { floorConsumerSeq, floorStreamSeq } = this.replicated;
     this.state.floorConsumerSeq = Math.max(this.state.floorConsumerSeq, floorConsumerSeq);
     this.state.floorStreamSeq = Math.max(this.state.floorStreamSeq, floorStreamSeq);

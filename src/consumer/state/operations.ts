@@ -10,7 +10,7 @@ export type ConsumerOperation =
       readonly op: 'create';
       readonly config: ConsumerConfig;
       readonly action: ConsumerAction;
-      /** With a new filter on a work queue: the first message that the former one skipped; 0 if there is none. */
+      /** With a new filter: the first message that the former one may have skipped; 0 if there is none. */
       readonly rewindTo?: number | undefined;
       readonly sentTimes?: readonly string[] | undefined;
     }

@@ -49,6 +49,7 @@ const STEP = {
   resend: 24,
   redirect: 25,
   scheduleReplay: 26,
+  takeBack: 27,
 } as const;
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
@@ -79,6 +80,7 @@ export interface ProgressSteps {
   witnesses(list: string): void;
   resend(seq: number, atMs: number): void;
   redirect(seq: number): void;
+  takeBack(consumerSeq: number, seq: number): void;
   scheduleReplay(replay: ReplaySchedule): void;
 }
 
@@ -241,6 +243,12 @@ export class ProgressLog {
     this.#seq(seq);
   }
 
+  takeBack(consumerSeq: number, seq: number): void {
+    this.#step(STEP.takeBack);
+    this.#writer.number(consumerSeq);
+    this.#seq(seq);
+  }
+
   scheduleReplay(replay: ReplaySchedule): void {
     this.#step(STEP.scheduleReplay);
     this.#writer.text(JSON.stringify(replay));
@@ -389,6 +397,9 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         break;
       case STEP.redirect:
         steps.redirect((lastSeq += reader.signed()));
+        break;
+      case STEP.takeBack:
+        steps.takeBack(reader.number(), (lastSeq += reader.signed()));
         break;
       case STEP.scheduleReplay:
         steps.scheduleReplay(JSON.parse(reader.text()) as ReplaySchedule);

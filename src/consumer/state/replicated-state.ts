@@ -26,6 +26,9 @@ export interface ConsumerIdentity {
   readonly createdUs: TimestampUs;
 }
 
+const NO_RESETS = [] as const;
+/** Earlier resets matter only for a dead letter that has been waiting since. */
+const KEPT_RESETS = 4;
 const NO_PIN = { id: '', sinceUs: 0 as TimestampUs };
 
 export class ReplicatedConsumer implements ConsumerIdentity {
@@ -76,6 +79,8 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   jobs: JobState | undefined;
   /** Undefined until a message was handed to a known worker, or given back. */
   custody: Custody | undefined;
+  /** The latest resets, each as its start and the id that it gave the consumer. Ascending. */
+  resets: readonly (readonly [fromSeq: number, id: number])[] = NO_RESETS;
   /** Undefined until a replay at the original pace has begun. */
   replay: ReplaySchedule | undefined;
 
@@ -121,6 +126,12 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     this.reservedThrough = 0;
     this.floorConsumerSeq = this.deliveredConsumerSeq += count;
     this.skipTo(lastSeq + 1);
+  }
+
+  /** Makes this delivery without acks the last one. */
+  takeBack(consumerSeq: number, seq: number): void {
+    this.floorConsumerSeq = this.deliveredConsumerSeq = consumerSeq;
+    this.floorStreamSeq = this.deliveredStreamSeq = seq;
   }
 
   /**
@@ -231,6 +242,17 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     return subject === undefined || filter!.matches(subject, 0, subject.length);
   }
 
+  /** This state replaces `former` after a reset, and starts at `seq`. */
+  noteReset(former: ReplicatedConsumer, seq: number): void {
+    const earlier = this.numDead === 0 ? [] : former.resets.filter(([fromSeq]) => fromSeq < seq);
+    this.resets = [...earlier, [seq, this.id] as const].slice(-KEPT_RESETS);
+  }
+
+  /** Tells apart the times that message `seq` was offered: 0 for the first, then the id from the reset before it. */
+  roundOf(seq: number): number {
+    return this.resets.findLast(([fromSeq]) => fromSeq <= seq)?.[1] ?? 0;
+  }
+
   isDead(seq: number): boolean {
     return this.jobs?.dead.has(seq) === true;
   }
@@ -335,8 +357,8 @@ export class ReplicatedConsumer implements ConsumerIdentity {
   }
 
   /**
-   * Moves the position of a work queue's consumer back to before `seq`. Messages that were delivered keep their state,
-   * and the finished ones have left the stream, so only undelivered ones are found again.
+   * Moves the position back to before `seq`. Messages that were delivered keep their state, and no finished one may be
+   * stored from `seq` on, so only undelivered ones are found again.
    */
   rewind(seq: number): void {
     if (seq > this.deliveredStreamSeq) return;
@@ -420,6 +442,7 @@ export class ReplicatedConsumer implements ConsumerIdentity {
     for (const [seq, attempts] of this.exhausted) copy.exhausted.set(seq, attempts);
     for (const inbox of this.waiting) copy.waiting.add(inbox);
     copy.pin = this.pin;
+    copy.resets = this.resets;
     copy.replay = this.replay;
     copy.jobs = this.jobs?.clone();
     copy.custody = this.custody?.clone();

@@ -204,6 +204,13 @@ export class SubjectRouter implements Router {
     this.#inboxWatcher = watcher;
   }
 
+  workerOf(publisher: Publisher): string | undefined {
+    if (publisher instanceof ImportedPublisher) return this.workerOf(publisher.origin);
+    const isClient = publisher.leaf === undefined && publisher.connectionId > 0;
+    const subscriber = isClient ? this.#subscribers.get(publisher.connectionId) : undefined;
+    return subscriber && this.#workers.nameOf(subscriber);
+  }
+
   watchStamps(watcher: StampWatcher): void {
     this.#stampWatcher = watcher;
   }

@@ -200,6 +200,9 @@ export interface Router {
   /** Returns a route that is `interested` while the worker that a receipt has named is connected to any node. */
   watchWorker(worker: string, onChange: () => void): RouteHandle;
 
+  /** Returns that name for the connection of a client. Undefined for any other publisher. */
+  workerOf(publisher: Publisher): string | undefined;
+
   /** Sets the node's only watcher. */
   watchInboxes(watcher: InboxWatcher): void;
   watchStamps(watcher: StampWatcher): void;

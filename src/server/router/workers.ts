@@ -59,7 +59,7 @@ export class Workers implements Receipts, Flushable {
   }
 
   tookHere(subscriber: Subscriber): void {
-    this.#taker = combinedWorker(this.#taker, this.#nameOf(subscriber));
+    this.#taker = combinedWorker(this.#taker, this.nameOf(subscriber));
   }
 
   leftCluster(): void {
@@ -106,7 +106,8 @@ export class Workers implements Receipts, Flushable {
     }
   }
 
-  #nameOf(subscriber: Subscriber): string {
+  /** From now on, all nodes can tell whether the connection is open. */
+  nameOf(subscriber: Subscriber): string {
     const known = this.#local.get(subscriber);
     if (known !== undefined) return known.name;
     if (subscriber.kind === 'answers' || subscriber.connectionId < 0) return UNKNOWN_WORKER;

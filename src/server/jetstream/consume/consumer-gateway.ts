@@ -10,6 +10,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
+import { CLAIM_PREFIX } from '../../../base/worker-receipt.ts';
 import { TRAFFIC, type ClusterNode, type TrafficKind } from '../../../cluster/index.ts';
 import { ackKind, parsePullRequest, repeatedNak, requestTimeout, type ConsumerSet } from '../../../consumer/index.ts';
 import { META_GROUP, type GroupId } from '../../../raft/index.ts';
@@ -62,8 +63,8 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
   readonly #workers: WorkerNames;
   /** False while this node's catalogue may lack streams that exist, as it does after the loss of its disk. */
   #knowsAllStreams = false;
-  /** Pull requests that wait until `#knowsAllStreams` is true. */
-  readonly #earlyPulls: Lane;
+  /** Messages that wait until `#knowsAllStreams` is true. */
+  readonly #early: Lane;
   #flushScheduled = false;
   /** Callers of `sent`. */
   readonly #awaitingFlush: (() => void)[] = [];
@@ -104,7 +105,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     };
     this.#workers = new WorkerNames(options.runtime);
     this.#sent = new SentFrames(options.runtime);
-    this.#earlyPulls = this.#route.openLane(META_GROUP, () => (this.#knowsAllStreams ? this.#cluster.node : undefined));
+    this.#early = this.#route.openLane(META_GROUP, () => (this.#knowsAllStreams ? this.#cluster.node : undefined));
     this.#pulls = this.#cluster.clustered
       ? new PullCarrier(options, {
           takerNow: (group) => this.#takerNow(group),
@@ -155,9 +156,16 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     const both = this.#pulls && splitAckAndPull(address, publication);
     if (both !== undefined) return this.handle(both.ack, publisher) && this.pull(both.pull, publisher);
     const assignment = this.#cluster.catalogue.stream(publisher.account, address.stream);
-    if (assignment === undefined)
-      return address.kind === 'next' && this.#awaitCatalogue(publication, address, publisher);
+    if (assignment === undefined) {
+      if (address.kind !== 'next' || this.#knowsAllStreams) return false;
+      const message = { account: publisher.account, parts: publication, publisher, relayed: false };
+      this.#awaitCatalogue(message, address, (later) => {
+        if (!this.handle(later.parts, publisher)) this.#refuse(later);
+      });
+      return true;
+    }
     const { group } = assignment;
+    if (address.kind === 'ack') this.#claim(publication, publisher);
     const carried =
       address.kind === 'next' ? this.#pulls?.carry(publication, publisher.account, address, group) : undefined;
     if (carried !== undefined) return carried;
@@ -169,18 +177,21 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     return true;
   }
 
+  /** Tells the consumer which connection an in-progress ack comes from: its worker may have reconnected. */
+  #claim({ buffer, subjectStart, subjectEnd, payloadStart, payloadEnd }: ForwardedParts, publisher: Publisher): void {
+    if (ackKind(buffer, payloadStart, payloadEnd) !== 'progress') return;
+    const worker = this.#router.workerOf(publisher);
+    if (worker === undefined) return;
+    const subject = buffer.toString('latin1', subjectStart, subjectEnd);
+    this.handle(joinParts({ subject, reply: '', headers: '' }, Buffer.from(CLAIM_PREFIX + worker)), publisher);
+  }
+
   /**
-   * Holds a pull request for an unknown stream until the catalogue is current. After "no responders", a client would not
-   * pull again for a long time. Returns false if the catalogue is current already.
+   * Holds a message for an unknown stream until the catalogue is current. After "no responders", a client would not pull
+   * again for a long time, and an ack would be lost.
    */
-  #awaitCatalogue(parts: ForwardedParts, address: ConsumerAddress, publisher: Publisher): boolean {
-    if (this.#knowsAllStreams) return false;
-    const handle = (message: ConsumerMessage): void => {
-      if (!this.handle(message.parts, publisher)) this.#refuse(message);
-    };
-    const message = { account: publisher.account, parts, publisher, relayed: false };
-    this.#earlyPulls.send(new WaitingMessage(message, address, { ...this.#outcomes, handle }));
-    return true;
+  #awaitCatalogue(message: ConsumerMessage, address: ConsumerAddress, handle: MessageOutcomes['handle']): void {
+    this.#early.send(new WaitingMessage(message, address, { ...this.#outcomes, handle }));
   }
 
   /** Like `takerOf`, for a message that must not overtake the waiting ones. */
@@ -342,7 +353,11 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     const group = this.#cluster.catalogue.stream(account, address.stream)?.group;
     if (group === undefined) {
       // The sender of a kept request takes this node's former process for the leader, and will turn to the next one.
-      if (this.#knowsAllStreams || message.note?.isKept !== true) this.#refuse(message);
+      if (this.#knowsAllStreams) this.#refuse(message);
+      else if (message.note?.isKept !== true)
+        this.#awaitCatalogue(message, address, (later) => {
+          this.#handleForwarded(later);
+        });
       return;
     }
     const isWaiting = this.#waitingIn(relayed ? this.#relayedLanes : this.#lanes, group) !== undefined;

@@ -36,7 +36,8 @@ export class WaitingMessage extends LeaderTask {
     this.bytes = parts.buffer.length + OVERHEAD_BYTES;
     // A pull request may have been served already.
     this.mayRepeat = kind !== 'next';
-    this.outlastsOutage = kind !== 'next' && !message.relayed;
+    // An ack that version 0.1 has relayed names no term, so it can't go on to the next leader.
+    this.outlastsOutage = kind !== 'next' && (!message.relayed || message.note !== undefined);
   }
 
   runHere(lane: Lane): void {

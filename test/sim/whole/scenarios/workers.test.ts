@@ -1,7 +1,16 @@
 /** Busy workers of every kind, on a node that stays up, while their stream is away. */
 import assert from 'node:assert/strict';
 import type { Client } from '../clients/client.ts';
-import { api, type Delivery, deliveryOf, outcomeOf, type PubAck, settledMembers } from '../clients/jetstream.ts';
+import {
+  api,
+  fetch,
+  type Delivery,
+  deliveryOf,
+  outcomeOf,
+  type PubAck,
+  settledMembers,
+  type StreamInfo,
+} from '../clients/jetstream.ts';
 import { isolate } from '../faults.ts';
 import { scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
@@ -221,4 +230,80 @@ scenario('a nak that a silent leader has swallowed counts once at the next one',
   await world.sleep(10_000);
   const info = await api<{ num_ack_pending: number }>(client, 'CONSUMER.INFO.S.C');
   assert.deepEqual([attemptsOf(got).slice(1), info?.num_ack_pending], [[[1, 2]], 1]);
+});
+
+scenario(
+  'a job that arrives just after its worker has left goes to the next one at once',
+  { nodes: 3 },
+  async (stage) => {
+    const { world } = stage;
+    const { leader, home, third, client, got } = await oneSubscriber(stage);
+    const next = stage.client('worker', { node: third, stays: true });
+    world.network.path(home.host, leader.host).extraDelayMs = 100;
+    client.close();
+    await store(stage, next);
+    await world.sleep(500);
+    next.subscribe('to', (message) => got.push(deliveryOf(message)));
+    await world.within(100, 'the job arrives', () => got.length > 0);
+    assert.deepEqual(attemptsOf(got), [[1, 1]]);
+  },
+);
+
+scenario(
+  'a worker that has kept its job through a reconnect is watched at its new node',
+  { nodes: 3 },
+  async (stage) => {
+    const { world, operator } = stage;
+    await stage.addStream('S', { subjects: ['job'] });
+    await stage.addConsumer('S.C', { metadata: { 'millrace.release_after_disconnect': '1s' } });
+    await store(stage, operator.admin);
+    const take = (client: Client): Promise<Delivery[]> =>
+      fetch(world, client, { consumer: 'S.C', batch: 1, expiresMs: 3_000 });
+    const [before, after] = world.nodes.map((node) => stage.client('worker', { node, stays: true })) as [
+      Client,
+      Client,
+    ];
+    const [job] = await take(before);
+    before.close();
+    await world.sleep(200);
+    after.publish(job!.reply, '+WPI');
+    assert.deepEqual(await take(operator.admin), []);
+    after.close();
+    assert.deepEqual(attemptsOf(await take(operator.admin)), [[1, 2]]);
+  },
+);
+
+scenario(
+  'a list does not wait for a stream whose node is down, and has each stream once',
+  { nodes: 3 },
+  async (stage) => {
+    const { world } = stage;
+    await stage.addStream('S', { num_replicas: 1 });
+    await stage.addStream('T', {});
+    const down = await leaderOf(stage);
+    const client = stage.client('operator', { node: world.nodes.find((node) => node !== down)!, stays: true });
+    down.kill();
+    await world.sleep(3_000);
+    const askedMs = world.nowMs;
+    const list = await api<{ streams: StreamInfo[]; missing: string[] }>(client, 'STREAM.LIST');
+    assert.ok(world.nowMs - askedMs < 100);
+    assert.deepEqual([list?.streams.map(({ config }) => config.name), list?.missing], [['S', 'T'], ['S']]);
+  },
+);
+
+scenario('an ordered reader gets what a failed leader had recorded, and then lost', { nodes: 3 }, async (stage) => {
+  const { world } = stage;
+  await stage.addStream('S', { subjects: ['job'] });
+  const leader = await leaderOf(stage);
+  const [home, third] = world.nodes.filter((node) => node !== leader) as [ServerNode, ServerNode];
+  const reader = await Worker.start(stage, 'S', 'orderedPull', home);
+  const publisher = stage.client('publisher', { node: third, stays: true });
+  await store(stage, publisher);
+  await stage.eventually('the first message arrives', () => reader.got.size === 1);
+  world.network.cut(leader.host, home.host);
+  for (let count = 0; count < 3; count++) await store(stage, publisher);
+  await world.sleep(200);
+  leader.cutPower();
+  await world.within(3_000, 'the others arrive', () => reader.got.size === 4);
+  assert.deepEqual([...reader.got], [1, 2, 3, 4]);
 });

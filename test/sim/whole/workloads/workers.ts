@@ -11,6 +11,7 @@ import type { Stage, Workload } from '../stage.ts';
 import { PublishHistory } from './publish-history.ts';
 
 const ONE_AT_A_TIME = { max_ack_pending: 1 };
+const ORDERED = { ack_policy: 'none', mem_storage: true, num_replicas: 1, inactive_threshold: 300_000 * NS_PER_MS };
 const MAX_WORK_MS = 4;
 
 interface Kind {
@@ -70,7 +71,7 @@ export class Worker {
     if (reads === 'ordered push') {
       new OrderedConsumer(stage.world, client, stream, note);
     } else if (reads === 'ordered pull') {
-      const ephemeral = { name: client.name, ack_policy: 'none', inactive_threshold: 300_000 * NS_PER_MS };
+      const ephemeral = { name: client.name, ...ORDERED };
       const body = { stream_name: stream, config: ephemeral };
       await stage.eventually(`${consumer} is created`, () => api(client, `CONSUMER.CREATE.${consumer}`, body));
       new DefaultConsume(stage.world, client, consumer, note);
