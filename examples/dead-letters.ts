@@ -4,33 +4,40 @@
  *     npx tsx examples/dead-letters.ts
  *     bin/millrace consumer redrive MAIL senders     # sends the dead letters back
  */
+import { randomUUID } from 'node:crypto';
 import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
+import { retry } from './lib/retry.ts';
 
 const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
-const manager = await jetstreamManager(connection);
+const manager = await retry(() => jetstreamManager(connection));
 
 // Only a stream that opts in receives dead letters.
-const { state } = await manager.streams.add({
-  name: 'UNDELIVERABLE',
-  subjects: ['undeliverable.>'],
-  metadata: { 'millrace.accept_dead_letters': 'true' },
-});
-await manager.streams.add({ name: 'MAIL', subjects: ['mail.*'], retention: RetentionPolicy.Workqueue });
-await manager.consumers.add('MAIL', {
-  durable_name: 'senders',
-  ack_policy: AckPolicy.Explicit,
-  max_deliver: 3,
-  // The copy of `mail.ben` has the subject `undeliverable.mail.ben`.
-  metadata: { 'millrace.dead_letter': 'undeliverable', 'millrace.max_per_worker': '1' },
-});
+const { state } = await retry(() =>
+  manager.streams.add({
+    name: 'UNDELIVERABLE',
+    subjects: ['undeliverable.>'],
+    metadata: { 'millrace.accept_dead_letters': 'true' },
+  }),
+);
+await retry(() => manager.streams.add({ name: 'MAIL', subjects: ['mail.*'], retention: RetentionPolicy.Workqueue }));
+await retry(() =>
+  manager.consumers.add('MAIL', {
+    durable_name: 'senders',
+    ack_policy: AckPolicy.Explicit,
+    max_deliver: 3,
+    // The copy of `mail.ben` has the subject `undeliverable.mail.ben`.
+    metadata: { 'millrace.dead_letter': 'undeliverable', 'millrace.max_per_worker': '1' },
+  }),
+);
 
 const js = jetstream(connection);
-await js.publish('mail.anna', 'welcome');
-await js.publish('mail.ben', 'full mailbox');
-await js.publish('mail.nobody', 'wrong address');
+for (const [to, text] of Object.entries({ anna: 'welcome', ben: 'full mailbox', nobody: 'wrong address' })) {
+  const msgID = randomUUID();
+  await retry(() => js.publish(`mail.${to}`, text, { msgID }));
+}
 
-const senders = await js.consumers.get('MAIL', 'senders');
+const senders = await retry(() => js.consumers.get('MAIL', 'senders'));
 const jobs = await senders.consume({
   callback: (job) => {
     if (job.subject === 'mail.anna') job.ack();
@@ -40,10 +47,12 @@ const jobs = await senders.consume({
   },
 });
 
-const reader = await js.consumers.get('UNDELIVERABLE', { opt_start_seq: state.last_seq + 1 });
-for await (const letter of await reader.fetch({ max_messages: 2 })) {
+const reader = await retry(() => js.consumers.get('UNDELIVERABLE', { opt_start_seq: state.last_seq + 1 }));
+let awaited = 2;
+for await (const letter of await reader.consume()) {
   const header = (name: string): string | undefined => letter.headers?.get(`Millrace-Dead-${name}`);
   console.log(`${header('Subject')}: "${letter.string()}", ${header('Reason')} at attempt ${header('Deliveries')}`);
+  if (--awaited === 0) break;
 }
 await jobs.close();
 await connection.close();

@@ -4,12 +4,16 @@
  *
  *     npx tsx examples/event-log.ts
  */
+import { randomUUID } from 'node:crypto';
 import { DeliverPolicy, jetstream, jetstreamManager, type OrderedConsumerOptions } from '@nats-io/jetstream';
 import { connect, nanos } from '@nats-io/transport-node';
+import { retry } from './lib/retry.ts';
 
 const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
-const manager = await jetstreamManager(connection);
-await manager.streams.add({ name: 'PAYMENTS', subjects: ['payments.*'], max_age: nanos(30 * 24 * 3600 * 1000) });
+const manager = await retry(() => jetstreamManager(connection));
+await retry(() =>
+  manager.streams.add({ name: 'PAYMENTS', subjects: ['payments.*'], max_age: nanos(30 * 24 * 3600 * 1000) }),
+);
 
 const js = jetstream(connection);
 const payments: readonly (readonly [account: string, amount: number])[] = [
@@ -20,13 +24,14 @@ const payments: readonly (readonly [account: string, amount: number])[] = [
 ];
 let third = 0;
 for (const [account, amount] of payments) {
-  const { seq } = await js.publish(`payments.${account}`, JSON.stringify({ amount }));
+  const msgID = randomUUID();
+  const { seq } = await retry(() => js.publish(`payments.${account}`, JSON.stringify({ amount }), { msgID }));
   if (amount === -30) third = seq;
 }
 
 /** Sums up the events. An ordered consumer needs no acknowledgements, and the server deletes it afterwards. */
 async function balances(from: Partial<OrderedConsumerOptions>): Promise<Record<string, number>> {
-  const consumer = await js.consumers.get('PAYMENTS', from);
+  const consumer = await retry(() => js.consumers.get('PAYMENTS', from));
   const totals: Record<string, number> = {};
   for await (const event of await consumer.consume()) {
     const account = event.subject.split('.')[1]!;
@@ -43,5 +48,5 @@ const fromThird = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 
 console.log('from the third event:', await balances(fromThird));
 
 // Delete the stream, so that the example prints the same when it runs again.
-await manager.streams.delete('PAYMENTS');
+await retry(() => manager.streams.delete('PAYMENTS'));
 await connection.close();

@@ -6,14 +6,15 @@
 import { jetstream } from '@nats-io/jetstream';
 import { Kvm } from '@nats-io/kv';
 import { connect } from '@nats-io/transport-node';
+import { retry } from './lib/retry.ts';
 
 const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
-const bucket = await new Kvm(jetstream(connection)).create('configuration', { history: 5 });
-await bucket.put('shop.currency', 'EUR');
-await bucket.put('shop.discount', '0');
+const bucket = await retry(() => new Kvm(jetstream(connection)).create('configuration', { history: 5 }));
+await retry(() => bucket.put('shop.currency', 'EUR'));
+await retry(() => bucket.put('shop.discount', '0'));
 
 // The watch first delivers the current values, then each change.
-const changes = await bucket.watch({ key: 'shop.>' });
+const changes = await retry(() => bucket.watch({ key: 'shop.>' }));
 const watching = (async () => {
   for await (const { key, operation, value } of changes) {
     console.log(`${key} is ${operation === 'PUT' ? new TextDecoder().decode(value) : 'gone'}`);
@@ -22,14 +23,16 @@ const watching = (async () => {
 })();
 
 // Two clients change the same value. The second one gets an error instead of overwriting the first change.
-const seen = await bucket.get('shop.discount');
-await bucket.update('shop.discount', '10', seen!.revision);
-try {
-  await bucket.update('shop.discount', '20', seen!.revision);
-} catch {
-  console.log('somebody else has changed the discount meanwhile');
+const seen = await retry(() => bucket.get('shop.discount'));
+for (const discount of ['10', '20']) {
+  try {
+    await retry(() => bucket.update('shop.discount', discount, seen!.revision));
+  } catch {
+    console.log('somebody else has changed the discount meanwhile');
+  }
 }
-await bucket.delete('shop.currency');
+
+await retry(() => bucket.delete('shop.currency'));
 
 await watching;
 await connection.close();

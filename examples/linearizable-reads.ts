@@ -5,26 +5,29 @@
  */
 import { Kvm } from '@nats-io/kv';
 import { connect } from '@nats-io/transport-node';
+import { retry } from './lib/retry.ts';
 
 const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
 // A node of a cluster tells its clients the addresses of all nodes.
 const nodes = connection.info?.connect_urls ?? [connection.getServer()];
 
-const stock = await new Kvm(connection).create('stock', {
-  replicas: Math.min(nodes.length, 3),
-  metadata: { 'millrace.reads': 'linearizable' },
-});
+const stock = await retry(() =>
+  new Kvm(connection).create('stock', {
+    replicas: Math.min(nodes.length, 3),
+    metadata: { 'millrace.reads': 'linearizable' },
+  }),
+);
 // Other servers store the setting and ignore it.
-const { streamInfo } = await stock.status();
+const { streamInfo } = await retry(() => stock.status());
 console.log(`features in force: ${streamInfo.config.metadata?.['_millrace.active']}`);
 
 let bread = 10;
 for (const node of nodes) {
   const other = await connect({ servers: node });
-  const replica = await new Kvm(other).open('stock', { allow_direct: true });
-  await stock.put('bread', String(--bread));
+  const replica = await retry(() => new Kvm(other).open('stock', { allow_direct: true }));
+  await retry(() => stock.put('bread', String(--bread)));
   // If no leader confirms that the node is up to date, the get fails instead of returning an old value.
-  const entry = await replica.get('bread');
+  const entry = await retry(() => replica.get('bread'));
   console.log(`wrote ${bread}, and read ${entry?.string()} through ${node}`);
   await other.close();
 }

@@ -4,31 +4,42 @@
  *
  *     npx tsx examples/order-by-key.ts
  */
+import { randomUUID } from 'node:crypto';
 import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
+import { acknowledge, retry } from './lib/retry.ts';
 
 const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
-const manager = await jetstreamManager(connection);
+const manager = await retry(() => jetstreamManager(connection));
 
-await manager.streams.add({ name: 'STEPS', subjects: ['steps.*.*'], retention: RetentionPolicy.Workqueue });
-const { config } = await manager.consumers.add('STEPS', {
-  durable_name: 'workers',
-  ack_policy: AckPolicy.Explicit,
-  // The key is the second token of `steps.<order>.<step>`.
-  metadata: { 'millrace.order_by': 'tokens:2', 'millrace.max_per_worker': '1' },
-});
+await retry(() =>
+  manager.streams.add({ name: 'STEPS', subjects: ['steps.*.*'], retention: RetentionPolicy.Workqueue }),
+);
+const { config } = await retry(() =>
+  manager.consumers.add('STEPS', {
+    durable_name: 'workers',
+    ack_policy: AckPolicy.Explicit,
+    // The key is the second token of `steps.<order>.<step>`.
+    metadata: { 'millrace.order_by': 'tokens:2', 'millrace.max_per_worker': '1' },
+  }),
+);
 // Other servers store the setting and ignore it.
 if (config.metadata?.['_millrace.active']?.includes('order_by') !== true) throw new Error('the server keeps no order');
 
 const js = jetstream(connection);
 const orders = { anna: [] as string[], ben: [] as string[] };
 const steps = ['pay', 'pack', 'ship'];
-for (const order of Object.keys(orders)) for (const step of steps) await js.publish(`steps.${order}.${step}`);
+for (const order of Object.keys(orders)) {
+  for (const step of steps) {
+    const msgID = randomUUID();
+    await retry(() => js.publish(`steps.${order}.${step}`, '', { msgID }));
+  }
+}
 
 let open = Object.keys(orders).length * steps.length;
 
 async function work(): Promise<void> {
-  const consumer = await js.consumers.get('STEPS', 'workers');
+  const consumer = await retry(() => js.consumers.get('STEPS', 'workers'));
   while (open > 0) {
     const job = await consumer.next({ expires: 1000 });
     if (job === null) continue;
@@ -41,7 +52,7 @@ async function work(): Promise<void> {
     orders[order].push(step);
     open -= 1;
     // The acknowledgement frees the key for the next step.
-    await job.ackAck();
+    await acknowledge(job);
   }
 }
 

@@ -6,33 +6,37 @@
 import { randomUUID } from 'node:crypto';
 import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';
 import { connect, nanos } from '@nats-io/transport-node';
+import { acknowledge, retry } from './lib/retry.ts';
 
 const connection = await connect({ servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222' });
-const manager = await jetstreamManager(connection);
+const manager = await retry(() => jetstreamManager(connection));
 
 // A job is removed from the stream once it is acknowledged.
-await manager.streams.add({ name: 'JOBS', subjects: ['jobs.>'], retention: RetentionPolicy.Workqueue });
-await manager.consumers.add('JOBS', {
-  durable_name: 'workers',
-  ack_policy: AckPolicy.Explicit,
-  // If a worker does not acknowledge a job within this time, another worker gets it.
-  ack_wait: nanos(30_000),
-  max_deliver: 5,
-});
+await retry(() => manager.streams.add({ name: 'JOBS', subjects: ['jobs.>'], retention: RetentionPolicy.Workqueue }));
+await retry(() =>
+  manager.consumers.add('JOBS', {
+    durable_name: 'workers',
+    ack_policy: AckPolicy.Explicit,
+    // If a worker does not acknowledge a job within this time, another worker gets it.
+    ack_wait: nanos(30_000),
+    max_deliver: 5,
+  }),
+);
 
 const js = jetstream(connection);
 const jobs = ['resize cat.png', 'resize dog.png', 'resize fish.png', 'resize bird.png'];
 for (const job of jobs) {
   // The id prevents a duplicate if the job is published again after a timeout.
-  const { seq } = await js.publish('jobs.images', job, { msgID: randomUUID() });
+  const msgID = randomUUID();
+  const { seq } = await retry(() => js.publish('jobs.images', job, { msgID }));
   console.log(`queued "${job}" as ${seq}`);
 }
 
-let open = jobs.length;
+const open = new Set(jobs);
 
 async function work(worker: string): Promise<void> {
-  const consumer = await js.consumers.get('JOBS', 'workers');
-  while (open > 0) {
+  const consumer = await retry(() => js.consumers.get('JOBS', 'workers'));
+  while (open.size > 0) {
     const job = await consumer.next({ expires: 1000 });
     if (job === null) continue;
     if (job.string().includes('dog') && job.info.deliveryCount === 1) {
@@ -40,10 +44,10 @@ async function work(worker: string): Promise<void> {
       job.nak(); // or nak(delay) for a later redelivery
       continue;
     }
-    // The acknowledgement is confirmed, so the job is never redelivered.
-    if (!(await job.ackAck())) continue;
-    open -= 1;
     console.log(`${worker} did "${job.string()}"`);
+    open.delete(job.string());
+    // Once the acknowledgement is confirmed, the job is never redelivered.
+    if (!(await acknowledge(job))) console.log(`"${job.string()}" may come again`);
   }
 }
 
