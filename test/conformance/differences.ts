@@ -434,6 +434,16 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
+    what: 'A message that provably reached no client is delivered again at once, as the same attempt.',
+    why: 'Otherwise a worker waits for `ack_wait` after a failure, and the job loses an attempt.',
+  },
+  {
+    topic: 'Consumers',
+    what: 'A replay at the original pace follows one schedule from its first message, and catches up after a delay.',
+    why: 'The reference server counts each pause from the last delivery, so delays add up.',
+  },
+  {
+    topic: 'Consumers',
     what: 'The delay of a nak keeps its end when `ack_wait` is changed.',
     why: 'The reference server stores it as a shifted delivery time, so the message comes early or late.',
   },
