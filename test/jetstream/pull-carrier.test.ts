@@ -356,3 +356,11 @@ test('a node keeps as many requests as its memory allows, and tells the others t
   assert.deepEqual(bench.statuses, [`408 Request Timeout${counts(4)}`]);
   assert.deepEqual(await bench.failOver(), [1, 2, 3]);
 });
+
+test('a request that its leader has dropped in silence is ended, unless its client watches for heartbeats', async () => {
+  const bench = new Bench();
+  await bench.pull({ batch: 5, expires: SECOND });
+  await bench.pull({ batch: 7, expires: SECOND, idle_heartbeat: SECOND / 2 });
+  await bench.pass(7_000);
+  assert.deepEqual(bench.statuses, [`408 Request Timeout${counts(5)}`]);
+});

@@ -240,7 +240,7 @@ export class SubjectRouter implements Router {
 
   /** Shows a message to the watchers. Returns false if one withholds it. `sender` undefined: this node. */
   #admits(account: string, message: Message, stamp: DeliveryStamp | undefined, sender: NodeId | undefined): boolean {
-    if (stamp !== undefined && this.#stampWatcher?.isCurrent(stamp) === false) return false;
+    if (stamp !== undefined && this.#stampWatcher?.isCurrent(stamp, sender) === false) return false;
     if (!passesWatcher(this.#inboxWatcher, account, message, sender)) return false;
     if (stamp !== undefined) this.#stampWatcher?.passed(stamp);
     return true;

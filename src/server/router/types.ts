@@ -145,8 +145,8 @@ export interface InboxWatcher {
 
 /** Sees the stamp of each message that a consumer delivers through this node. */
 export interface StampWatcher {
-  /** Returns false to withhold the message from its receivers. */
-  isCurrent(stamp: DeliveryStamp): boolean;
+  /** Returns false to withhold the message from its receivers. `sender` undefined: this node. */
+  isCurrent(stamp: DeliveryStamp, sender: NodeId | undefined): boolean;
   passed(stamp: DeliveryStamp): void;
 }
 

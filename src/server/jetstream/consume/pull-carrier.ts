@@ -11,7 +11,13 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { MemoryBudget } from '../../../base/memory-budget.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { ECHO_SERVICE, type ClusterNode } from '../../../cluster/index.ts';
-import { CONSUMER_DELETED, essentialHeaders, OpenPull, parsePullRequest } from '../../../consumer/index.ts';
+import {
+  CONSUMER_DELETED,
+  essentialHeaders,
+  OpenPull,
+  parsePullRequest,
+  requestTimeout,
+} from '../../../consumer/index.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import { NO_BYTES, noRespondersStatus } from '../../../protocol/index.ts';
 import type { Router } from '../../router/types.ts';
@@ -219,7 +225,10 @@ export class PullCarrier {
     const hasLeader = pulls.leader !== undefined && this.#options.route.leaderOf(pulls.address.group) === pulls.leader;
     const isUnserved = (pull: OpenPull): boolean => !(pull.isSent && hasLeader);
     for (const status of this.#open.standIn(pulls, nowMs, isUnserved)) this.#answer(pulls, status);
-    this.#open.end(pulls, (pull) => pull.isOverdue(nowMs));
+    // The leader has dropped these without a word. A client that asked for heartbeats has noticed that by now.
+    for (const pull of this.#open.end(pulls, (each) => each.isOverdue(nowMs))) {
+      if (pull.body.heartbeatMs === 0) this.#answer(pulls, requestTimeout(pull));
+    }
   }
 
   /** The stream is deleted. Its leader, if it had one, gets until the next review to end the requests itself. */

@@ -35,6 +35,8 @@ export class Witnesses {
   readonly #own = new DeliveryWitness();
   /** The nodes whose version can be a witness. */
   readonly #names = new Map<NodeId, string>();
+  /** The nodes whose link has been up since it last broke. Every failed attempt to connect is reported as a loss too. */
+  readonly #linked = new Set<NodeId>();
 
   constructor({ cluster, router, streams }: Options) {
     this.#cluster = cluster;
@@ -48,7 +50,9 @@ export class Witnesses {
     });
     cluster.onInterestLost((node) => {
       const name = this.#names.get(node);
-      if (name !== undefined) for (const { consumers } of streams.all()) consumers.witnessesChanged(name);
+      if (!this.#linked.delete(node) || name === undefined) return;
+      this.#own.linkBroke(node);
+      for (const { consumers } of streams.all()) consumers.witnessesChanged(name);
     });
     cluster.onCatalogueChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) this.#own.forget(previous.group);
@@ -106,7 +110,9 @@ export class Witnesses {
     for (const { node, instance, applyLevel, up } of this.#cluster.nodes()) {
       if (instance === undefined || applyLevel < LEVEL_OF.witnesses) continue;
       this.#names.set(node, instance.slice(0, NAME_CHARS));
-      if (up) reachable.push(instance);
+      if (!up) continue;
+      reachable.push(instance);
+      this.#linked.add(node);
     }
     return reachable.join();
   }

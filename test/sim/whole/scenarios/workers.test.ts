@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { Client } from '../clients/client.ts';
 import {
   api,
+  type ConsumerInfo,
   fetch,
   type Delivery,
   deliveryOf,
@@ -11,6 +12,7 @@ import {
   settledMembers,
   type StreamInfo,
 } from '../clients/jetstream.ts';
+import { DefaultConsume } from '../clients/default-consume.ts';
 import { isolate } from '../faults.ts';
 import { scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
@@ -219,6 +221,64 @@ scenario(
   },
 );
 
+scenario('a last attempt times out as usual while the node of its worker stays down', { nodes: 3 }, async (stage) => {
+  const { world } = stage;
+  const { home, third, client, got } = await oneSubscriber(stage);
+  await store(stage, client);
+  await stage.eventually('the job arrives', () => got.length === 1);
+  client.publish(got[0]!.reply, '-NAK');
+  await stage.eventually('the job comes again', () => got.length === 2);
+  home.kill();
+  await world.sleep(31_000);
+  const observer = stage.client('observer', { node: third, stays: true });
+  assert.equal((await api<ConsumerInfo>(observer, 'CONSUMER.INFO.S.C'))?.num_ack_pending, 0);
+});
+
+for (const reads of ['pull', 'push'] as const) {
+  scenario(
+    `workers on two nodes that ${reads} from one consumer get each attempt once`,
+    { nodes: 3 },
+    async (stage) => {
+      const { world } = stage;
+      await stage.addStream('S', { subjects: ['job'] });
+      const target = reads === 'push' ? { deliver_subject: 'to', deliver_group: 'g' } : {};
+      await stage.addConsumer('S.C', { ...target, max_ack_pending: 1, max_deliver: 1 });
+      const leader = await leaderOf(stage);
+      const got: Delivery[] = [];
+      const clients = world.nodes
+        .filter((node) => node !== leader)
+        .map((node) => stage.client('worker', { node, stays: true }));
+      for (const client of clients) {
+        const work = (job: Delivery): void => {
+          got.push(job);
+          client.publish(job.reply, '+ACK');
+        };
+        await client.connected();
+        if (reads === 'pull') new DefaultConsume(world, client, 'S.C', work);
+        else
+          client.subscribe(
+            'to',
+            (message) => {
+              work(deliveryOf(message));
+            },
+            'g',
+          );
+      }
+      for (let round = 1; round <= 3; round++) {
+        await moveLeader(stage, leader);
+        await Promise.all(Array.from({ length: BACKLOG }, () => store(stage, clients[0]!)));
+        await world.sleep(5 * stage.random.next());
+        await killFor(stage, [leader], 1_000);
+        await world.within(RESUME_MS, 'all jobs are done', () => got.length >= round * BACKLOG);
+      }
+      assert.deepEqual(
+        attemptsOf(got),
+        Array.from({ length: 3 * BACKLOG }, (_, at) => [at + 1, 1]),
+      );
+    },
+  );
+}
+
 scenario('a nak that a silent leader has swallowed counts once at the next one', { nodes: 3 }, async (stage) => {
   const { world } = stage;
   const { leader, client, got } = await oneSubscriber(stage);
@@ -228,7 +288,7 @@ scenario('a nak that a silent leader has swallowed counts once at the next one',
   client.publish(got[0]!.reply, '-NAK');
   await world.within(3_000, 'the job comes again', () => got.length > 1);
   await world.sleep(10_000);
-  const info = await api<{ num_ack_pending: number }>(client, 'CONSUMER.INFO.S.C');
+  const info = await api<ConsumerInfo>(client, 'CONSUMER.INFO.S.C');
   assert.deepEqual([attemptsOf(got).slice(1), info?.num_ack_pending], [[[1, 2]], 1]);
 });
 
@@ -306,4 +366,24 @@ scenario('an ordered reader gets what a failed leader had recorded, and then los
   leader.cutPower();
   await world.within(3_000, 'the others arrive', () => reader.got.size === 4);
   assert.deepEqual([...reader.got], [1, 2, 3, 4]);
+});
+
+scenario('workers get jobs from a single replica that has begun again on a new disk', { nodes: 3 }, async (stage) => {
+  const { world } = stage;
+  await stage.addStream('S', { subjects: ['job'], num_replicas: 1 });
+  const leader = await leaderOf(stage);
+  const home = world.nodes.find((node) => node !== leader)!;
+  const work = async (): Promise<void> => {
+    await stage.healthy();
+    const worker = await Worker.start(stage, 'S', 'consumeLimited', home);
+    const seq = await store(stage, worker.client);
+    await world.within(RESUME_MS, 'the job arrives', () => worker.got.has(seq));
+    worker.client.close();
+  };
+  await killFor(stage, [leader], 200);
+  await work();
+  leader.kill();
+  leader.replaceDisk();
+  leader.start();
+  await work();
 });

@@ -1,0 +1,53 @@
+/** Tests the replicated facts of apply level 6: in checkpoints, beside version 0.2, and through an outage. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { TimestampUs } from '../../src/base/brand.ts';
+import { decodeConsumer, encodeConsumer } from '../../src/consumer/state/consumer-page.ts';
+import { ReplicatedClock } from '../../src/consumer/state/replicated-clock.ts';
+import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
+import { LEVEL_OF } from '../../src/stream/index.ts';
+import { ManualRuntime } from '../protocol/manual-runtime.ts';
+import { consumerConfig } from './configs.ts';
+import { attempts, groupWith } from './scenario.ts';
+
+test('a checkpoint keeps the witnesses of each latest delivery, the schedule of a replay and the resets', () => {
+  const state = new ReplicatedConsumer({ id: 1, name: 'C', createdUs: 1 as TimestampUs }, consumerConfig({}), 1);
+  for (const [at, witnesses] of ['a', '', 'a b', 'a'].entries()) state.deliver(at + 1, 100, 0, witnesses);
+  state.finish(2);
+  state.resend(1, 200, 'b');
+  state.replay = { throughSeq: 9, start: { atMs: 100, messageUs: 1_700_000_000_000_001 } };
+  state.resets = [[3, 8]];
+  const { pending, replay, resets, sentTimes } = decodeConsumer(encodeConsumer(state)).state;
+  const facts = [1, 3, 4]
+    .map((seq) => pending.find(seq))
+    .map((at) => [pending.witnessesAt(at), pending.lastDeliveryAt(at), pending.attemptsAt(at)]);
+  assert.deepEqual(facts, [
+    ['b', 5, 1],
+    ['a b', 3, 1],
+    ['a', 4, 1],
+  ]);
+  assert.deepEqual([replay, resets, sentTimes], [state.replay, state.resets, []]);
+});
+
+test('beside version 0.2, an attempt that reached nobody still counts', async () => {
+  const group = await groupWith({ maxDeliver: 3 }, 1, { replicas: 3 });
+  for (const { stream } of group.replicas) stream.knownLevel = LEVEL_OF.witnesses - 1;
+  group.quorum = false;
+  group.pull({}, 'left');
+  await group.run(10);
+  group.outlet.leave('left');
+  group.pull({}, 'next');
+  group.heal();
+  assert.deepEqual(attempts(await group.run(10)), ['1#2']);
+});
+
+test('an entry that is committed after an outage does not set the clock back, but a leader that is behind does', () => {
+  const runtime = new ManualRuntime();
+  const clock = new ReplicatedClock(runtime);
+  clock.observe(1_000, 0);
+  runtime.advance(45_000);
+  clock.observe(1_010, 0);
+  assert.equal(clock.nowMs(), 46_000);
+  clock.observe(1_020, 0);
+  assert.equal(clock.nowMs(), 1_020);
+});
