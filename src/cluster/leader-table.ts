@@ -13,6 +13,8 @@ type LeaderListener = (group: GroupId, leader: NodeId | undefined) => void;
 interface Known {
   readonly leader: NodeId | undefined;
   readonly term: Term;
+  /** The node that has reported it. */
+  readonly from?: NodeId;
 }
 
 export class LeaderTable {
@@ -116,11 +118,12 @@ export class LeaderTable {
     if (told.complete) this.lost(from, new Set(told.leaderships.map((leadership) => leadership.group)));
     for (const { group, term, leading } of told.leaderships) {
       const known = this.#told.get(group);
-      if (known !== undefined && known.term > term) continue;
+      // A node's own reports arrive in order. Its term goes back if it is the only replica, and has a new disk.
+      if (known !== undefined && known.term > term && known.from !== from) continue;
       // A node that steps down only ends its own leadership, not that of its successor in the same turn.
       if (!leading && known?.leader !== from) continue;
       const before = this.#leading(group);
-      this.#told.set(group, { leader: leading ? from : undefined, term });
+      this.#told.set(group, { leader: leading ? from : undefined, term, from });
       this.#announce(group, before);
     }
     return true;
@@ -131,7 +134,7 @@ export class LeaderTable {
     for (const [group, known] of this.#told) {
       if (known.leader !== node || groups.has(group)) continue;
       const before = this.#leading(group);
-      this.#told.set(group, { leader: undefined, term: known.term });
+      this.#told.set(group, { ...known, leader: undefined });
       this.#announce(group, before);
     }
   }
