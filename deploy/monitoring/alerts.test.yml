@@ -26,6 +26,34 @@ tests:
             exp_annotations:
               summary: "n1 reaches no meta leader: streams can't be created or changed"
               runbook_url: docs/recovery.md#lost-quorum
+  - name: MillraceRescueNeeded
+    interval: 1m
+    input_series:
+      - { series: 'millrace_rescue_needed{instance="n1"}', values: '1x10' }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: MillraceRescueNeeded
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: n1 }
+            exp_annotations:
+              summary: "n1 has groups that can't elect a leader: its /healthz says what to do"
+              runbook_url: docs/recovery.md#lost-quorum
+  - name: MillraceRescued
+    interval: 1m
+    input_series:
+      - { series: 'millrace_rescue_age_seconds{instance="n1"}', values: '_ _ 30+60x70' }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: MillraceRescued
+      - eval_time: 3m
+        alertname: MillraceRescued
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: The cluster was rescued, and streams may lack their last messages
+              runbook_url: docs/recovery.md#after-a-rescue
+      - eval_time: 65m
+        alertname: MillraceRescued
   - name: MillraceStreamsWithoutLeader
     interval: 1m
     input_series:

@@ -25,6 +25,21 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} reaches no meta leader: streams can't be created or changed"
             runbook_url: docs/recovery.md#lost-quorum
+        - alert: MillraceRescueNeeded
+          expr: millrace_rescue_needed == 1
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $labels.instance }} has groups that can't elect a leader: its /healthz says what to do"
+            runbook_url: docs/recovery.md#lost-quorum
+        - alert: MillraceRescued
+          expr: min(millrace_rescue_age_seconds) < 3600
+          labels:
+            severity: warning
+          annotations:
+            summary: The cluster was rescued, and streams may lack their last messages
+            runbook_url: docs/recovery.md#after-a-rescue
         - alert: MillraceStreamsWithoutLeader
           expr: max(millrace_streams_leaderless) > 0
           for: 1m

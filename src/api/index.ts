@@ -10,7 +10,7 @@ export {
   streamInfoJson,
   type ReplicaJson,
 } from './streams/stream-info-json.ts';
-export { replaceMember, shrinkTo } from './streams/stream-members.ts';
+export { replaceMember } from './streams/stream-members.ts';
 export { dynamicMetadata, streamStateJson } from './streams/stream-wire.ts';
 export { peerId } from './wire.ts';
 export type * from './backend.ts';

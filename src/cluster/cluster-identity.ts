@@ -10,17 +10,19 @@
  * A single server with streams founds a cluster by itself, and marks its identity as grown. The nodes that were added for
  * it may have formed a cluster of their own before it returned. It invites them, and they follow if they have no streams.
  *
- * If an operator lets some of the nodes continue without the others, these nodes get a new cluster identity. The other
- * nodes keep the old one. They are refused and told why, even if they still consider themselves a majority.
+ * A rescue gives the cluster a new identity. Disks that took no part in it keep the old one. Their nodes are refused
+ * and told why, even if they still consider themselves a majority.
  */
 import type { NodeId } from '../base/brand.ts';
 import type { Approach } from './links.ts';
 
 /** How a cluster with a new identity distinguishes its own nodes from those that it left behind. */
 export interface Refounding {
-  readonly id: string;
+  /** The identity that a rescue has prepared, and that other nodes may have taken already. */
+  readonly nextId: string | undefined;
+  /** Oldest first. */
   readonly formerIds: readonly string[];
-  /** Nodes that continued with the cluster. They may not have taken the new identity yet. */
+  /** Nodes that continued with the cluster, and may not have taken the new identity yet. */
   readonly survivors: readonly NodeId[];
 }
 
@@ -36,8 +38,9 @@ export function formerClusterId(reason: string): string | undefined {
 
 /** First characters of the identity of a cluster that grew from a single server. No random identity has a hyphen. */
 export const GROWN = 'grown-';
+export const ANOTHER_CLUSTER = 'this node belongs to another cluster';
 /** The refusal by which a grown cluster invites a node of another cluster. */
-export const INVITATION = 'this node belongs to another cluster, which grew from a single server';
+export const INVITATION = `${ANOTHER_CLUSTER}, which grew from a single server`;
 
 export interface ClusterIdentityOptions {
   /** Returns the identity of this node's own meta group; empty if it has none. */
@@ -59,9 +62,14 @@ export class ClusterIdentity {
     this.#options = options;
   }
 
-  /** Call it before any node uses the new identity, and at each later start. */
+  /** Call it at the start, and with each change. */
   setRefounding(refounding: Refounding): void {
     this.#refounding = refounding;
+  }
+
+  /** A connected node has changed its identity in a rescue. A node that has none of its own follows it. */
+  changed(former: string, id: string): void {
+    if (this.#options.own() === '' && former !== '' && former === this.#joined && id !== '') this.#joined = id;
   }
 
   /** This node has left the cluster `id`, and refuses its nodes until they have left it, too. */
@@ -76,17 +84,17 @@ export class ClusterIdentity {
    */
   refusal(theirs: string, approach: Approach, node?: NodeId): string | undefined {
     if (this.#refounding !== undefined && theirs !== '') {
-      const { id, formerIds, survivors } = this.#refounding;
-      if (theirs === id) return undefined;
+      const { nextId, formerIds, survivors } = this.#refounding;
+      if (theirs === nextId) return undefined;
       if (formerIds.includes(theirs)) {
-        const isOurs = node !== undefined && survivors.includes(node);
+        const isOurs = node !== undefined && survivors.includes(node) && theirs === formerIds.at(-1);
         return isOurs ? undefined : `the cluster ${theirs} was founded anew without this node`;
       }
     }
     const ours = this.#options.own() || this.#joined;
     if (approach === 'memory' && theirs === '') return 'only a member of a cluster may remember this node';
     if (theirs === '' || theirs === ours) return undefined;
-    if (this.#isBound() || this.#left.has(theirs)) return 'this node belongs to another cluster';
+    if (this.#isBound() || this.#left.has(theirs)) return ANOTHER_CLUSTER;
     const mayJoin = approach === 'called' || (approach === 'route' && !this.#options.hasRoutes);
     if (!mayJoin) return 'this node joins the cluster that its own routes lead to';
     this.#joined = theirs;

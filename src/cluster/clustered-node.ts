@@ -25,6 +25,7 @@ import type { ClusterNodeOptions, PeerOptions } from './options.ts';
 import { uniqueTagOf } from './catalogue/placement.ts';
 import { Reconfigurator } from './reconfigurator.ts';
 import { Requests } from './requests.ts';
+import { ClusterRescue } from './rescue/rescue.ts';
 import type {
   AvailableRoom,
   Catalogue,
@@ -56,6 +57,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
   readonly clusterName: string;
   readonly clustered = true;
   readonly host: RaftHost;
+  readonly rescue: ClusterRescue | undefined;
   readonly #peers: PeerOptions;
   readonly #links: Links;
   readonly #logger: Logger;
@@ -122,8 +124,8 @@ export class ClusteredNode implements ClusterNode, LinkListener {
         peers.fatal(
           new StorageError(
             'STORAGE_IDENTITY',
-            'an operator made the cluster continue without this node; to let it join again, move the content of ' +
-              'its store directory away and start it',
+            'a rescue made the cluster continue without this node, or with another disk of it; this store is ' +
+              'untouched: to let the node join again, move the content of its store directory away and start it',
           ),
         );
       },
@@ -184,6 +186,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       nextGroup: () => this.#meta.catalogue.nextGroup,
       newGroupsBeginAt: (first) => {
         this.host.newGroupsBeginAt(first);
+        this.#entry.newGroupsBeginAt(first);
       },
     });
     this.#reconfigurator = new Reconfigurator({
@@ -194,6 +197,12 @@ export class ClusteredNode implements ClusterNode, LinkListener {
       group: (group) => this.host.group(group),
       settle: (assignment) => this.#settle(assignment),
     });
+    const parts = { knownNodes: this.#knownNodes, meta: this.#meta, entry: this.#entry, keeper: this.#keeper };
+    const isUp = (peer: NodeId): boolean => this.isUp(peer);
+    const leaderOf = (group: GroupId): NodeId | undefined => this.leaderOf(group);
+    this.rescue = peers.jetstream
+      ? new ClusterRescue({ ...parts, host: this.host, requests: this.#requests, runtime, logger, isUp, leaderOf })
+      : undefined;
     this.#requests.serve(SETTLE_SERVICE, (_from, body) => this.#settleHere(body));
     this.#meta.catalogue.onChange(({ previous, current }) => {
       const { group } = (current ?? previous)!;
@@ -220,6 +229,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#knownNodes.present({ address: this.#advertised(port) });
     await this.#entry.recover();
     this.#knownNodes.start(remembered);
+    this.rescue?.start();
     this.#entry.reconsider();
   }
 
@@ -286,8 +296,12 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     return this.#keeper.remove(node);
   }
 
-  refoundCluster(step: 'prepare' | 'commit', id: string, survivors: readonly NodeId[]): Promise<void> {
-    return this.#entry.refoundCluster(step, id, survivors);
+  foreignRoutes(): readonly string[] {
+    return this.#knownNodes.foreignRoutes();
+  }
+
+  awaitsFounders(): boolean {
+    return this.#entry.awaitsFewFounders;
   }
 
   groupStatusChanged(group: GroupId, status: GroupStatus): void {
@@ -367,6 +381,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     this.#stopped = true;
     this.#firstContact.stop();
     this.#entry.stop();
+    this.rescue?.stop();
     this.#keeper.stop();
     this.#reconfigurator.stop();
     this.#currency.stop();
@@ -494,6 +509,7 @@ export class ClusteredNode implements ClusterNode, LinkListener {
     if (this.#stopped) return;
     this.#keeper.review();
     this.#firstContact.review();
+    this.rescue?.nodesChanged();
     this.#entry.reconsider();
     for (const listener of this.#nodesListeners) listener();
   }

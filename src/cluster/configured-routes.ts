@@ -11,6 +11,8 @@ export type Resolve = (host: string) => Promise<readonly string[]>;
 
 /** Addresses of one route. If a name has IPv4 and IPv6 addresses, each node is expected to have one of each. */
 interface Route {
+  /** `host:port`, as configured. */
+  readonly name: string;
   readonly ipv4: readonly string[];
   readonly ipv6: readonly string[];
 }
@@ -46,6 +48,7 @@ export class ConfiguredRoutes {
       const hosts = await this.#resolve(host).catch(() => []);
       const at = (ip: string): string => formatAddress({ host: ip, port });
       resolved.push({
+        name: formatAddress({ host, port }),
         ipv4: hosts.filter((ip) => !isIPv6(ip)).map(at),
         ipv6: hosts.filter((ip) => isIPv6(ip)).map(at),
       });
@@ -91,6 +94,13 @@ export class ConfiguredRoutes {
       for (const address of [...ipv4, ...ipv6]) if (this.#nodes.get(address) === undefined) counted.add(address);
     }
     return unknown;
+  }
+
+  /** The routes that count among `unknownNodes`. */
+  silentRoutes(): string[] {
+    const isSilent = ({ ipv4, ipv6 }: Route): boolean =>
+      ipv4.length + ipv6.length === 0 || this.#silentNodes(ipv4, ipv6) + this.#silentNodes(ipv6, ipv4) > 0;
+    return [...new Set(this.#resolved.filter(isSilent).map(({ name }) => name))];
   }
 
   /**

@@ -29,6 +29,8 @@ export interface HeldGroupsOptions {
   readonly logger: Logger;
   /** See `ClusterNode.catalogueIsCurrent`. */
   readonly catalogueIsCurrent: () => Promise<void>;
+  /** See `ClusterNode.leaderOf`. */
+  readonly leaderOf: (group: GroupId) => NodeId | undefined;
   readonly machine: (assignment: StreamAssignment, group: GroupHandle) => StateMachine;
   /** Called when the group takes part in replication on this node. */
   readonly opened: (assignment: StreamAssignment) => void;
@@ -45,6 +47,8 @@ export class HeldGroups {
   readonly #preferred = new Set<GroupId>();
   /** Groups that must wait for a current catalogue. */
   readonly #doubtful = new Set<GroupId>();
+  /** Groups that have left this node, and are kept until they have a leader elsewhere. */
+  readonly #unclaimed = new Set<GroupId>();
   #catalogueIsCurrent = false;
   #isStartingSteps = false;
 
@@ -56,6 +60,11 @@ export class HeldGroups {
   review(group: GroupId): void {
     this.#due.add(group);
     this.#next();
+  }
+
+  /** Call it whenever the known leader of a group changes. */
+  leaderChanged(group: GroupId): void {
+    if (this.#unclaimed.has(group)) this.review(group);
   }
 
   /** A client waits for the group: after a start, it is opened and elects its leader before the others. */
@@ -127,6 +136,7 @@ export class HeldGroups {
   async #settle(group: GroupId): Promise<void> {
     const assignment = this.#assignmentOf(group);
     const { host } = this.#options;
+    this.#unclaimed.delete(group);
     try {
       if (assignment === undefined) await this.#leave(group);
       else if (host.group(group) === undefined) await this.#open(assignment);
@@ -178,13 +188,18 @@ export class HeldGroups {
   }
 
   async #leave(group: GroupId): Promise<void> {
-    const { host, leaving } = this.#options;
+    const { host, catalogue, node, leaderOf, leaving } = this.#options;
     // Nothing is deleted because of an outdated catalogue.
     if (!this.#catalogueIsCurrent) {
       this.#doubtful.add(group);
       return;
     }
     if (host.group(group) === undefined && !host.isStored(group)) return;
+    // The disks of the new members may be lost, so that this is the last copy. A rescue then needs it.
+    if (catalogue.streamOfGroup(group) !== undefined && (leaderOf(group) ?? node) === node) {
+      this.#unclaimed.add(group);
+      return;
+    }
     leaving(group);
     await host.destroyGroup(group);
     this.#options.logger.info({ group }, 'stream.left');

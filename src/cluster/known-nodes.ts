@@ -6,7 +6,7 @@ import type { Address } from '../base/address.ts';
 import type { NodeId } from '../base/brand.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
-import { ClusterIdentity, formerClusterId, INVITATION } from './cluster-identity.ts';
+import { ANOTHER_CLUSTER, ClusterIdentity, formerClusterId, INVITATION } from './cluster-identity.ts';
 import { ConfiguredRoutes, type Resolve } from './configured-routes.ts';
 import { FRAME, type Description, type Links } from './links.ts';
 import type { NodeInfo } from './types.ts';
@@ -106,8 +106,29 @@ export class KnownNodes {
   /** Changes this node's description and sends it to all connected nodes. */
   present(changes: Partial<Description>): void {
     this.#self = { ...this.#self, ...changes };
+    if (changes.metaId !== undefined) this.#dropStrangers();
     const frame = encodeNodes([this.#self]);
     for (const node of this.connected()) this.#options.links.send(node, 'control', FRAME.nodes, frame);
+  }
+
+  /** Closes the links to nodes that were accepted under this node's former identity, or before it had one. */
+  #dropStrangers(): void {
+    for (const node of this.connected()) {
+      const { metaId } = this.#known.get(node)!;
+      if (this.identity.refusal(metaId, 'link', node) !== undefined) this.#options.links.disconnect(node);
+    }
+  }
+
+  /** The routes at which no node has answered, and the known nodes with JetStream that are not connected. */
+  missing(): string[] {
+    const away = [...this.#known.values()].filter(({ node, jetstream }) => jetstream && !this.#reached(node));
+    return [...this.#routes.silentRoutes(), ...away.map(({ node }) => node).sort()];
+  }
+
+  /** See `ClusterNode.foreignRoutes`. */
+  foreignRoutes(): string[] {
+    const addresses = Array.from(this.#routes.addresses(), ([address, node]) => (this.#reached(node) ? [] : [address]));
+    return addresses.flat().filter((address) => this.#failures.get(address) === ANOTHER_CLUSTER);
   }
 
   /** This node has left the cluster `id`: forgets its nodes, and searches again. */
@@ -165,8 +186,11 @@ export class KnownNodes {
   told(from: NodeId, frame: Buffer): boolean {
     const nodes = decodeNodes(frame);
     if (nodes?.[0]?.node !== from) return false;
+    const [before, { metaId }] = [this.#known.get(from)?.metaId, nodes[0]];
+    if (before !== undefined) this.identity.changed(before, metaId);
     // The node had no identity when the link was established, and has joined another cluster since.
-    if (this.identity.refusal(nodes[0].metaId, 'called', from) !== undefined) this.#options.links.disconnect(from);
+    const isStranger = metaId !== before && this.identity.refusal(metaId, 'called', from) !== undefined;
+    if (isStranger) this.#options.links.disconnect(from);
     else this.#learn(nodes);
     return true;
   }
@@ -291,7 +315,8 @@ export class KnownNodes {
       const former = formerClusterId(reason);
       if (former !== undefined && former === this.#self.metaId) this.#options.excluded();
       if (reason === INVITATION && remembered === undefined) this.#options.invited();
-      if (this.#failures.get(address) !== reason) this.#options.logger.info({ address, reason }, 'route.failed');
+      const level = reason === ANOTHER_CLUSTER && remembered === undefined ? 'error' : 'info';
+      if (this.#failures.get(address) !== reason) this.#options.logger[level]({ address, reason }, 'route.failed');
       this.#failures.set(address, reason);
       return;
     }

@@ -18,8 +18,12 @@ export interface NodeState {
   readonly addresses: ReadonlyMap<NodeId, string>;
   /** Earlier identities of the cluster, if it continued under a new one; usually empty. */
   readonly formerIds: readonly string[];
-  /** The nodes with which the cluster last continued under a new identity. */
+  /** Nodes that took part in the last rescue, and that were not seen with its identity yet. */
   readonly survivors: readonly NodeId[];
+  /** The identity that a rescue has prepared. Its voters are the nodes that take part. */
+  readonly next: MetaGroup | undefined;
+  /** The first group that was created after this node had joined with an empty store; 0 if that is not known. */
+  readonly firstGroup: number;
 }
 
 export const EMPTY_NODE_STATE: NodeState = {
@@ -30,6 +34,8 @@ export const EMPTY_NODE_STATE: NodeState = {
   addresses: new Map(),
   formerIds: [],
   survivors: [],
+  next: undefined,
+  firstGroup: 0,
 };
 
 /** Stores a few bytes that survive power loss. */

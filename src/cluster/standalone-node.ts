@@ -24,6 +24,7 @@ export class StandaloneNode implements ClusterNode {
   readonly node: NodeId;
   readonly clusterName: string;
   readonly clustered = false;
+  readonly rescue = undefined;
   readonly host: RaftHost;
   readonly #options: ClusterNodeOptions;
   readonly #meta: MetaMember;
@@ -142,8 +143,12 @@ export class StandaloneNode implements ClusterNode {
     return Promise.resolve();
   }
 
-  refoundCluster(): Promise<void> {
-    return Promise.reject(new Error('this server belongs to no cluster'));
+  foreignRoutes(): readonly string[] {
+    return [];
+  }
+
+  awaitsFounders(): boolean {
+    return false;
   }
 
   removeNode(): Promise<boolean> {

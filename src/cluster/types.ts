@@ -41,6 +41,7 @@ export interface CatalogueConfig {
   readonly name?: string;
   readonly subjects?: readonly string[];
   readonly maxBytes?: number;
+  readonly numReplicas?: number;
 }
 
 /** A change of members in progress. It is complete when the group has committed exactly the new members. */
@@ -176,6 +177,65 @@ export interface AvailableRoom {
   readonly memoryLimitBytes: number;
 }
 
+/** The last message that a stream had when it was rescued. Both are 0 if it never had one. */
+export interface RescuedEnd {
+  readonly lastSeq: number;
+  readonly lastTimestampUs: number;
+}
+
+/** A stream without a leader, before or after a rescue. */
+export interface RescuedStream extends Partial<RescuedEnd> {
+  readonly account: string;
+  readonly stream: string;
+  /** `doubtful`: it continues, and may lack the messages acknowledged last. `lost`: no node that answers has its data. */
+  readonly fate: 'doubtful' | 'lost';
+  readonly replicas: number;
+  /** The nodes that answer and have its data. */
+  readonly left: readonly NodeId[];
+  /** The node whose log it continues. Undefined: that is not known yet, or there is none. */
+  readonly node?: NodeId;
+  /** Nodes whose messages are replaced, because the stream has continued without them before. */
+  readonly discarded?: readonly NodeId[];
+  /** Only after the rescue. `waits`: its data is still being copied to a majority. */
+  readonly state?: 'serves' | 'waits' | 'stopped';
+}
+
+export interface RescueReport {
+  /** True if there is no cluster yet, and the survivors found it. `lost` then has routes as well as names. */
+  readonly founds: boolean;
+  readonly survivors: readonly NodeId[];
+  readonly lost: readonly string[];
+  /** The survivors whose stores are empty. */
+  readonly empty: readonly NodeId[];
+  /** True if the meta group can elect a leader, so that only streams need help. */
+  readonly clusterHasMajority: boolean;
+  readonly streams: readonly RescuedStream[];
+  /** Stored groups that belong to no stream of the catalogue. They are kept. */
+  readonly unknownGroups: readonly { readonly node: NodeId; readonly groups: readonly GroupId[] }[];
+}
+
+export interface RescueListener {
+  /** Returns where the stream of a group on this node took its latest identity; undefined if that is not known. */
+  endOf(group: GroupId): RescuedEnd | undefined;
+  /** A rescue that this node coordinated has ended. */
+  rescued(report: RescueReport, isAutomatic: boolean): void;
+}
+
+/** The way out for groups that can't elect a leader. */
+export interface Rescue {
+  /** Reports what `carryOut` would do, and changes nothing. @throws {Error} if there is nothing to rescue */
+  plan(): Promise<RescueReport>;
+  /** `confirmed`: the lost nodes as the operator saw them in `plan`. @throws {Error} also if they are others now */
+  carryOut(confirmed: readonly string[]): Promise<RescueReport>;
+  /** Why the group can't elect, and what an operator should do. Undefined: it can, or the cause is not known yet. */
+  advice(group: GroupId): string | undefined;
+  /** True while a group of this node can't elect, and the cluster will not mend that by itself. */
+  readonly needsOperator: boolean;
+  /** When this process last took part in a rescue. */
+  readonly lastRescueUs: number | undefined;
+  listen(listener: RescueListener): void;
+}
+
 /** Node name of a single server without a name. It must not change, because stores depend on it. */
 export const UNNAMED_NODE = 'standalone' as NodeId;
 
@@ -189,6 +249,8 @@ export interface ClusterNode {
   readonly catalogue: Catalogue;
   /** Port for connections from other nodes; undefined before the start, and on a standalone server. */
   readonly listenPort: number | undefined;
+  /** Undefined on a standalone server, and on a node without JetStream. */
+  readonly rescue: Rescue | undefined;
 
   /**
    * Connects to other nodes, and takes part in the meta group as soon as one exists. Register listeners and services
@@ -209,6 +271,11 @@ export interface ClusterNode {
    * nodes any more, because these are members.
    */
   reconfigure(options: { readonly routes: readonly string[]; readonly tags: readonly string[] }): void;
+
+  /** Addresses to which this node's routes lead, and at which a node of another cluster answers. */
+  foreignRoutes(): readonly string[];
+  /** True if this node waits for others to found a cluster with them, and most of them are connected. */
+  awaitsFounders(): boolean;
 
   /** Status of the meta group as this node sees it; undefined until the cluster was formed. */
   metaStatus(): GroupStatus | undefined;
@@ -231,12 +298,6 @@ export interface ClusterNode {
    * it starts again, it is admitted again. Only on the meta leader. @throws {UnavailableError}
    */
   removeNode(node: NodeId): Promise<boolean>;
-  /**
-   * One step of an operator's decision that `survivors` continue without the other nodes. All survivors must be
-   * prepared before any of them commits. Afterwards the cluster has the identity `id`, and nodes with the old identity
-   * are refused and stop.
-   */
-  refoundCluster(step: 'prepare' | 'commit', id: string, survivors: readonly NodeId[]): Promise<void>;
   /**
    * Resolves when reads of the catalogue on this node are linearizable. Only on the meta leader. @throws
    * {UnavailableError}

@@ -351,7 +351,7 @@ export function decodeFormationReply(bytes: Buffer): FormationReply | undefined 
 }
 
 export function encodeNodeState(state: NodeState): Buffer {
-  const { promised, acceptedBallot, accepted, formed } = state;
+  const { promised, acceptedBallot, accepted, formed, next, firstGroup } = state;
   const addresses = [...state.addresses].map(([node, address]) => ({ node, address }));
   const [formerIds, survivors] = [[...state.formerIds], [...state.survivors]];
   return encoded(
@@ -359,7 +359,8 @@ export function encodeNodeState(state: NodeState): Buffer {
       addresses,
       formerIds,
       survivors,
-      ...present({ promised, acceptedBallot, accepted, formed }),
+      firstGroup,
+      ...present({ promised, acceptedBallot, accepted, formed, next }),
     }),
   );
 }
@@ -375,6 +376,8 @@ export function decodeNodeState(bytes: Buffer): NodeState | undefined {
       addresses: new Map(state.addresses.map((known) => [nodeName(known.node ?? ''), known.address ?? ''])),
       formerIds: texts(state.formerIds),
       survivors: nodeNames(state.survivors),
+      next: metaGroup(state.next),
+      firstGroup: state.firstGroup,
     };
   });
 }

@@ -108,6 +108,12 @@ export interface StateMachine {
   canProposeAgain(): void;
 
   /**
+   * This node starts to lead with a log that may have lost its end, so that later entries may take the place of ones
+   * that were committed. Returns a record that becomes the first entry of the term; undefined if none is needed.
+   */
+  forkRecord?(): Buffer | undefined;
+
+  /**
    * This leader is about to transfer its leadership. The state machine should now propose everything that must not be
    * lost. Leadership moves when the promise resolves, which should be soon. Afterwards either `statusChanged` reports
    * another leader, or `staysLeader` is called.
@@ -281,23 +287,70 @@ export interface RecordCheck {
   readonly damaged: readonly LogIndex[];
 }
 
+/** The last entry of a log. Of two logs, the one with the later term, and then the higher index, is more complete. */
+export interface LogEnd {
+  readonly index: LogIndex;
+  readonly term: Term;
+}
+
+/** A replica's part in a history that began on rolled-back disks, before a peer could point out the loss. */
+export interface Fork {
+  /** End of the log before that history; before the first entry if a restart has made that unknown. */
+  readonly from: LogEnd;
+  /** False if that history has only Raft's own entries. */
+  readonly hasWrites: boolean;
+}
+
+/** What a rescue needs to know about a replica. Plain data, which travels between nodes. */
+export interface Standing {
+  /** `behind`: it has lost promises, but its checkpoint and log are sound. `damaged`: a part of them is not. */
+  readonly condition: 'whole' | 'behind' | 'damaged';
+  readonly end: LogEnd;
+  /** For a memory group, the entry up to which its persistent pages reach. */
+  readonly pagesEnd: LogEnd;
+  /** The latest term in which the replica may have taken part. */
+  readonly term: Term;
+  /** Sets of voters that must each agree by majority; two sets during a change of membership. */
+  readonly voterSets: readonly (readonly NodeId[])[];
+  readonly mayVote: boolean;
+  readonly mayCampaign: boolean;
+  /** True for an appointed leader, until a majority holds its log. */
+  readonly awaitsMajority: boolean;
+  readonly fork?: Fork | undefined;
+}
+
+export interface Appointment {
+  /** Must include the appointed node. */
+  readonly voters: readonly NodeId[];
+  readonly learners: readonly NodeId[];
+  /** See `GroupHandle.changeMembership`. It may be lower than the group's, if the catalogue has lost its end. */
+  readonly generation: number;
+  /** The latest `Standing.term` of all replicas. */
+  readonly latestTerm: Term;
+}
+
 /** An operator's actions on one group of this node. */
 export interface GroupCare {
-  /**
-   * End of the log. Among several members, the one with the latest term, and then the highest index, has the most
-   * complete log.
-   */
-  readonly lastEntry: { readonly index: LogIndex; readonly term: Term };
-  /** False while the state is being replaced, or if this replica has lost promises. */
-  readonly isWhole: boolean;
+  standing(): Standing;
+  /** The `normal` entries that the log holds after those applied, committed or not. */
+  unappliedEntries(): AsyncIterable<Entry>;
   /** Recent digests, oldest first. */
   digests(): readonly StateDigest[];
   /** Reads and verifies about `maxBytes` of stored records, starting at index `from`. */
   checkRecords(from: LogIndex, maxBytes: number): Promise<RecordCheck>;
   /**
-   * Makes this replica the group's only member, with its current log. Only for a group that has lost its majority
-   * permanently: entries that only the other members had are lost, and these must never take part in the group again.
+   * Takes this replica out of every quorum until a leader has repaired it. Resolves when that is durable. Once all
+   * replicas are fenced, no log grows any more.
    */
+  fence(): Promise<void>;
+  /** Like `fence`, and gives up the log and the state, which belong to another history than the next leader's. */
+  discard(): Promise<void>;
+  /**
+   * Makes this replica the leader without an election. Entries that it lacks are lost. Every other replica must be
+   * fenced, or never take part in the group again. @throws {UnavailableError}
+   */
+  appoint(appointment: Appointment): Promise<void>;
+  /** Makes this replica the only member of a group that has no other replica, but lists this one under another name. */
   continueAlone(): void;
 }
 
@@ -362,6 +415,10 @@ export interface RaftHost {
   /** A client waits for this open group. If its first election after a start is still to come, it comes now. */
   prefer(id: GroupId): void;
   groups(): Iterable<GroupHandle>;
+  /** The open groups that know no leader, or whose appointed leader still waits for a majority. */
+  leaderlessGroups(): Iterable<GroupId>;
+  /** True if syncs are relaxed and the previous process was not stopped in order, so that the logs may lack their ends. */
+  readonly expectsLoss: boolean;
   /** True if any data of the group is stored on this node, whether the group is open or not. */
   isStored(id: GroupId): boolean;
   usage(): StoreUsage;

@@ -392,7 +392,7 @@ export class Server {
       systemAccount: this.#state.options.security.systemAccount,
       running: () => {
         const node = this.#node;
-        return node && { cluster: node.cluster, rescue: node.service.rescue, balancer: node.service.holder.balancer };
+        return node && { cluster: node.cluster, balancer: node.service.holder.balancer };
       },
       drain: () => {
         if (!this.#state.lameDuck) void this.lameDuck().then(this.#parts.drained);

@@ -9,7 +9,7 @@ import { chainChecksum, chains, openRecord } from './format/record.ts';
 import type { Entry, GroupId, LogIndex } from './format/entry.ts';
 import { CheckpointStore } from './checkpoint-store.ts';
 import { ColdRecords, type Replacement } from './cold-records.ts';
-import { INITIAL_HARD_STATE, putHardState } from './hard-state.ts';
+import { INITIAL_HARD_STATE, putHardState, type StoredHardState } from './hard-state.ts';
 import { IndexRanges } from './index-ranges.ts';
 import { entriesFrom, entryKey, erasedKey, groupInfoKey, indexOfEntryKey, installKey } from './keys.ts';
 import { listRange, type DiskBatch, type KeyRange, type KeyValueDisk, type PutFacts } from './key-value-disk.ts';
@@ -63,6 +63,7 @@ export class GroupStorage {
   staged: Staged | undefined;
   #hardState = INITIAL_HARD_STATE;
   #repairing = false;
+  #isForked = false;
 
   constructor(node: NodeStorage, group: GroupId, storage: 'file' | 'memory', shared: RecordMemory) {
     this.node = node;
@@ -102,10 +103,16 @@ export class GroupStorage {
     return this.#repairing;
   }
 
+  /** See `StoredHardState.isForked`. */
+  get isForked(): boolean {
+    return this.#isForked;
+  }
+
   /** Sets the state that recovery found. */
-  restoreState(found: { hardState: HardState; repairing: boolean; top: LogIndex; staged: Staged | undefined }): void {
+  restoreState(found: Required<StoredHardState> & { top: LogIndex; staged: Staged | undefined }): void {
     this.#hardState = found.hardState;
     this.#repairing = found.repairing;
+    this.#isForked = found.isForked;
     this.#top = found.top;
     this.staged = found.staged;
   }
@@ -132,12 +139,13 @@ export class GroupStorage {
 
   putHardState(batch: DiskBatch, hardState: HardState): void {
     this.#hardState = hardState;
-    putHardState(batch, this.group, { hardState, repairing: this.#repairing });
+    putHardState(batch, this.group, { hardState, repairing: this.#repairing, isForked: this.#isForked });
   }
 
-  setRepairing(batch: DiskBatch, repairing: boolean): void {
+  setRepairing(batch: DiskBatch, repairing: boolean, isForked = repairing && this.#isForked): void {
     this.#repairing = repairing;
-    putHardState(batch, this.group, { hardState: this.#hardState, repairing });
+    this.#isForked = isForked;
+    this.putHardState(batch, this.#hardState);
   }
 
   /** The node has marked all of its groups as repairing on disk. */
@@ -275,6 +283,12 @@ export class GroupStorage {
   putErasedThrough(batch: DiskBatch, index: LogIndex): void {
     const key = erasedKey(this.group);
     this.dataBatch(batch).put(key, sealJson(key, index));
+  }
+
+  /** Makes a log without a checkpoint end before its first entry. The next append deletes the other entries. */
+  voidLog(batch: DiskBatch): void {
+    this.dataBatch(batch).delete(entryKey(this.group, 1 as LogIndex));
+    this.#cache.forget(this.#cached, 1 as LogIndex);
   }
 
   /** Deletes every entry after `index`. */

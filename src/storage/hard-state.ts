@@ -1,4 +1,4 @@
-/** Owns the encoding of a group's hard state: `u64 term | u64 voteFloor | u8 flags (1 repairing) | votedFor`. */
+/** Owns the encoding of a group's hard state: `u64 term | u64 voteFloor | u8 flags (1 repairing, 2 forked) | votedFor`. */
 import type { NodeId } from '../base/brand.ts';
 import type { HardState } from './format/stored-state.ts';
 import { readSafeInteger, writeSafeInteger } from '../base/bytes/safe-integer.ts';
@@ -11,10 +11,13 @@ const VOTE_FLOOR_AT = 8;
 const FLAGS_AT = 16;
 const VOTE_AT = 17;
 const REPAIRING = 1;
+const FORKED = 2;
 
 export interface StoredHardState {
   readonly hardState: HardState;
   readonly repairing: boolean;
+  /** True if the log grew after a loss that was found only later. Ends with the repair. Default: false. */
+  readonly isForked?: boolean;
 }
 
 export function putHardState(batch: DiskBatch, group: GroupId, state: StoredHardState): void {
@@ -22,7 +25,7 @@ export function putHardState(batch: DiskBatch, group: GroupId, state: StoredHard
   const content = Buffer.allocUnsafe(VOTE_AT + vote.length);
   writeSafeInteger(content, state.hardState.term, 0);
   writeSafeInteger(content, state.hardState.voteFloor, VOTE_FLOOR_AT);
-  content[FLAGS_AT] = state.repairing ? REPAIRING : 0;
+  content[FLAGS_AT] = (state.repairing ? REPAIRING : 0) | (state.isForked === true ? FORKED : 0);
   vote.copy(content, VOTE_AT);
   const key = hardStateKey(group);
   batch.put(key, sealValue(key, content));
@@ -40,6 +43,7 @@ export function openHardState(group: GroupId, value: Buffer | undefined): Stored
       voteFloor: readSafeInteger(content, VOTE_FLOOR_AT) as Term,
     },
     repairing: (content[FLAGS_AT]! & REPAIRING) !== 0,
+    ...((content[FLAGS_AT]! & FORKED) !== 0 && { isForked: true }),
   };
 }
 

@@ -34,10 +34,15 @@ import { WriteBatch } from './write-batch.ts';
  */
 export type SyncInterval = 'always' | number;
 
-/** Whether a write is synced: always, as the node's `SyncInterval` says, or at some time within `LAGGING_SYNC_MS`. */
-export type Durability = 'forced' | 'configured' | 'lagging';
+/**
+ * Whether a write is synced: always, as the node's `SyncInterval` says, or at some time within `LAGGING_SYNC_MS`.
+ * `private`: always, but the batch holds no promise, and peers don't hear of it.
+ */
+export type Durability = 'forced' | 'configured' | 'lagging' | 'private';
 
 const LAGGING_SYNC_MS = 1_000;
+/** Counters of peers get a batch of their own when there was no other for this long. */
+const PEER_COUNTERS_MS = 500;
 /** Keys deleted per batch when a group is deleted. */
 const DESTROY_SLICE = 512;
 /** Reading this many keys takes about as long as opening another iterator. */
@@ -149,6 +154,16 @@ export class NodeStorage {
     return storage;
   }
 
+  /** True if the previous process did not close the storage, so that writes without a sync may be lost. */
+  get wasInterrupted(): boolean {
+    return this.#options.closedAt === undefined;
+  }
+
+  /** True if promises may be lost as the configuration allows: syncs are relaxed, and the power may have failed. */
+  get expectsLoss(): boolean {
+    return this.wasInterrupted && this.startCounter > 0 && this.#options.syncInterval !== 'always';
+  }
+
   /** Number of the last durable batch, which is sent with every promise. */
   get durableCounter(): number {
     return this.#durableCounter;
@@ -206,7 +221,7 @@ export class NodeStorage {
     this.lostGroups.put(batch);
     const counter = this.#journal.seal(batch.disk, batch);
     const isLagging = durability === 'lagging' && this.#options.syncInterval === 'always';
-    const sync = durability === 'forced' || (!isLagging && this.#syncIsDue(0));
+    const sync = durability === 'forced' || durability === 'private' || (!isLagging && this.#syncIsDue(0));
     try {
       await this.disk.write(batch.disk, sync);
     } catch (error) {
@@ -215,7 +230,7 @@ export class NodeStorage {
       this.#writesInFlight--;
     }
     // A peer that heard of this batch would take its loss for that of a promise.
-    if (!isLagging) this.#durableCounter = counter;
+    if (!isLagging && durability !== 'private') this.#durableCounter = counter;
     this.#unsynced = !sync;
     if (sync) this.#lastSyncMs = this.#options.runtime.monotonicMs();
   }
@@ -231,12 +246,21 @@ export class NodeStorage {
     );
   }
 
+  /** True if counters of peers wait for a batch in vain. A snapshot of this disk would not show how far they had got. */
+  get needsPeerCounters(): boolean {
+    const { syncInterval, runtime } = this.#options;
+    if (this.#changedPeers.length === 0 || syncInterval !== 'always' || this.#failure !== undefined) return false;
+    return (
+      this.#writesInFlight === 0 && !this.#unsynced && runtime.monotonicMs() - this.#lastSyncMs >= PEER_COUNTERS_MS
+    );
+  }
+
   /** Highest journal counter that `node` was ever known to have; 0 if unknown. */
   peerCounter(node: NodeId): number {
     return this.#peerCounters.get(node) ?? 0;
   }
 
-  /** Notes a peer's counter. It is written with the next batch, because it is not worth one of its own. */
+  /** Notes a peer's counter. It is written with the next batch. */
   notePeerCounter(node: NodeId, counter: number): void {
     if (node === this.node || counter <= this.peerCounter(node)) return;
     this.#peerCounters.set(node, counter);
@@ -296,7 +320,7 @@ export class NodeStorage {
   async #markRepairing(batch: WriteBatch, groups: Iterable<GroupId>): Promise<void> {
     for (const group of groups) {
       const stored = openHardState(group, await this.disk.get(hardStateKey(group)));
-      if (stored !== undefined) putHardState(batch, group, { hardState: stored.hardState, repairing: true });
+      if (stored !== undefined) putHardState(batch, group, { ...stored, repairing: true });
     }
   }
 

@@ -18,6 +18,8 @@ export interface RecoveredGroup {
   readonly repairing: boolean;
   /** True if this start has found a defect in the group's files. */
   readonly isDamaged: boolean;
+  /** True if the replica is known to have lost data, and has no other member to repair it. */
+  readonly hasLostEnd: boolean;
   /**
    * False if the group's description is missing and must be stored again. Otherwise the next start would consider the
    * group damaged, too.
@@ -70,23 +72,26 @@ export async function recoverGroup(
   const membership = found.memberships.at(-1)?.membership ?? snapshot.membership;
   const seemsAlone = isAlone(membership);
   const alone = seemsAlone && !hasOthers;
-  if (seemsAlone && hasOthers && options.others?.areMembers === true)
-    defects.push('it knows nothing of its other members');
+  // The log lacks the entries that added the other members.
+  const isOutdated = seemsAlone && hasOthers && options.others?.areMembers === true;
   if (alone && defects.length > 0 && storage.storage === 'file') {
     throw new StorageError('STORAGE_CORRUPT', `group ${storage.group} has no other replica, and ${defects.join(', ')}`);
   }
   // A memory group loses its memory at every restart. That is no damage.
   if (storage.storage === 'memory') options.logger.info({ group: storage.group }, 'group.beginsAgain');
   else if (defects.length > 0) options.logger.error({ group: storage.group, defects }, 'group.damaged');
-  const repairing = !alone && (stored?.repairing === true || defects.length > 0);
+  else if (isOutdated) options.logger.error({ group: storage.group }, 'group.outdated');
+  const repairing = !alone && (stored?.repairing === true || defects.length > 0 || isOutdated);
   const hardState = atLeastTermOfLog(stored?.hardState, found.log.at(-1)?.term ?? snapshot.term);
-  storage.restoreState({ hardState, repairing, top: found.top, staged });
+  const isForked = repairing && stored?.isForked === true;
+  storage.restoreState({ hardState, repairing, isForked, top: found.top, staged });
   // Packs were trimmed for a state that this replica has given up. The leader sends their records again.
   if (repairing && typeof root !== 'object') storage.cold.packs.void();
   return {
     state: { hardState, snapshot, log: found.log, memberships: found.memberships, commitIndex: snapshot.index },
     repairing,
     isDamaged: storage.storage === 'file' && defects.length > 0,
+    hasLostEnd: alone && stored?.repairing === true,
     isDescribed: info !== undefined,
     hasCheckpoint: typeof root === 'object',
   };

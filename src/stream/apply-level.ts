@@ -63,6 +63,8 @@ export const LEVEL_OF = {
   witnesses: 6,
   /** Consumers record when their replay at the original pace began. */
   replaySchedule: 6,
+  /** A stream whose log may have lost its end takes a new identity (lineage.ts). */
+  forks: 6,
   /** A mirror stops if its origin has another history, unless it has `millrace.follow_new_origin`. */
   mirrorStops: 6,
 } as const;

@@ -1,19 +1,40 @@
 /**
- * Owns the facts by which sourcing continues after a restore, without taking any message twice. A restored stream has a
- * new identity, because its sequences after the backup differ from those of the stream that was backed up. So it
- * remembers that stream as an *ancestor*, and up to which sequence the two are the same.
+ * Owns a stream's identity, and the facts by which sourcing continues when that changes, without taking any message
+ * twice. A stream that was restored, or whose log may have lost its end (a *fork*), gives sequences again that named
+ * other messages before. So it has a new identity, and remembers the former one as an *ancestor*, with the sequence up
+ * to which the two are the same.
  */
+import type { TimestampUs } from '../base/brand.ts';
+import { shortHash } from '../base/short-hash.ts';
+import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import { MAX_POSITIONS, type SourcePositions } from './source-positions.ts';
 
-/** Each restore adds one. The oldest are forgotten. */
+/** Each restore or fork adds one. The oldest are forgotten. */
 const MAX_ANCESTORS = 16;
 
 export type Ancestor = readonly [identity: string, lastSharedSeq: number];
+
+/** The last message that a stream had when it took a new identity. Both are 0 if it never had one. */
+export interface ForkPoint {
+  readonly lastSeq: number;
+  readonly lastTimestampUs: number;
+}
 
 export interface Lineage {
   readonly ancestors: readonly Ancestor[];
   /** The stream's own positions in its sources. Its messages don't show them once they are removed. */
   readonly sources: ReturnType<SourcePositions['entries']>;
+}
+
+/** `life` distinguishes the histories of one stream; it is empty for the first. */
+export function identityOf(createdUs: TimestampUs, life: string): string {
+  const created = formatRfc3339(createdUs);
+  return shortHash(life === '' ? created : `${created} ${life}`);
+}
+
+/** Returns the ancestors of a stream that gives up `identity` after the sequence `lastSeq`. */
+export function ancestorsOfFork(ancestors: readonly Ancestor[], identity: string, lastSeq: number): Ancestor[] {
+  return [...ancestors, [identity, lastSeq] as const].slice(-MAX_ANCESTORS);
 }
 
 /** Returns the lineage for a backup that ends at `lastSeq`, of a stream that is known by these identities. */

@@ -6,7 +6,7 @@ import type { Seq, TimestampUs } from '../base/brand.ts';
 import { copyBytes } from '../base/bytes/byte-writing.ts';
 import type { LogIndex } from '../raft/index.ts';
 import { idsOutlastPauses, LEVEL_OF } from './apply-level.ts';
-import type { Ancestor } from './lineage.ts';
+import type { Ancestor, ForkPoint } from './lineage.ts';
 import { DedupeWindow } from './publish/dedupe-window.ts';
 import { ExpiryIndex, type AgeClock } from './expiry/expiry-index.ts';
 import { MessageStore, type RemovalListener } from './store/message-store.ts';
@@ -44,6 +44,8 @@ export class ReplicatedState {
   /** For a mirror: identity of the stream that its messages come from; empty if unknown. */
   origin = '';
   ancestors: readonly Ancestor[] = [];
+  /** Set by the latest fork that this replica has applied. Not part of checkpoints. */
+  lastFork: ForkPoint | undefined;
   /** Time of the latest entry. It never decreases: an entry with an earlier time gets this one. */
   clockUs = 0 as TimestampUs;
   appliedIndex = 0 as LogIndex;

@@ -3,7 +3,7 @@ import type { NodeId, Seq } from '../base/brand.ts';
 import type { LogIndex } from '../raft/index.ts';
 import type { AppliedWaiters } from './applied-waiters.ts';
 import { LEVEL_OF } from './apply-level.ts';
-import type { Lineage } from './lineage.ts';
+import type { ForkPoint, Lineage } from './lineage.ts';
 import { FreeRoom } from './publish/free-room.ts';
 import type { StreamRoles } from './stream-roles.ts';
 import type { SourcePosition } from './source-positions.ts';
@@ -54,6 +54,12 @@ export class StreamAccess extends StreamReads implements StreamInstance {
   lineage(): Lineage {
     const { ancestors, sources } = this.roles.replica.state;
     return { ancestors, sources: sources.entries() };
+  }
+
+  get lastFork(): ForkPoint | undefined {
+    const { lastFork, ancestors } = this.roles.replica.state;
+    const [, lastSeq] = ancestors.at(-1) ?? [];
+    return lastFork ?? (lastSeq === undefined ? undefined : { lastSeq, lastTimestampUs: 0 });
   }
 
   hasApplied(index: LogIndex): boolean {

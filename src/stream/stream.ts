@@ -4,6 +4,7 @@
  */
 import type { NodeId, TimestampUs } from '../base/brand.ts';
 import type { Logger } from '../base/logger.ts';
+import { randomToken } from '../base/random-token.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type {
   Entry,
@@ -16,9 +17,11 @@ import type {
   StateMachine,
 } from '../raft/index.ts';
 import { AppliedWaiters } from './applied-waiters.ts';
+import { headerLevel, LEVEL_OF } from './apply-level.ts';
 import type { AbandonReason } from './batches/atomic-intake.ts';
 import { BatchBudget } from './batches/batch-limits.ts';
-import { entryTimestamp } from './entries/entry-format.ts';
+import { ENTRY_OPERATION, entryTimestamp, entryWith, setEntryLevel } from './entries/entry-format.ts';
+import type { ForkOperation } from './entries/operation-applier.ts';
 import { ConsumerPort } from './consumer-port.ts';
 import { FORMER_CHECKPOINT } from './former-checkpoint.ts';
 import { PublishReplies } from './publish/publish-replies.ts';
@@ -32,6 +35,8 @@ import { StreamDigest } from './stream-digest.ts';
 import { StreamAccess } from './stream-access.ts';
 import { StreamClock } from './stream-clock.ts';
 import type { ConsumerHost, StoredWatcher, StreamConfig, ConsumerMachine, StreamInstance } from './types.ts';
+
+const LIFE_CHARS = 12;
 
 export interface StreamOptions {
   readonly account: string;
@@ -84,6 +89,7 @@ export function createStream(options: StreamOptions): CreatedStream {
 class Stream implements StateMachine {
   readonly access: StreamAccess;
   readonly formerFormat = FORMER_CHECKPOINT;
+  readonly #options: StreamOptions;
   readonly #group: GroupHandle;
   readonly #events: StreamEvents;
   readonly #gate: StoreGate | undefined;
@@ -97,6 +103,7 @@ class Stream implements StateMachine {
 
   constructor(options: StreamOptions) {
     const { account, createdUs, group, runtime, logger, events = {}, gate } = options;
+    this.#options = options;
     this.#group = group;
     this.#events = events;
     this.#gate = gate;
@@ -180,6 +187,18 @@ class Stream implements StateMachine {
     this.#consumerMachine.statusChanged(status);
     if (status.ready) this.#roles.leader?.ready();
     this.#events.statusChanged?.(status);
+  }
+
+  /** The new life is random: the log may also have lost the entry that chose an earlier one, and the term with it. */
+  forkRecord(): Buffer | undefined {
+    const { createdUs, runtime, knowsRules } = this.#options;
+    // A member that is down can't say which rules it knows, and must not keep the stream from changing its identity.
+    const rulesAreKnown = (level: number): boolean => knowsRules?.([], level) ?? true;
+    if (!rulesAreKnown(LEVEL_OF.forks)) return undefined;
+    const fork: ForkOperation = { op: 'fork', createdUs, life: randomToken(runtime, LIFE_CHARS) };
+    const record = entryWith(ENTRY_OPERATION, this.#clock.nowUs(), Buffer.from(JSON.stringify(fork)));
+    setEntryLevel(record, headerLevel(this.#roles.replica.state.config, rulesAreKnown));
+    return record;
   }
 
   beforeHandover(): Promise<void> {

@@ -8,7 +8,7 @@ import type { ConfigOf } from '../base/config/field.ts';
 import type { STREAM_FIELDS } from '../base/config/stream-fields.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { GroupStatus, PersistentPages, LogIndex, PageSink } from '../raft/index.ts';
-import type { Lineage } from './lineage.ts';
+import type { ForkPoint, Lineage } from './lineage.ts';
 import type { MessageView } from './messages/message-format.ts';
 import type { SourcePosition } from './source-positions.ts';
 import type { SeqList } from './store/seq-list.ts';
@@ -258,7 +258,7 @@ export interface StreamInstance extends StreamReader {
   hasReadLease(): boolean;
   transferLeadership(to?: NodeId): Promise<boolean>;
   /**
-   * Identity of the stream: different for each stream of the same name, and after each loss of all its memory. Mirrors
+   * Identity of the stream: different for each stream of the same name, and after each loss of its memory or its end. Mirrors
    * and sources must then not continue by sequence. Only on the leader. @throws {UnavailableError}
    */
   identity(): Promise<string>;
@@ -271,6 +271,8 @@ export interface StreamInstance extends StreamReader {
   /** Position in a source. `index`: the source's name in message headers (source-positions.ts). */
   sourcePosition(index: string): SourcePosition | undefined;
   lineage(): Lineage;
+  /** Where the stream took its present identity. The time is 0 if this replica knows that only from a checkpoint. */
+  readonly lastFork: ForkPoint | undefined;
 }
 
 /** Receives messages while they are stored, but only on the leader that proposed them: each message at most once. */

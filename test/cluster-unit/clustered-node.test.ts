@@ -59,9 +59,9 @@ test('a catalogue change is seen on every node, and a stream with three replicas
     await assert.rejects(cluster.node(follower).cluster.change(streamCreation('B', 1)), UnavailableError);
   }));
 
-test('two of three nodes form the meta group after a delay; the third joins as a learner, then becomes a voter', () =>
+test('a node that the founders did not expect joins as a learner, then becomes a voter', () =>
   TestCluster.run(3, async (cluster) => {
-    await Promise.all([1, 2].map((number) => cluster.start(number)));
+    await Promise.all([1, 2].map((number) => cluster.start(number, { expectedNodes: 2 })));
     await cluster.untilFormed(['n1', 'n2']);
     assert.deepEqual([...cluster.node('n1').cluster.metaStatus()!.voters].sort(), ['n1', 'n2']);
     await cluster.start(3);
@@ -325,7 +325,7 @@ test('a node without JetStream learns of leaders and streams, but does not vote 
 
 test('a node without JetStream must wait until no node runs the first version, which would let it vote', () =>
   TestCluster.run(3, async (cluster) => {
-    await Promise.all([cluster.start(1), cluster.start(2, { applyLevel: 0 })]);
+    await Promise.all([cluster.start(1, { expectedNodes: 2 }), cluster.start(2, { expectedNodes: 2, applyLevel: 0 })]);
     await cluster.untilFormed(['n1', 'n2']);
     const group = cluster.raft.groups.get(META_GROUP)!;
     group.lead(n1);

@@ -163,6 +163,12 @@ export class FakeHost implements RaftHost {
     return this.#handles.get(id);
   }
 
+  readonly expectsLoss = false;
+
+  leaderlessGroups(): GroupId[] {
+    return [];
+  }
+
   care(): undefined {
     return undefined;
   }

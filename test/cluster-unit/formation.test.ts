@@ -196,18 +196,16 @@ test('nodes that can reach each other form a group at once, with at most five vo
   assert.deepEqual(groups[0]?.voters, ['n1', 'n2', 'n3', 'n4', 'n5']);
 });
 
-test('a majority of the nodes forms a group after a delay, a minority never does', async () => {
-  const majority = new FormationSim({ seed: 2, size: 5 });
-  for (const node of majority.nodes.slice(0, 3)) majority.start(node);
-  await majority.runtime.run(1900);
-  assert.deepEqual(majority.groups(), []);
-  await majority.runtime.run(6000);
-  assert.equal(majority.groups().length, 3);
-
-  const minority = new FormationSim({ seed: 3, size: 4 });
-  for (const node of minority.nodes.slice(0, 2)) minority.start(node);
-  await minority.runtime.run(60_000);
-  assert.deepEqual(minority.groups(), []);
+test('no group is formed while one node is missing, unless an operator says so', async () => {
+  const sim = new FormationSim({ seed: 2, size: 5 });
+  for (const node of sim.nodes.slice(0, 4)) sim.start(node);
+  await sim.runtime.run(60_000);
+  assert.deepEqual(sim.groups(), []);
+  await Promise.all([sim.nodes[1]!.formation!.formWithoutMissing(), sim.runtime.run(70_000)]);
+  assert.deepEqual(
+    sim.groups().map(({ voters }) => voters),
+    Array.from({ length: 4 }, () => ['n2', 'n1', 'n3', 'n4']),
+  );
 });
 
 test('a node without routes waits until another node contacts it', async () => {
@@ -251,7 +249,8 @@ test('with any losses, partitions and restarts, the nodes finally form exactly o
     }
     for (const node of sim.nodes) if (node.formation === undefined) sim.start(node);
     sim.heal();
-    await sim.runtime.run(60_000);
+    // The losses continue, and one attempt must get the promises of all nodes.
+    await sim.runtime.run(600_000);
     const ids = new Set(sim.groups().map(({ id }) => id));
     assert.equal(ids.size, 1, `SIM_SEED=${seed}: ${[...ids].join(' ')}`);
   }

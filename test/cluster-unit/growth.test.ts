@@ -21,6 +21,7 @@ function holdStreams(node: ClusterNode): void {
     host: node.host,
     logger: silentLogger,
     catalogueIsCurrent: () => node.catalogueIsCurrent(),
+    leaderOf: (group) => node.leaderOf(group),
     machine: ({ group }) => {
       contents.set(node, new CatalogueState());
       const listener = { applied: ignore, canProposeAgain: ignore, closed: ignore };

@@ -42,9 +42,9 @@ test('a cluster keeps its catalogue through restarts and a change of leaders, an
     await cluster.untilVoters(['n1', 'n2', 'n3']);
   }));
 
-test('two of three nodes form a cluster, and the third gets all earlier changes when it joins', () =>
+test('two nodes form a cluster, and a third gets all earlier changes when it joins', () =>
   RealCluster.run(3, async (cluster) => {
-    await Promise.all([1, 2].map((number) => cluster.start(number)));
+    await Promise.all([1, 2].map((number) => cluster.start(number, { expectedNodes: 2 })));
     const leader = await cluster.untilLeader();
     assert.equal((await leader.change(streamCreation('EARLY', 1))).kind, 'applied');
     const late = await cluster.start(3);

@@ -80,7 +80,7 @@ test("messages for forming a group, and a node's state, are decoded as they were
         const reply = { granted: true, promised, acceptedBallot, accepted };
         assert.deepEqual(wire.decodeFormationReply(wire.encodeFormationReply(reply)), reply);
         const addresses = new Map([[nodeId('n1'), 'host:1']]);
-        const former = { formerIds: ['before'], survivors: [nodeId('n1'), nodeId('n2')] };
+        const former = { formerIds: ['before'], survivors: [nodeId('n1'), nodeId('n2')], next: formed, firstGroup: 7 };
         const state = { promised, acceptedBallot, accepted, formed, addresses, ...former };
         assert.deepEqual(wire.decodeNodeState(wire.encodeNodeState(state)), state);
         if (formed !== undefined) assert.deepEqual(wire.decodeJoinReply(wire.encodeJoinReply(formed)), formed);

@@ -715,8 +715,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Cluster',
-    what: 'A majority of nodes with empty disks forms a new cluster, even if a node with data is only switched off.',
-    why: 'A new cluster can then start while one node is missing. After losing disks, start the nodes with data first.',
+    what: 'After most disks were emptied, the cluster waits for `millrace server rescue`.',
+    why: 'The reference server continues from the remaining disk by itself. But an empty store may be a wrong mount, and that disk may be weeks old.',
   },
   {
     topic: 'Consumers',

@@ -11,6 +11,7 @@ import { startServers, type ServerProcess, type Servers } from '../harness/serve
 import { waitFor } from '../harness/wait-for.ts';
 import { wholeBatch } from '../harness/whole-batch.ts';
 import { SmallDisk } from '../storage/small-disk.ts';
+import { CommandLine } from '../tool/command-line.ts';
 import { ALERTS } from './alert-rules.ts';
 import { ScrapedServers } from './scraped-servers.ts';
 
@@ -165,7 +166,8 @@ function damage(servers: Servers, node: ServerProcess, mark: string): void {
 }
 
 test('alerts of a cluster: damage, servers that are gone, and leaders', async () => {
-  const servers = await startServers({ nodes: 3 });
+  const config = 'accounts { SYS { users: [{ user: admin, password: secret }] } }\nsystem_account: SYS';
+  const servers = await startServers({ nodes: 3, config });
   const connection = await connect({ servers: servers.urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
   try {
     const prometheus = new ScrapedServers(servers.nodes);
@@ -209,6 +211,18 @@ test('alerts of a cluster: damage, servers that are gone, and leaders', async ()
     await other.kill('SIGKILL');
     await mustFire(prometheus, 'MillraceNoMetaLeader');
     await mustFire(prometheus, 'MillraceUnhealthy');
+    await mustFire(prometheus, 'MillraceRescueNeeded');
+    await new CommandLine(damaged.url).output([
+      'server',
+      'rescue',
+      '--force',
+      '--user',
+      'admin',
+      '--password',
+      'secret',
+    ]);
+    await mustFire(prometheus, 'MillraceRescued');
+    await mustBeQuiet(prometheus, ['MillraceRescueNeeded', 'MillraceNoMetaLeader']);
   } finally {
     await connection.close();
     await servers.stop('SIGKILL');

@@ -109,6 +109,7 @@ export function readiness(more: Partial<Readiness> = {}): Readiness {
     missingListeners: [],
     jetStream: 'running',
     meta: 'current',
+    rescue: { needsOperator: false, lastRescueUs: 1 },
     assets: () => [
       { account: '$G', stream: 'ORDERS', problem: undefined, consumers: [{ name: 'C', problem: undefined }] },
     ],

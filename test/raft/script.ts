@@ -9,7 +9,7 @@
  *     change n1 voters=n1,n2 [learners=n3]          asks n1 for a membership change
  *     transfer n1 [to=n2]  asks n1 to transfer its leadership
  *     hibernate n1 .. | wake n1 .. | crash n1 .. | restart n1 ..
- *     alone n1             tells n1, as an operator would, that all other members are lost permanently
+ *     appoint n1 [voters=n1,n2] [after=9]           makes n1 the leader of these voters, or alone, after that term
  *     lose n1 keep=3       n1 loses its term and vote, and its log after entry 3
  *     write n1 ..          completes the oldest disk write of each node
  *     deliver [kind] [to=n2] [from=n1]   delivers all such messages that have been sent so far
@@ -18,7 +18,9 @@
  *     advance 100          advances the clock by 100 milliseconds
  */
 import assert from 'node:assert/strict';
+import type { NodeId } from '../../src/base/brand.ts';
 import type { PeerMessage } from '../../src/raft/messages.ts';
+import { makeMembership, type Term } from '../../src/storage/format/index.ts';
 import { parseCommand, type ScriptRun } from '../harness/golden-scripts.ts';
 import { CoreCluster } from './core-cluster.ts';
 
@@ -84,9 +86,11 @@ export class CoreScript implements ScriptRun {
       case 'wake':
         for (const each of args) cluster.step(each, { kind: name });
         return;
-      case 'alone':
-        for (const each of args) cluster.step(each, { kind: 'continueAlone' });
+      case 'appoint': {
+        const membership = makeMembership({ voters: (options.get('voters')?.split(',') ?? [id]) as NodeId[] });
+        cluster.step(id, { kind: 'appoint', membership, afterTerm: Number(options.get('after') ?? 0) as Term });
         return;
+      }
       case 'crash':
         for (const each of args) cluster.crash(each);
         return;

@@ -88,6 +88,8 @@ export class CataloguePart {
       ...options,
       catalogue: this.meta.catalogue,
       catalogueIsCurrent: () => currency.whenCurrent(),
+      // Nodes of this simulation don't report leaders to each other, and no majority of disks is lost.
+      leaderOf: (group) => this.meta.catalogue.streamOfGroup(group)?.members[0],
     });
     this.#reconfigurator = new Reconfigurator({
       node,

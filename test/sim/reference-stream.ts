@@ -357,6 +357,7 @@ export class ReferenceStream implements Origin {
         return;
       }
       case 'inherit':
+      case 'fork':
       case 'identify':
         return;
       case 'startAgain':

@@ -126,18 +126,6 @@ export async function replaceMember(
   return reassign(backend, assignment, config, found.members);
 }
 
-/**
- * Reduces the stream to replicas on these nodes. Returns false if the catalogue has changed, or can't be changed now.
- */
-export async function shrinkTo(
-  backend: ApiBackend,
-  assignment: StreamAssignment,
-  members: readonly NodeId[],
-): Promise<boolean> {
-  const config = { ...assignedConfig(assignment), numReplicas: members.length };
-  return (await reassign(backend, assignment, config, members)).ok;
-}
-
 export async function reassign(
   backend: ApiBackend,
   assignment: StreamAssignment,

@@ -78,6 +78,10 @@ export class CatalogueMachine implements StateMachine {
   #frozen: (readonly [GroupId, StreamAssignment | undefined])[] = [];
   #frozenHead: Head | undefined;
   #written = 0;
+  /** True while the shown catalogue belongs to a history that this replica has given up. */
+  #showsRival = false;
+  /** Groups with lower ids are stored on some node, whether or not the log knows them. */
+  reservedBelow = 0 as GroupId;
 
   constructor(state: CatalogueState, listener: MetaListener) {
     this.#shown = state;
@@ -108,7 +112,30 @@ export class CatalogueMachine implements StateMachine {
     this.#state = this.#shown;
   }
 
+  /** Returns a copy of the catalogue to which `entries`, which follow the applied ones, are applied too. */
+  async preview(entries: AsyncIterable<Entry>): Promise<CatalogueState> {
+    const copy = new CatalogueState();
+    copy.replace(this.#state.content());
+    for await (const { body } of entries) for (const record of decodeRecords(body)) copy.apply(record);
+    return copy;
+  }
+
+  /** The log is about to be replaced by one with other entries, which may never reach the index of the shown state. */
+  historyEnds(): void {
+    this.#showsRival = true;
+  }
+
+  forkRecord(): Buffer | undefined {
+    const nextGroup = this.reservedBelow;
+    return nextGroup > this.#state.nextGroup ? encodeRecords([{ op: 'reserve', nextGroup }]) : undefined;
+  }
+
   statusChanged(status: GroupStatus): void {
+    if (this.#showsRival && status.caughtUp) {
+      this.#showsRival = false;
+      this.#shownThrough = 0 as LogIndex;
+      this.#showIfAhead();
+    }
     this.#listener.statusChanged(status);
   }
 

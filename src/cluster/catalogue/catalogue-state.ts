@@ -26,9 +26,11 @@ export type CatalogueRecord =
   | { readonly op: 'settle'; readonly account: string; readonly name: string; readonly generation: number }
   | { readonly op: 'delete'; readonly account: string; readonly name: string }
   | { readonly op: 'admit'; readonly node: NodeId }
-  | { readonly op: 'remove'; readonly node: NodeId };
+  | { readonly op: 'remove'; readonly node: NodeId }
+  /** Lower ids may belong to groups that the catalogue has lost. Written by a rescue, so no older version takes part. */
+  | { readonly op: 'reserve'; readonly nextGroup: GroupId };
 
-/** Result of a record. For a record about a node, `done` tells whether it changed anything. */
+/** Result of a record. For a record about no stream, `done` tells whether it changed anything. */
 export type RecordResult = CatalogueResult | { readonly kind: 'node'; readonly done: boolean };
 
 /** The whole catalogue, as a checkpoint contains it. */
@@ -178,6 +180,9 @@ export class CatalogueState implements Catalogue {
         return this.#move(record.node, this.#removed, this.#nodes);
       case 'remove':
         return this.#move(record.node, this.#nodes, this.#removed);
+      case 'reserve':
+        this.#nextGroup = Math.max(this.#nextGroup, record.nextGroup) as GroupId;
+        return { kind: 'node', done: true };
     }
   }
 

@@ -1315,6 +1315,12 @@ export namespace millrace {
         /** NodeState survivors. */
         survivors: string[];
 
+        /** NodeState next. */
+        next?: (millrace.MetaGroup.$Properties|null);
+
+        /** NodeState firstGroup. */
+        firstGroup: number;
+
         /**
          * Creates a new NodeState instance using the specified properties.
          * @param [properties] Properties to set
@@ -1367,6 +1373,12 @@ export namespace millrace {
 
             /** NodeState survivors */
             survivors?: (string[]|null);
+
+            /** NodeState next */
+            next?: (millrace.MetaGroup.$Properties|null);
+
+            /** NodeState firstGroup */
+            firstGroup?: (number|null);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];

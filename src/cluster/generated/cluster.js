@@ -3277,6 +3277,8 @@ export const millrace = $root.millrace = (() => {
          * @property {Array.<millrace.Address.$Properties>|null} [addresses] NodeState addresses
          * @property {Array.<string>|null} [formerIds] NodeState formerIds
          * @property {Array.<string>|null} [survivors] NodeState survivors
+         * @property {millrace.MetaGroup.$Properties|null} [next] NodeState next
+         * @property {number|null} [firstGroup] NodeState firstGroup
          * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
          */
 
@@ -3368,6 +3370,22 @@ export const millrace = $root.millrace = (() => {
         NodeState.prototype.survivors = $util.emptyArray;
 
         /**
+         * NodeState next.
+         * @member {millrace.MetaGroup.$Properties|null|undefined} next
+         * @memberof millrace.NodeState
+         * @instance
+         */
+        NodeState.prototype.next = null;
+
+        /**
+         * NodeState firstGroup.
+         * @member {number} firstGroup
+         * @memberof millrace.NodeState
+         * @instance
+         */
+        NodeState.prototype.firstGroup = 0;
+
+        /**
          * Creates a new NodeState instance using the specified properties.
          * @function create
          * @memberof millrace.NodeState
@@ -3416,6 +3434,10 @@ export const millrace = $root.millrace = (() => {
             if (message.survivors != null && message.survivors.length)
                 for (let i = 0; i < message.survivors.length; ++i)
                     writer.uint32(/* id 7, wireType 2 =*/58).string(message.survivors[i]);
+            if (message.next != null && $Object.hasOwnProperty.call(message, "next"))
+                $root.millrace.MetaGroup.encode(message.next, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+            if (message.firstGroup != null && $Object.hasOwnProperty.call(message, "firstGroup") && message.firstGroup !== 0)
+                writer.uint32(/* id 9, wireType 0 =*/72).uint32(message.firstGroup);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -3506,6 +3528,21 @@ export const millrace = $root.millrace = (() => {
                         if (!(message.survivors && message.survivors.length))
                             message.survivors = [];
                         message.survivors.push(reader.stringVerify());
+                        continue;
+                    }
+                case 8: {
+                        if (wireType !== 2)
+                            break;
+                        message.next = $root.millrace.MetaGroup.decode(reader, reader.size(), $undefined, _depth + 1, message.next);
+                        continue;
+                    }
+                case 9: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.uint32())
+                            message.firstGroup = value;
+                        else
+                            delete message.firstGroup;
                         continue;
                     }
                 }

@@ -2,18 +2,16 @@
  * Owns how the first nodes of a cluster agree on a single meta group.
  *
  * They agree on the group's identity and first voters by single-decree Paxos. Acceptors are all nodes with JetStream
- * and without a meta group. A quorum is a majority of N, the number of nodes that the configurations name: the largest
- * number that any connected node expects, and at least the number of known nodes. Promises and accepted values are
- * durable before they are sent. Two different values would need two majorities of N, and any two majorities have a node
- * in common. If configurations disagree about N, this can fail, so a route without an answering node counts as a node:
- * N is rather too large than too small. A lost disk loses its promises. If a majority loses theirs while all other
- * nodes are down, a new group is formed. The other nodes are then refused when they return, because they belong to
- * another group, and an operator decides which one stays.
+ * and without a meta group. N is the number of nodes that the configurations name: the largest number that any
+ * connected node expects, and at least the number of known nodes. A route without an answering node counts as a node,
+ * so N is rather too large than too small. Promises and accepted values are durable before they are sent.
  *
- * Time: at once if all N nodes are connected, after a grace period if a majority is. Proposer: the connected node with
- * the smallest name, so that ballots rarely compete; after a longer time any node, in case the first one can't. A node
- * without routes doesn't know N: it accepts values, but never proposes one. A node that has a meta group, or is
- * connected to a node that has one, no longer takes part: it joins that group (see meta-entry.ts).
+ * A new value needs the promises of all N nodes, because a node that does not answer may hold a cluster whose other
+ * disks were lost. Only an operator can waive that. A majority may finish a value that was accepted before.
+ *
+ * Proposer: the connected node with the smallest name, so that ballots rarely compete; after a longer time any node, in
+ * case the first one can't. A node without routes doesn't know N: it accepts values, but never proposes one. A node that
+ * has a meta group, or is connected to a node that has one, no longer takes part: it joins that group (meta-entry.ts).
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -27,13 +25,12 @@ import {
 } from './formation-protocol.ts';
 import { randomBase62 } from '../catalogue/group-name.ts';
 import type { KnownNodes } from '../known-nodes.ts';
+import type { Description } from '../links.ts';
 import type { Requests } from '../requests.ts';
 import type { StateKeeper } from '../state-keeper.ts';
 import { decodeFormationReply, decodeFormationRequest, encodeFormationReply, encodeFormationRequest } from '../wire.ts';
 
 const FORMATION_SERVICE = 'cluster.form';
-/** Wait for nodes that start a moment later: a group of all nodes is better than one of a majority. */
-const GRACE_MS = 2000;
 /** After this time any node may propose, not only the one with the smallest name. */
 const ANYBODY_AFTER_MS = 6000;
 const REQUEST_TIMEOUT_MS = 1500;
@@ -51,6 +48,12 @@ export interface FormationOptions {
   readonly logger: Logger;
   /** Called at most once, when the group exists and this node has accepted its value. */
   readonly formed: (group: MetaGroup) => void;
+}
+
+/** The nodes to ask, including this one, and N. */
+interface Participants {
+  readonly nodes: readonly NodeId[];
+  readonly size: number;
 }
 
 export class Formation {
@@ -82,9 +85,10 @@ export class Formation {
     if (this.#attempting || this.#done) return;
     this.#attempting = true;
     try {
-      const participants = this.#participants();
-      if (participants !== undefined) await this.#attempt(participants);
-      this.#failures = participants === undefined ? 0 : this.#failures + 1;
+      const participants = this.participants();
+      const isDue = participants !== undefined && this.#isDue(participants);
+      if (isDue) await this.#attempt(participants);
+      this.#failures = isDue ? this.#failures + 1 : 0;
     } finally {
       this.#attempting = false;
     }
@@ -94,41 +98,54 @@ export class Formation {
     this.#timer = this.#options.runtime.after(delayMs, () => void this.reconsider());
   }
 
+  /** Forms the group with the connected nodes alone. @throws {Error} if they don't agree */
+  async formWithoutMissing(): Promise<void> {
+    const nodes = this.participants()?.nodes;
+    if (nodes !== undefined) await this.#attempt({ nodes, size: nodes.length });
+    if (!this.#isDone()) throw new Error('the nodes did not agree on a new cluster: look again before you decide');
+  }
+
   /** A function, because the value may change while an attempt awaits answers. */
   #isDone(): boolean {
     return this.#done;
   }
 
-  /**
-   * Nodes to ask, including this one, and how many must agree. Undefined if it is too early, or another node's turn.
-   */
-  #participants(): { readonly nodes: readonly NodeId[]; readonly quorum: number } | undefined {
-    const { knownNodes, runtime } = this.#options;
-    const self = knownNodes.self;
-    const connected = knownNodes
-      .connected()
-      .map((node) => knownNodes.descriptionOf(node)!)
-      .filter(({ jetstream }) => jetstream);
-    if (self.expectedNodes === 0 || connected.some(({ metaId }) => metaId !== '')) return undefined;
-    const all = [self, ...connected].sort((a, b) => (a.node < b.node ? -1 : 1));
+  /** Undefined if no group is to be formed, because this node or a connected one has one. */
+  participants(): Participants | undefined {
+    const { knownNodes } = this.#options;
+    const all = this.#connected();
+    if (this.#done || all.some(({ metaId }) => metaId !== '')) return undefined;
     const known = knownNodes.known().filter(({ jetstream }) => jetstream);
     const size = Math.max(known.length, ...all.map(({ expectedNodes }) => expectedNodes));
-    const quorum = Math.floor(size / 2) + 1;
-    const waitedMs = runtime.monotonicMs() - this.#startedMs;
-    if (all.length < (waitedMs < GRACE_MS ? size : quorum)) return undefined;
-    const first = all.find(({ expectedNodes }) => expectedNodes > 0)!;
-    if (first.node !== self.node && waitedMs < ANYBODY_AFTER_MS) return undefined;
-    return { nodes: all.map(({ node }) => node), quorum };
+    return { nodes: all.map(({ node }) => node), size };
   }
 
-  async #attempt({ nodes, quorum }: { readonly nodes: readonly NodeId[]; readonly quorum: number }): Promise<void> {
+  /** This node and the connected ones with JetStream, sorted by name. */
+  #connected(): Description[] {
+    const { knownNodes } = this.#options;
+    const others = knownNodes.connected().map((node) => knownNodes.descriptionOf(node)!);
+    return [knownNodes.self, ...others.filter(({ jetstream }) => jetstream)].sort((a, b) => (a.node < b.node ? -1 : 1));
+  }
+
+  /** True if enough nodes are connected, and it is this node's turn. */
+  #isDue({ nodes, size }: Participants): boolean {
+    const { knownNodes, keeper, runtime } = this.#options;
+    const needed = keeper.state.accepted === undefined ? size : majorityOf(size);
+    if (knownNodes.self.expectedNodes === 0 || nodes.length < needed) return false;
+    const first = this.#connected().find(({ expectedNodes }) => expectedNodes > 0)!;
+    return first.node === knownNodes.self.node || runtime.monotonicMs() - this.#startedMs >= ANYBODY_AFTER_MS;
+  }
+
+  async #attempt({ nodes, size }: Participants): Promise<void> {
     const { keeper, knownNodes, logger } = this.#options;
     const self = knownNodes.self.node;
+    const quorum = majorityOf(size);
     const round = Math.max(this.#highestRound, keeper.state.promised?.round ?? 0) + 1;
     const ballot: Ballot = { round, node: self };
     const promises = await this.#ask(nodes, { step: 'prepare', ballot, value: undefined });
-    if (promises.size < quorum || this.#isDone()) return;
-    const value = highestAccepted(promises.values()) ?? this.#newGroup(self, [...promises.keys()]);
+    const accepted = highestAccepted(promises.values());
+    if (promises.size < (accepted === undefined ? size : quorum) || this.#isDone()) return;
+    const value = accepted ?? this.#newGroup(self, [...promises.keys()]);
     // Also nodes whose promise is missing: an earlier value may name them as voters, and only acceptors can open it.
     const acceptances = await this.#ask(nodes, { step: 'accept', ballot, value });
     if (acceptances.size < quorum || this.#isDone()) return;
@@ -199,6 +216,10 @@ export class Formation {
     this.#options.formed(value);
     return true;
   }
+}
+
+function majorityOf(size: number): number {
+  return Math.floor(size / 2) + 1;
 }
 
 function highestAccepted(replies: Iterable<FormationReply>): MetaGroup | undefined {

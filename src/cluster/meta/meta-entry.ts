@@ -1,12 +1,12 @@
 /**
  * Owns how this node enters the meta group: it opens the stored group, forms a new one with other nodes (formation.ts),
- * or joins an existing one. It leaves a group only if that has no streams, to enter another one.
+ * or joins an existing one. A rescue changes the group's identity. It leaves a group only if that has no streams, to enter another one.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import { META_GROUP, type RaftHost } from '../../raft/index.ts';
+import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import { GROWN } from '../cluster-identity.ts';
 import { Formation } from './formation.ts';
 import type { MetaGroup } from './formation-protocol.ts';
@@ -14,7 +14,7 @@ import { randomBase62 } from '../catalogue/group-name.ts';
 import type { KnownNodes } from '../known-nodes.ts';
 import type { MetaKeeper } from './meta-keeper.ts';
 import type { MetaMember } from './meta-member.ts';
-import type { DurableState } from '../node-state.ts';
+import type { DurableState, NodeState } from '../node-state.ts';
 import { Renaming } from '../renaming.ts';
 import type { Requests } from '../requests.ts';
 import { StateKeeper } from '../state-keeper.ts';
@@ -30,6 +30,11 @@ const COME_BACK_SERVICE = 'cluster.comeBack';
 const JOIN_TIMEOUT_MS = 60_000;
 const JOIN_RETRY_MS = 500;
 const META_ID_CHARS = 16;
+/** A node with an older identity is still refused, but no longer told why. */
+const MAX_FORMER_IDS = 32;
+const ALL_GROUPS = 0xffff_ffff;
+/** Nodes that start together have found each other by then. */
+const FOUNDERS_LATE_MS = 2000;
 const NO_BODY = Buffer.alloc(0);
 
 export interface MetaEntryOptions {
@@ -52,7 +57,10 @@ export interface MetaEntryOptions {
 export class MetaEntry {
   /** Undefined unless this node was a single server without a name. */
   renaming: Renaming | undefined;
+  /** When this process last took a new identity in a rescue. */
+  identityChangedUs: number | undefined;
   readonly #options: MetaEntryOptions;
+  readonly #startedMs: number;
   #keeper: StateKeeper | undefined;
   #formation: Formation | undefined;
   /** True when the group is open or being opened, so that no other way must be started. */
@@ -60,6 +68,9 @@ export class MetaEntry {
   #joining = false;
   /** True if this process started with a stored group, and has not confirmed yet that it still belongs to it. */
   #isUnconfirmed = false;
+  #isHeldBack = false;
+  /** Resolves when the latest identity is durable, and the other nodes were told. */
+  #committed: Promise<void> | undefined;
   #isLeaving = false;
   #hasToldOfConflict = false;
   #timer: Timer | undefined;
@@ -67,6 +78,7 @@ export class MetaEntry {
 
   constructor(options: MetaEntryOptions) {
     this.#options = options;
+    this.#startedMs = options.runtime.monotonicMs();
     options.requests.serve(JOIN_SERVICE, async (from) => encodeJoinReply(await options.keeper.join(from)));
     options.requests.serve(OBSERVE_SERVICE, async (from) => encodeJoinReply(await options.keeper.observe(from)));
     options.requests.serve(COME_BACK_SERVICE, async (from) => {
@@ -123,6 +135,15 @@ export class MetaEntry {
     this.#isLeaving = false;
   }
 
+  /** The cluster was rescued, or founded again. Its log may differ from this node's, and need not name this node. */
+  async #observeAgain(): Promise<void> {
+    if (this.#isLeaving || this.#options.meta.status === undefined) return;
+    this.#isLeaving = true;
+    await this.#leave().catch(this.#options.fatal);
+    this.#isLeaving = false;
+    this.reconsider();
+  }
+
   async #knowsStreams(): Promise<boolean> {
     const { host, meta } = this.#options;
     const closed = await host.storedGroups();
@@ -168,12 +189,14 @@ export class MetaEntry {
   reconsider(): void {
     if (this.#stopped || this.#keeper === undefined) return;
     this.#rememberAddresses(this.#keeper);
+    this.#followRescue();
     if (this.#isUnconfirmed) void this.#confirmMembership();
     const metaId = this.#metaIdOfPeers();
     if (this.#entered) {
       // A node without JetStream has no identity to be refused for: it follows its peers.
-      const isElsewhere = metaId?.startsWith(GROWN) === true && metaId !== this.#keeper.state.formed?.id;
-      if (isElsewhere && !this.#options.knownNodes.self.jetstream) void this.giveWay();
+      if (metaId === undefined || metaId === this.#keeper.state.formed?.id || this.#options.knownNodes.self.jetstream)
+        return;
+      void (metaId.startsWith(GROWN) ? this.giveWay() : this.#observeAgain());
       return;
     }
     if (this.#formation === undefined) {
@@ -185,20 +208,104 @@ export class MetaEntry {
     else void this.#join(metaId);
   }
 
-  /** See `ClusterNode.refoundCluster`. A restart forgets a prepared change; a committed one is stored. */
-  async refoundCluster(step: 'prepare' | 'commit', id: string, survivors: readonly NodeId[]): Promise<void> {
+  /** True if this node has the meta group, or is opening it. */
+  get isMember(): boolean {
+    return this.#entered;
+  }
+
+  /** Groups with a lower id existed before this node's store did. None did if the node is one of the founders. */
+  get firstGroup(): number {
+    const { formed, firstGroup } = this.#keeper!.state;
+    return formed?.voters.includes(this.#options.host.node) === false ? firstGroup || ALL_GROUPS : 0;
+  }
+
+  /** See `RaftHost.newGroupsBeginAt`. */
+  newGroupsBeginAt(firstGroup: GroupId): void {
+    // A failed write was already reported as fatal.
+    if (this.firstGroup === ALL_GROUPS) void this.#keeper!.update({ firstGroup }).catch(() => undefined);
+  }
+
+  /** What this node waits for before it founds a cluster: routes and names. Undefined: it is not about to found one. */
+  awaitedFounders(): readonly string[] | undefined {
+    const participants = this.#formation?.participants();
+    if (participants === undefined) return undefined;
+    const missing = this.#options.knownNodes.missing();
+    const isComplete = missing.length > 0 || participants.nodes.length >= participants.size;
+    return isComplete ? missing : ['nodes in the routes of its peers'];
+  }
+
+  /** See `ClusterNode.awaitsFounders`. */
+  get awaitsFewFounders(): boolean {
+    const { nodes, size } = this.#formation?.participants() ?? { nodes: [], size: 0 };
+    const hasWaited = this.#options.runtime.monotonicMs() - this.#startedMs >= FOUNDERS_LATE_MS;
+    return hasWaited && nodes.length < size && nodes.length * 2 > size;
+  }
+
+  /** Call it only while `awaitedFounders` returns a list. */
+  foundWithoutMissing(): Promise<void> {
+    this.#options.logger.warn({ missing: this.awaitedFounders() }, 'meta.foundedWithout');
+    return this.#formation!.formWithoutMissing();
+  }
+
+  /** While it is held back, an empty node does not join: a rescue is about to replace the identity that it would get. */
+  holdBack(isHeldBack: boolean): void {
+    this.#isHeldBack = isHeldBack;
+  }
+
+  get wasRescued(): boolean {
+    return this.#keeper!.state.formerIds.length > 0;
+  }
+
+  /** Stores the identity that a rescue with these nodes is about to give to the cluster. */
+  async prepareIdentity(id: string, survivors: readonly NodeId[]): Promise<void> {
+    await this.#updateIdentity({ next: { id, voters: [...survivors], learners: [] } });
+  }
+
+  /** Takes the prepared identity. Does nothing if this node has not prepared it, or has taken it already. */
+  async commitIdentity(id: string): Promise<void> {
+    const { knownNodes, meta, runtime, logger } = this.#options;
+    const { formed, formerIds, next } = this.#keeper!.state;
+    if (formed !== undefined && next?.id === id) {
+      const survivors = next.voters.filter((node) => node !== knownNodes.self.node);
+      const former = [...formerIds, formed.id].slice(-MAX_FORMER_IDS);
+      this.#committed = (async () => {
+        await this.#keeper!.update({ formed: { ...formed, id }, formerIds: former, survivors, next: undefined });
+        this.#presentIdentity();
+        this.identityChangedUs = runtime.wallUs();
+        logger.error({ metaId: id, nodes: next.voters }, 'cluster.rescued');
+        // The log with which the meta group continues may not know this node. The leader then admits it again.
+        this.#isUnconfirmed = !meta.catalogue.wasRemoved(knownNodes.self.node);
+        this.reconsider();
+      })();
+    }
+    await this.#committed;
+  }
+
+  /** Takes a prepared identity that another node has taken, and stops accepting the former one from nodes that have. */
+  #followRescue(): void {
     const { knownNodes } = this.#options;
-    const keeper = this.#keeper!;
-    const { formed, formerIds } = keeper.state;
-    if (formed === undefined) throw new Error('this node belongs to no cluster yet');
-    const former = formed.id === id ? formerIds : [...formerIds, formed.id];
-    knownNodes.identity.setRefounding({ id, formerIds: former, survivors });
-    if (step === 'prepare') return;
-    await keeper.update({ formed: { ...formed, id }, formerIds: former, survivors });
-    knownNodes.present({ metaId: id });
-    // This node may no longer be a member of the group. Its leader then admits the node again.
-    this.#isUnconfirmed = true;
-    this.reconsider();
+    const { next, survivors, formed } = this.#keeper!.state;
+    if (next === undefined && survivors.length === 0) return;
+    const idOf = (node: NodeId): string | undefined => knownNodes.descriptionOf(node)?.metaId;
+    const awaited = survivors.filter((node) => idOf(node) !== formed?.id);
+    // A failed write was already reported as fatal.
+    if (next?.voters.some((node) => idOf(node) === next.id) === true)
+      void this.commitIdentity(next.id).catch(() => undefined);
+    else if (awaited.length < survivors.length && knownNodes.self.metaId === formed?.id) {
+      void this.#updateIdentity({ survivors: awaited }).catch(() => undefined);
+    }
+  }
+
+  async #updateIdentity(changes: Partial<NodeState>): Promise<void> {
+    await this.#keeper!.update(changes);
+    this.#presentIdentity();
+  }
+
+  #presentIdentity(): void {
+    const { knownNodes } = this.#options;
+    const { formed, formerIds, survivors, next } = this.#keeper!.state;
+    knownNodes.identity.setRefounding({ nextId: next?.id, formerIds, survivors });
+    if (knownNodes.self.metaId !== formed!.id) knownNodes.present({ metaId: formed!.id });
   }
 
   stop(): void {
@@ -209,7 +316,7 @@ export class MetaEntry {
 
   /** Opens the stored group. It may come from a time as single server, and then has no identity yet. */
   async #reopen(): Promise<void> {
-    const { meta, knownNodes, host, runtime, catalogueIsCurrent } = this.#options;
+    const { meta, host, runtime, catalogueIsCurrent } = this.#options;
     const keeper = this.#keeper!;
     this.#entered = true;
     await meta.open(keeper.state.formed ?? { voters: [host.node], learners: [] });
@@ -218,10 +325,7 @@ export class MetaEntry {
       this.renaming = new Renaming({ host, meta, runtime, catalogueIsCurrent });
       await this.renaming.renameInCatalogue();
     }
-    const { formerIds, survivors } = keeper.state;
-    const { id } = keeper.state.formed!;
-    if (formerIds.length > 0) knownNodes.identity.setRefounding({ id, formerIds, survivors });
-    knownNodes.present({ metaId: id });
+    this.#presentIdentity();
     this.#isUnconfirmed = true;
   }
 
@@ -279,7 +383,7 @@ export class MetaEntry {
     this.#entered = true;
     this.#formation?.stop();
     try {
-      await this.#keeper!.update({ formed: group });
+      await this.#keeper!.update({ formed: group, firstGroup: 0 });
       await meta.open(group);
     } catch (error) {
       // A node that can't open its meta group has no place in the cluster, and its disk may be faulty.
@@ -287,7 +391,7 @@ export class MetaEntry {
       return;
     }
     // A node without JetStream doesn't keep an identity either, so that it can follow a cluster that is formed again.
-    if (knownNodes.self.jetstream) knownNodes.present({ metaId: group.id });
+    if (knownNodes.self.jetstream) this.#presentIdentity();
     logger.info({ metaId: group.id, voters: group.voters, learners: group.learners }, 'meta.opened');
   }
 
@@ -297,12 +401,12 @@ export class MetaEntry {
     if (this.#joining || this.#entered || this.#stopped) return;
     this.#joining = true;
     const leader = metaLeader();
-    if (leader !== undefined && leader !== knownNodes.self.node) {
+    if (leader !== undefined && leader !== knownNodes.self.node && !this.#isHeldBack) {
       try {
         const service = knownNodes.self.jetstream ? JOIN_SERVICE : OBSERVE_SERVICE;
         const reply = await requests.request(leader, service, NO_BODY, JOIN_TIMEOUT_MS);
         const group = decodeJoinReply(reply);
-        if (group?.id === metaId && !this.#isStopped() && !this.#isEntered()) await this.#open(group);
+        if (group?.id === metaId && this.#mayJoin(metaId)) await this.#open(group);
       } catch (error) {
         // The leader may have lost its quorum, its leadership or the link. The loop repeats the request.
         logger.debug({ leader, reason: String(error) }, 'meta.joinFailed');
@@ -310,6 +414,10 @@ export class MetaEntry {
     }
     this.#joining = false;
     if (!this.#isEntered()) this.#retry();
+  }
+
+  #mayJoin(metaId: string): boolean {
+    return !this.#stopped && !this.#entered && !this.#isHeldBack && metaId === this.#metaIdOfPeers();
   }
 
   #isStopped(): boolean {

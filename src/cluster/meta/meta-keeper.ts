@@ -79,7 +79,7 @@ export class MetaKeeper {
       const { meta, logger } = this.#options;
       const handle = meta.leading();
       const known = [...handle.status.voters, ...handle.status.learners].includes(node);
-      if (known && !meta.catalogue.wasRemoved(node)) return;
+      if (known && meta.catalogue.hasNode(node)) return;
       await meta.writer.changeNode('admit', node);
       const { voters, learners } = handle.status;
       if (!known) await this.#change(handle, { voters, learners: [...learners, node] });

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import { META_GROUP } from '../../raft/index.ts';
-import type { GroupHandle, GroupStatus, RaftHost } from '../../raft/index.ts';
+import type { GroupCare, GroupHandle, GroupId, GroupStatus, RaftHost } from '../../raft/index.ts';
 import { CatalogueMachine } from '../catalogue/catalogue-machine.ts';
 import { CatalogueState } from '../catalogue/catalogue-state.ts';
 import { CatalogueWriter, type CatalogueWriterOptions } from '../catalogue/catalogue-writer.ts';
@@ -14,6 +14,7 @@ export class MetaMember {
   readonly writer: CatalogueWriter;
   readonly #host: RaftHost;
   #handle: GroupHandle | undefined;
+  #machine: CatalogueMachine | undefined;
 
   constructor(host: RaftHost, options: Omit<CatalogueWriterOptions, 'state'>) {
     this.#host = host;
@@ -39,6 +40,32 @@ export class MetaMember {
     return handle;
   }
 
+  /**
+   * Returns the catalogue as it is once this node's whole log is committed. After a crash, the applied one is only as
+   * new as its checkpoint. @throws {UnavailableError} if the group is not open
+   */
+  catalogueAtEnd(): Promise<CatalogueState> {
+    const entries = this.#care().unappliedEntries();
+    return this.#machine!.preview(entries);
+  }
+
+  /** If this node is appointed as the leader, it gives no new stream a lower group id. */
+  reserveGroupsBelow(group: GroupId): void {
+    if (this.#machine !== undefined) this.#machine.reservedBelow = group;
+  }
+
+  /** See `GroupCare.discard`. */
+  discard(): Promise<void> {
+    this.#machine?.historyEnds();
+    return this.#care().discard();
+  }
+
+  #care(): GroupCare {
+    const care = this.#host.care(META_GROUP);
+    if (care === undefined) throw new UnavailableError('closed', `the meta group is not open on ${this.node}`);
+    return care;
+  }
+
   /** Deletes the group on this node, and forgets its catalogue. Another meta group may be opened afterwards. */
   async destroy(): Promise<void> {
     this.#handle = undefined;
@@ -61,7 +88,8 @@ export class MetaMember {
       bootstrap: { ...membership, ...(firstLeader === undefined ? {} : { firstLeader }) },
       machine: (group) => {
         this.writer.attach(group);
-        return new CatalogueMachine(this.catalogue, this.writer);
+        this.#machine = new CatalogueMachine(this.catalogue, this.writer);
+        return this.#machine;
       },
     });
     this.#handle = handle;

@@ -36,9 +36,10 @@
  * - A leadership transfer that was given up no longer counts for members that know of it. Each transfer message names
  *   the round that started with it, and AppendEntries says up to which round transfers are over. So leases become valid
  *   again in the same term.
- * - A member continues alone if an operator declares the majority lost (`continueAlone`). Raft can't promise anything
- *   then: entries that only the other members had are lost, and these must never take part in the group again. The
- *   operator vouches for both, and the host enforces the second.
+ * - A group that can't elect may have its leader appointed, together with new members (`appoint`). Raft can't promise
+ *   anything then: entries that the leader lacks are lost. The caller must first put every other replica under repair,
+ *   or keep it out of the group for ever. The leader then vouches for members without a quorum, and commits nothing
+ *   until a majority of them holds its whole log.
  * - A busy leader sends each entry at once only to the members that made its last commit. The others get several
  *   entries together, a few milliseconds later (replicator.ts). To the algorithm that is a delay of the network.
  * - An idle group may stop its heartbeats (hibernate). Only timers rest: votes and leases follow the same rules as
@@ -55,7 +56,7 @@ import { answerVote, refuseVote, requestVotes, Tally } from './election.ts';
 import { acknowledgeSnapshot, refuseAppend, takeAppend } from './follower.ts';
 import type { CoreOptions, NodeContact, RaftInput } from './input.ts';
 import type { HardState, Membership, SnapshotPoint } from '../../storage/format/index.ts';
-import { Leader } from './leader.ts';
+import { Leader, type Mandate } from './leader.ts';
 import { isVoter, members } from './membership.ts';
 import type { Progress } from './progress.ts';
 import { MemberState, type Transfer } from './member-state.ts';
@@ -166,10 +167,10 @@ export class RaftCore {
       case 'digest':
         this.#asLeader()?.setDigest(input.index, input.digest);
         return;
-      case 'continueAlone':
+      case 'appoint':
         if (this.#role.kind !== 'follower') this.#becomeFollower(undefined, effects);
-        this.#member.becomeSoleMember(effects);
-        this.#becomeLeader(effects);
+        this.#member.takeOver(input.membership, input.afterTerm, effects);
+        this.#becomeLeader(effects, 'appointed');
         return;
       case 'hibernate':
         if (this.#role.kind === 'follower') this.#role.hibernating = this.canHibernate;
@@ -243,6 +244,15 @@ export class RaftCore {
   /** True for a leader that has committed an entry of its own term. */
   get ready(): boolean {
     return this.#asLeader()?.ready ?? false;
+  }
+
+  /** True for an appointed leader, until a majority holds its log. */
+  get awaitsMajority(): boolean {
+    return this.#asLeader()?.awaitsMajority ?? false;
+  }
+
+  get mayCampaign(): boolean {
+    return this.#member.mayCampaign;
   }
 
   get canPropose(): boolean {
@@ -354,11 +364,11 @@ export class RaftCore {
     }
   }
 
-  #becomeLeader(effects: Effects): void {
-    const leader = new Leader(this.#member);
+  #becomeLeader(effects: Effects, mandate: Mandate = 'elected'): void {
+    const leader = new Leader(this.#member, mandate);
     this.#role = leader;
     effects.statusChanged = true;
-    leader.start(effects);
+    leader.start(this.#options.firstRecord?.(), effects);
   }
 
   #leaveIfRemoved(effects: Effects): void {

@@ -63,10 +63,10 @@ export type RaftInput =
   /** The state machine's digest after `index`, which followers compare with their own. */
   | { readonly kind: 'digest'; readonly index: LogIndex; readonly digest: number }
   /**
-   * An operator declares that too many voters are lost permanently: this member continues alone with the log that it
-   * has.
+   * The group can't elect a leader, and this member has the best log that is left: it leads these members without an
+   * election, in a term later than `afterTerm`.
    */
-  | { readonly kind: 'continueAlone' }
+  | { readonly kind: 'appoint'; readonly membership: Membership; readonly afterTerm: Term }
   | { readonly kind: 'hibernate' }
   | { readonly kind: 'wake' };
 
@@ -87,6 +87,8 @@ export interface CoreOptions {
    * processes.
    */
   readonly repairNumber: () => number;
+  /** Returns the record with which a new leader opens its term. Default, and if it returns none: an empty entry. */
+  readonly firstRecord?: () => Buffer | undefined;
   /**
    * Shortest silence of a leader after which a member may campaign. Members refuse votes for as long after each message
    * from a leader.

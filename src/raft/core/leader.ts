@@ -27,26 +27,28 @@ interface Transfer {
   toldRound: number | undefined;
 }
 
+/** How a member became the leader. */
+export type Mandate = 'elected' | 'appointed';
+
 export class Leader {
   readonly kind = 'leader';
   readonly #member: MemberState;
+  readonly #mandate: Mandate;
   /** All other members in sorted order, so that a simulation run can be repeated exactly. */
   readonly #peers = new Map<NodeId, Progress>();
   readonly #rounds: Rounds;
   readonly #replicator: Replicator;
   readonly #membership: MembershipDriver;
-  /**
-   * Index of the empty entry that opens the term. Until it is committed, the leader doesn't know which entries are
-   * (§8).
-   */
+  /** Index of the entry that opens the term. Until it is committed, the leader doesn't know which entries are (§8). */
   readonly #firstIndex: LogIndex;
   /** Reads that arrived before the first entry was committed. */
   #earlyReads: number[] = [];
   #transfer: Transfer | undefined;
   #lastHeartbeat: number;
 
-  constructor(member: MemberState) {
+  constructor(member: MemberState, mandate: Mandate) {
     this.#member = member;
+    this.#mandate = mandate;
     this.#rounds = new Rounds(member.leaseMs);
     this.#replicator = new Replicator(member, this.#peers, this.#rounds);
     this.#membership = new MembershipDriver(member, this.#peers);
@@ -55,10 +57,10 @@ export class Leader {
     this.#syncPeers();
   }
 
-  /** Opens the term with an empty entry, which lets entries of earlier terms be committed (§5.4.2, §8). */
-  start(effects: Effects): void {
+  /** Opens the term with `record` or an empty entry, which lets entries of earlier terms be committed (§5.4.2, §8). */
+  start(record: Buffer | undefined, effects: Effects): void {
     this.#rounds.begin(this.#member.now);
-    this.#member.appendOwn(allocateRecord(0), 'empty', effects);
+    this.#member.appendOwn(record ?? allocateRecord(0), record === undefined ? 'empty' : 'normal', effects);
     this.#replicator.broadcast(effects);
   }
 
@@ -72,6 +74,11 @@ export class Leader {
    */
   get ready(): boolean {
     return this.#member.commitIndex >= this.#firstIndex;
+  }
+
+  /** True for an appointed leader, until a majority holds its log. No other member can be elected before. */
+  get awaitsMajority(): boolean {
+    return this.#mandate === 'appointed' && !this.ready;
   }
 
   get canPropose(): boolean {
@@ -127,7 +134,8 @@ export class Leader {
     // If this process was suspended, answers may still be waiting in its sockets: allow one more interval.
     const stoodStill = now - this.#lastHeartbeat >= electionTimeoutMinMs;
     this.#lastHeartbeat = now;
-    if (!stoodStill && now - this.#lastQuorumContact(nodeContact) >= electionTimeoutMinMs) return false;
+    const needsQuorum = !stoodStill && !this.awaitsMajority;
+    if (needsQuorum && now - this.#lastQuorumContact(nodeContact) >= electionTimeoutMinMs) return false;
     if (this.#transfer !== undefined && this.#isOverdue(this.#transfer, nodeContact)) {
       this.#rounds.restoreLease();
       this.#transfer = undefined;
@@ -219,11 +227,15 @@ export class Leader {
     return this.#member.log.lastIndexOfTermAtMost(reply.conflictIndex, reply.conflictTerm);
   }
 
-  /** Sets how far the log of a member that lost data must reach, once a quorum without it has confirmed this leader. */
+  /**
+   * Sets how far the log of a member that lost data must reach, once a quorum without it has confirmed this leader. An
+   * appointed leader has no such quorum, but its log is complete by definition.
+   */
   #vouch(progress: Progress): void {
     const { repair } = progress;
     if (repair === undefined || repair.throughIndex !== undefined) return;
-    if (this.ready && this.#rounds.confirmed >= repair.sinceRound) repair.throughIndex = this.#member.commitIndex;
+    if (this.awaitsMajority) repair.throughIndex = this.#firstIndex;
+    else if (this.ready && this.#rounds.confirmed >= repair.sinceRound) repair.throughIndex = this.#member.commitIndex;
   }
 
   /** Undefined if the voter must not count towards a quorum. */

@@ -8,7 +8,6 @@ import type { PeerMessage } from '../messages.ts';
 import {
   decodeMembership,
   type HardState,
-  makeMembership,
   type Membership,
   sealRecord,
   type SnapshotPoint,
@@ -26,7 +25,7 @@ const LEASE_PART = 0.8;
  * A replica that lost its vote doesn't know in which terms it voted, but they are close to those that the quorum has
  * seen: each campaign raises the term by one, and needs a quorum's consent in a pre-vote. This distance is far greater.
  */
-const VOTE_LEAP = 2 ** 20;
+export const VOTE_LEAP = 2 ** 20;
 
 /**
  * Entries of earlier terms that a majority holds can still be overwritten (§5.4.2, figure 8), so only entries of the
@@ -299,13 +298,12 @@ export class MemberState {
   }
 
   /**
-   * Makes this node the only member, in a new term. All entries in the log are kept, committed or not: no other member
-   * is left that knows which were.
+   * Starts a new term with these members. All entries in the log are kept, committed or not: no member is left that
+   * knows which were.
    */
-  becomeSoleMember(effects: Effects): void {
+  takeOver(membership: Membership, afterTerm: Term, effects: Effects): void {
     if (this.repairing) this.endRepair(effects);
-    this.enterTerm(this.nextTerm, this.node, effects);
-    const membership = makeMembership({ voters: [this.node], generation: this.membership.generation });
+    this.enterTerm(Math.max(this.nextTerm, afterTerm + 1) as Term, this.node, effects);
     this.appendOwn(membershipRecord(membership), 'membership', effects);
   }
 

@@ -25,6 +25,7 @@ import { MessageUrgency } from './message-urgency.ts';
 import type { AppendEntries, PeerMessage } from '../messages.ts';
 import { loadEntries } from './record-access.ts';
 import { GroupRepair } from './repair/group-repair.ts';
+import { HistoryDoubt } from './repair/history-doubt.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { GroupUpkeep, type UpkeptGroup } from './upkeep/group-upkeep.ts';
 import { type GroupStorage, type RecoveredGroup, stateToStartOver, type WriteBatch } from '../../storage/index.ts';
@@ -44,6 +45,7 @@ export class Group implements HandledGroup, UpkeptGroup {
   readonly machine: StateMachine;
   readonly handle: Handle;
   readonly upkeep: GroupUpkeep;
+  readonly history: HistoryDoubt;
   readonly #host: GroupHost<Group>;
   readonly #logger: Logger;
   #core: RaftCore;
@@ -80,7 +82,8 @@ export class Group implements HandledGroup, UpkeptGroup {
     const logger = host.logger.child({ group: id, name });
     this.#logger = logger;
     this.#core = this.#makeCore(state);
-    const { membership, snapshotIndex } = this.#core;
+    const { membership, snapshotIndex, lastEntry } = this.#core;
+    this.history = new HistoryDoubt(lastEntry);
     this.members = new GroupMembers(host, () => this.#core.membership, options.others?.nodes ?? []);
     this.handle = new Handle(host, this);
     const machine = options.machine(this.handle);
@@ -106,6 +109,7 @@ export class Group implements HandledGroup, UpkeptGroup {
       group: this.id,
       state,
       repairNumber: () => 1 + Math.floor(runtime.random() * REPAIR_NUMBERS),
+      firstRecord: () => (this.history.mayHaveLostEnd ? this.machine.forkRecord?.() : undefined),
       electionTimeoutMinMs: timing.electionTimeoutMinMs,
       limits: { windowBytes: WINDOW_BYTES, hasRoom: (peer) => flows.to(peer).hasRoom },
     });
@@ -122,11 +126,14 @@ export class Group implements HandledGroup, UpkeptGroup {
     this.#startCore(recovered && silentSinceMs);
   }
 
-  async #recover({ hasCheckpoint, state }: RecoveredGroup): Promise<void> {
-    const { persistent } = this.#checkpoints;
-    // The former leader of a memory group has lost its log, and may not be able to campaign.
-    if (this.storage.storage === 'file') this.#clock.recovered(state.hardState.votedFor);
-    if (persistent !== undefined) {
+  async #recover({ hasCheckpoint, state, isDamaged, hasLostEnd }: RecoveredGroup): Promise<void> {
+    this.history.isDamaged = isDamaged;
+    if (this.storage.storage === 'file') {
+      const { expectsLoss, wasInterrupted } = this.storage.node;
+      this.history.mayHaveLostEnd = hasLostEnd || expectsLoss || (wasInterrupted && this.#entriesMayLag);
+      // The former leader of a memory group has lost its log, and may not be able to campaign.
+      this.#clock.recovered(state.hardState.votedFor);
+    } else {
       this.#repair.memoryLoss.found();
       this.startedAfterMemoryLoss = !this.#core.repairing;
     }
@@ -153,6 +160,7 @@ export class Group implements HandledGroup, UpkeptGroup {
   /** Starts again with what is left: the valid part of the log, the persistent pages (`withPages`), or nothing. */
   async #startOver(withPages: boolean): Promise<void> {
     this.#rebuilding = true;
+    this.history.isDamaged = this.storage.storage === 'file';
     this.#contact.forget();
     this.#effects.clear();
     this.upkeep.startAgain();
@@ -319,9 +327,26 @@ export class Group implements HandledGroup, UpkeptGroup {
     }
   }
 
-  /** This node may have lost promises, and has marked all of its groups as repairing on disk. */
-  promisesLost(): void {
-    this.#performAll(this.#repair.marked());
+  /**
+   * This node may have lost promises, and has marked all of its groups as repairing on disk. `isNews`: it had found no
+   * loss since its start.
+   */
+  promisesLost(isNews: boolean): void {
+    const { repairing, lastEntry } = this.#core;
+    this.#performAll(this.#repair.marked(isNews && !repairing && this.history.lossFound(lastEntry)));
+  }
+
+  /** See `GroupCare.fence` and `GroupCare.discard`. `durable` is called when the change is on disk. */
+  leaveQuorum(how: 'fence' | 'discard', durable: () => void): void {
+    this.#performAll(how === 'fence' ? [this.#repair.mark()] : this.#repair.rebuildState('voidLog'));
+    this.put(() => undefined, durable);
+  }
+
+  /** Prepares a replica that is about to be appointed. A memory group without data continues from its persistent pages. */
+  async prepareToLead(): Promise<void> {
+    this.#checkpoints.receiver.giveUp();
+    if (this.storage.storage === 'memory' && this.#core.lastIndex === 0) await this.#startOver(true);
+    this.history.mayHaveLostEnd = true;
   }
 
   #doubt(index: LogIndex): void {
@@ -382,6 +407,7 @@ export class Group implements HandledGroup, UpkeptGroup {
   #statusChanged(): void {
     const { persistent, sender } = this.#checkpoints;
     this.#effects.statusChanged = false;
+    if (this.#contact.isCurrent && !this.#core.repairing) this.history.caughtUp();
     this.members.refresh(this.#core.leader !== undefined);
     if (persistent !== undefined) this.#performAll(persistent.keepMembership(this.#core.membership));
     if (!this.isLeader) sender.stop();
@@ -533,8 +559,12 @@ export class Group implements HandledGroup, UpkeptGroup {
 
   /** Adds everything that must be stored to `batch`. */
   collect(batch: WriteBatch): GroupWrite {
-    const entriesMayLag = this.machine.syncMayLag?.() === true && members(this.#core.membership).length === 1;
-    return this.#disk.collect(batch, entriesMayLag, this.#install);
+    this.history.appended(this.#effects.append);
+    return this.#disk.collect(batch, this.#entriesMayLag, this.#install);
+  }
+
+  get #entriesMayLag(): boolean {
+    return this.machine.syncMayLag?.() === true && members(this.#core.membership).length === 1;
   }
 
   readonly #install: InstallCheckpoint = (batch, received) => {

@@ -5,20 +5,28 @@
 import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { Runtime } from '../../base/runtime.ts';
 import type { CoreOptions } from '../core/input.ts';
 import type { Membership } from '../../storage/format/index.ts';
 import type { Peers } from './peers.ts';
 import { emptyState, type NodeStorage, type RecoveredGroup } from '../../storage/index.ts';
-import type { GroupOptions } from '../types.ts';
+import type { GroupId, GroupOptions } from '../types.ts';
+
+/**
+ * With relaxed syncs, any disk may have the latest entries after a power cut. So a node that starts waits this long for
+ * all voters, before it helps a mere majority to elect.
+ */
+const AWAIT_ALL_MS = 5_000;
 
 export interface AmnesiaOptions {
   readonly peers: Peers;
   readonly storage: NodeStorage;
+  readonly runtime: Runtime;
   readonly logger: Logger;
   /** Runs a write when no other one is in progress. */
   readonly exclusively: (write: () => Promise<void>) => Promise<void>;
-  /** Called when every group stored on this node is marked as repairing, on disk. */
-  readonly marked: () => void;
+  /** Called when every stored group is marked as repairing, on disk. `isNews`: it is the first loss of this process. */
+  readonly marked: (isNews: boolean) => void;
 }
 
 export class Amnesia {
@@ -28,11 +36,13 @@ export class Amnesia {
   #counter: number | undefined;
   /** True while the groups are being marked as repairing after a loss was found. */
   #marking = false;
+  readonly #awaitsAllUntilMs: number;
 
   constructor(options: AmnesiaOptions) {
     const { storage } = options;
     this.#options = options;
     this.#node = storage.node;
+    this.#awaitsAllUntilMs = storage.expectsLoss ? options.runtime.monotonicMs() + AWAIT_ALL_MS : -Infinity;
     if (storage.isSalvaged) this.#counter = storage.startCounter;
   }
 
@@ -41,10 +51,24 @@ export class Amnesia {
     return !this.#marking && this.#remembers(voterSets);
   }
 
+  /**
+   * True if this node may act on a follower's reply. Until `peer` has said what it remembers, this node may lead on a
+   * rolled-back disk, and would replace entries of which `peer` has the last copy.
+   */
+  mayLead(peer: NodeId): boolean {
+    return !this.#marking && this.#options.peers.hasAnswered(peer);
+  }
+
+  /** True if a group that is not stored may have been lost with a disk. */
+  mayHaveHeld(group: GroupId): boolean {
+    return this.#options.storage.lostGroups.mayInclude(group);
+  }
+
   #remembers(voterSets: readonly (readonly NodeId[])[]): boolean {
+    const awaitsAll = this.#options.runtime.monotonicMs() < this.#awaitsAllUntilMs;
     return voterSets.every((voters) => {
       const confirmed = voters.filter((voter) => voter === this.#node || this.#options.peers.hasAnswered(voter));
-      return confirmed.length * 2 > voters.length;
+      return awaitsAll ? confirmed.length === voters.length : confirmed.length * 2 > voters.length;
     });
   }
 
@@ -61,7 +85,7 @@ export class Amnesia {
     if (recovered !== undefined) return { kind: 'recovered', state: recovered.state, repairing: recovered.repairing };
     const others = membership.voters.filter((voter) => voter !== this.#node);
     const joins = membership.voters.length === 0;
-    if (joins || (this.#options.storage.lostGroups.mayInclude(id) && others.length > 0)) {
+    if (joins || (this.mayHaveHeld(id) && others.length > 0)) {
       return { kind: 'recovered', state: emptyState(membership), repairing: true };
     }
     return { kind: 'created', membership, firstLeader: this.#remembers([membership.voters]) ? firstLeader : undefined };
@@ -70,6 +94,7 @@ export class Amnesia {
   /** A peer remembers promises that are no longer on this node's disk. */
   async found(peer: NodeId, counter: number): Promise<void> {
     if (this.#counter !== undefined && counter <= this.#counter) return;
+    const isNews = this.#counter === undefined;
     this.#counter = counter;
     const { storage, logger, exclusively, marked } = this.#options;
     logger.error({ peer, counter, startCounter: storage.startCounter }, 'node.amnesia');
@@ -81,7 +106,7 @@ export class Amnesia {
       if (error instanceof StorageError) return; // The storage has already reported the failure to the host.
       throw error;
     }
-    marked();
+    marked(isNews);
     this.#marking = false;
   }
 }

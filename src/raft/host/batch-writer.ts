@@ -134,10 +134,13 @@ export class BatchWriter {
     free();
   }
 
-  /** Makes the writes durable that did not wait for a sync. */
+  /** Makes the writes durable that did not wait for a sync, or else the counters that peers have sent since. */
   syncIfDue(): void {
-    if (!this.#storage.needsSync) return;
-    void this.exclusively(() => this.#storage.commit(this.#storage.begin(), 'forced')).catch(() => undefined);
+    const { needsSync, needsPeerCounters } = this.#storage;
+    if (!needsSync && !needsPeerCounters) return;
+    // If peers heard of a batch with their counters, each would cause the next.
+    const durability = needsSync ? 'forced' : 'private';
+    void this.exclusively(() => this.#storage.commit(this.#storage.begin(), durability)).catch(() => undefined);
   }
 
   /** Runs a write after all earlier ones have ended, and before any later one begins. */

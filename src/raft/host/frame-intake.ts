@@ -81,11 +81,13 @@ export class FrameIntake {
       case 'requestVoteReply':
       case 'appendEntriesReply':
         this.#options.storage.notePeerCounter(message.from, message.journal);
-        group.receive(message);
+        if (this.#options.amnesia.mayLead(message.from)) group.receive(message);
+        return;
+      case 'installSnapshotReply':
+        if (this.#options.amnesia.mayLead(message.from)) group.receive(message);
         return;
       case 'appendEntries':
       case 'installSnapshot':
-      case 'installSnapshotReply':
         group.receive(message);
     }
   }

@@ -1,12 +1,16 @@
 /**
  * Owns an operator's actions on a group of this node: comparing its state with other replicas, verifying its stored
- * records, and continuing without a majority.
+ * records, and the steps of a rescue.
  */
+import { UnavailableError } from '../../base/errors.ts';
 import { yieldToEventLoop } from '../../base/runtime.ts';
+import { VOTE_LEAP } from '../core/member-state.ts';
+import { isJoint } from '../core/membership.ts';
 import type { Group } from '../group/group.ts';
 import type { GroupHost } from '../group/group-host.ts';
+import { makeMembership } from '../../storage/format/index.ts';
 import { IndexRanges } from '../../storage/index.ts';
-import type { GroupCare, LogIndex, RecordCheck, StateDigest } from '../types.ts';
+import type { Appointment, Entry, GroupCare, LogIndex, RecordCheck, Standing, StateDigest, Term } from '../types.ts';
 
 /** Bytes verified between two turns of the event loop: about a millisecond of checksums. */
 const SLICE_BYTES = 1024 * 1024;
@@ -20,12 +24,30 @@ export class GroupMaintainer implements GroupCare {
     this.#group = group;
   }
 
-  get lastEntry(): GroupCare['lastEntry'] {
-    return this.#group.core.lastEntry;
+  standing(): Standing {
+    const { core, storage, history, mayVote } = this.#group;
+    const { membership, hardState } = core;
+    const { index, term } = storage.persistent.point;
+    return {
+      condition: !core.repairing ? 'whole' : history.isDamaged ? 'damaged' : 'behind',
+      end: core.lastEntry,
+      pagesEnd: { index, term },
+      term: Math.max(hardState.term, hardState.voteFloor) as Term,
+      voterSets: isJoint(membership) ? [membership.voters, membership.outgoing] : [membership.voters],
+      mayVote: mayVote && !core.repairing,
+      mayCampaign: mayVote && core.mayCampaign,
+      awaitsMajority: core.awaitsMajority,
+      fork: storage.isForked ? history.fork : undefined,
+    };
   }
 
-  get isWhole(): boolean {
-    return !this.#group.core.repairing && !this.#group.isReplacing;
+  async *unappliedEntries(): AsyncIterable<Entry> {
+    const { core, storage, lastApplied } = this.#group;
+    for (let index = (lastApplied + 1) as LogIndex; index <= core.lastIndex; index++) {
+      const entry = core.cachedEntry(index) ?? (await storage.readEntry(index));
+      if (entry === undefined) return;
+      if (entry.kind === 'normal') yield entry;
+    }
   }
 
   digests(): readonly StateDigest[] {
@@ -57,8 +79,35 @@ export class GroupMaintainer implements GroupCare {
     return { next: undefined, records, bytes, damaged };
   }
 
+  fence(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#group.leaveQuorum('fence', resolve);
+    });
+  }
+
+  discard(): Promise<void> {
+    this.#host.logger.warn({ group: this.#group.id, ...this.#group.core.lastEntry }, 'group.discarded');
+    return new Promise((resolve) => {
+      this.#group.leaveQuorum('discard', resolve);
+    });
+  }
+
+  async appoint({ latestTerm, ...members }: Appointment): Promise<void> {
+    const group = this.#group;
+    await group.prepareToLead();
+    if (!group.takesInputs || group.isReplacing) {
+      throw new UnavailableError('closed', `group ${group.id}: its state is being replaced`);
+    }
+    const membership = makeMembership(members);
+    this.#host.logger.warn({ group: group.id, ...group.core.lastEntry, voters: membership.voters }, 'group.appointed');
+    // Rolled-back disks have forgotten their latest terms, which must not be used again.
+    group.step({ kind: 'appoint', membership, afterTerm: (latestTerm + VOTE_LEAP) as Term });
+  }
+
   continueAlone(): void {
-    this.#host.logger.warn({ group: this.#group.id, ...this.#group.core.lastEntry }, 'group.goesOnAlone');
-    this.#group.step({ kind: 'continueAlone' });
+    const { id, core } = this.#group;
+    this.#host.logger.warn({ group: id, ...core.lastEntry }, 'group.goesOnAlone');
+    const membership = makeMembership({ voters: [this.#host.node], generation: core.membership.generation });
+    this.#group.step({ kind: 'appoint', membership, afterTerm: core.currentTerm });
   }
 }

@@ -169,10 +169,11 @@ class Host implements RaftHost, GroupHost<Group> {
     this.#amnesia = new Amnesia({
       peers: this.#peers,
       storage: options.storage,
+      runtime: options.runtime,
       logger: options.logger,
       exclusively: (write) => this.#writer.exclusively(write),
-      marked: () => {
-        for (const group of this.#groups.values()) if (!group.members.isAlone) group.promisesLost();
+      marked: (isNews) => {
+        for (const group of this.#groups.values()) if (!group.members.isAlone) group.promisesLost(isNews);
       },
     });
     this.#unopened = new UnopenedGroups(options.storage.groups(), options.runtime.monotonicMs());
@@ -230,6 +231,7 @@ class Host implements RaftHost, GroupHost<Group> {
     // The leader sends such a replica all that it lacks, so it counts once, however many records that are.
     if (recovered?.isDamaged === true) this.metrics.recordRepaired();
     const group = new Group(this, options, storage, this.#amnesia.stateOf(options, recovered, membership));
+    if (recovered === undefined) group.history.mayHaveLostEnd = this.#amnesia.mayHaveHeld(options.id);
     group.put((batch) => {
       // Both writes go into one batch: if one of them is missing later, the group is damaged.
       if (recovered?.isDescribed !== true) {
@@ -274,6 +276,14 @@ class Host implements RaftHost, GroupHost<Group> {
 
   *groups(): Iterable<GroupHandle> {
     for (const group of this.#groups.values()) yield group.handle;
+  }
+
+  *leaderlessGroups(): Iterable<GroupId> {
+    for (const { id, core } of this.#groups.values()) if (core.leader === undefined || core.awaitsMajority) yield id;
+  }
+
+  get expectsLoss(): boolean {
+    return this.#storage.expectsLoss;
   }
 
   isStored(id: GroupId): boolean {
@@ -422,11 +432,12 @@ class Host implements RaftHost, GroupHost<Group> {
 
   /**
    * Sends this node's journal counter. Followers include it in every reply; a leader, whose own disk counts towards
-   * commits as well, sends it separately.
+   * commits as well, sends it separately. A node without groups promises nothing: its empty store may be a wrong mount,
+   * and its counter would make the right one look outdated.
    */
   readonly #tellCounter = (to: NodeId): void => {
     const counter = this.#storage.durableCounter;
-    if (!this.#peers.hasAnswered(to) || !this.#peers.isNews(to, counter)) return;
+    if (this.#groups.size === 0 || !this.#peers.hasAnswered(to) || !this.#peers.isNews(to, counter)) return;
     this.sendFrame(to, { kind: 'journal', counter }, 'control');
   };
 

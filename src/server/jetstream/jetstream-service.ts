@@ -3,14 +3,13 @@
  * of the cluster, which need both. The server starts and stops all of that through this class.
  */
 import { META_GROUP } from '../../raft/index.ts';
-import { peersJson, replaceMember, shrinkTo } from '../../api/index.ts';
+import { peersJson, replaceMember } from '../../api/index.ts';
 import { AwaitedStreams } from './awaited-streams.ts';
 import { Witnesses } from './consume/witnesses.ts';
 import { RequestSide } from './request-side.ts';
 import type { JetStreamServiceOptions } from './service-parts.ts';
 import { StreamHolder } from './stream-holder.ts';
 import { Advisories } from './upkeep/advisories.ts';
-import { ClusterRescue } from './upkeep/cluster-rescue.ts';
 import { LeaderRoute } from './leader-route.ts';
 import { LocalStreams } from './local-streams.ts';
 import { Rehoming } from './upkeep/rehoming.ts';
@@ -19,8 +18,6 @@ export class JetStreamService {
   readonly streams: LocalStreams;
   readonly holder: StreamHolder;
   readonly requests: RequestSide;
-  /** Rebuilds the cluster if too many nodes are lost permanently. */
-  readonly rescue: ClusterRescue;
   readonly #options: JetStreamServiceOptions;
   readonly #rehoming: Rehoming;
   #started = false;
@@ -28,7 +25,7 @@ export class JetStreamService {
   /** Connects to the cluster, which must not have been started yet. */
   constructor(options: JetStreamServiceOptions) {
     this.#options = options;
-    const { cluster, runtime, logger } = options;
+    const { cluster, runtime } = options;
     const { node, clusterName } = cluster;
     const awaited = new AwaitedStreams(cluster, runtime);
     const route = new LeaderRoute(cluster, runtime, {
@@ -46,11 +43,11 @@ export class JetStreamService {
       this.holder.prefer(group);
     });
     this.requests = new RequestSide(parts, this.holder);
-    this.rescue = new ClusterRescue({
-      cluster,
-      runtime,
-      logger,
-      shrink: (assignment, members) => shrinkTo(this.requests.backend, assignment, members),
+    cluster.rescue?.listen({
+      endOf: (group) => this.streams.get(group)?.instance.lastFork,
+      rescued: (report, isAutomatic) => {
+        advisories.rescued(report, isAutomatic);
+      },
     });
     this.#rehoming = this.#makeRehoming();
     cluster.onLeaderChange((group, leader) => {

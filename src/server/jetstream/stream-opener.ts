@@ -70,6 +70,7 @@ export class StreamOpener {
       host: cluster.host,
       logger,
       catalogueIsCurrent: () => cluster.catalogueIsCurrent(),
+      leaderOf: (group) => cluster.leaderOf(group),
       machine: (assignment, group) => this.#createStream(assignment, group),
       opened: ({ group }) => {
         const current = cluster.catalogue.streamOfGroup(group);
@@ -90,6 +91,9 @@ export class StreamOpener {
       if (current === undefined) return;
       this.#changed(current);
       this.#groups.review(current.group);
+    });
+    this.#options.cluster.onLeaderChange((group) => {
+      this.#groups.leaderChanged(group);
     });
     void this.#groups.start();
   }

@@ -21,6 +21,11 @@ export function contactProblem(
   return online * 2 > voters.length ? undefined : 'most of its replicas are offline';
 }
 
+/** Adds what `Rescue.advice` has to say about a problem. */
+export function withAdvice(problem: string, advice: string | undefined): string {
+  return advice === undefined ? problem : `${problem}: ${advice}`;
+}
+
 /** Returns why this node's replica is not reliable now. Undefined: it is. */
 export function replicaProblem(cluster: Pick<ClusterNode, 'node' | 'isUp'>, status: GroupStatus): string | undefined {
   if (status.repairing) return 'replica is being repaired';

@@ -19,7 +19,7 @@ import {
   routeSubscriptions,
   subscriptionFacts,
 } from './connection-facts.ts';
-import { contactProblem, HEALTHY_LAG, replicaProblem } from './group-contact.ts';
+import { contactProblem, HEALTHY_LAG, replicaProblem, withAdvice } from './group-contact.ts';
 import { consumerDocument, streamDocument } from './info-documents.ts';
 import { createLoadSources } from './node-loads.ts';
 import type { MonitoredParts, RunningJetStream } from './node-parts.ts';
@@ -394,6 +394,10 @@ function readiness(parts: MonitoredParts, outages: StreamOutages): Readiness {
     missingListeners: missingListeners(parts),
     jetStream: !configured ? 'off' : running === undefined ? 'down' : 'running',
     meta: metaReadiness(running),
+    advice: running?.cluster.rescue?.advice(META_GROUP),
+    awaitsFounders: running?.cluster.awaitsFounders() ?? false,
+    foreignRoutes: running?.cluster.foreignRoutes() ?? [],
+    rescue: running?.cluster.rescue,
     memoryPressure: running?.service.holder.memory.pressure,
     assets: () => (running === undefined ? [] : assetReadiness(running, parts.routeWatch(), outages)),
   };
@@ -429,13 +433,16 @@ function assetReadiness(
   const isDownEverywhere = outages.review(cluster, (node) => routeWatch?.mayBeUpForOthers(node) === true);
   for (const account of cluster.catalogue.accounts()) {
     for (const assignment of cluster.catalogue.streams(account)) {
-      if (!assignment.members.includes(cluster.node)) continue;
+      // A node that the stream is leaving may be the only one that can say why it has stopped.
+      const advice = cluster.rescue?.advice(assignment.group);
+      if (!assignment.members.includes(cluster.node) && advice === undefined) continue;
       const local = service.streams.get(assignment.group);
       const status = local?.instance.status;
+      const problem = status === undefined ? 'still recovering' : replicaProblem(cluster, status);
       assets.push({
         account,
         stream: assignment.name,
-        problem: status === undefined ? 'still recovering' : replicaProblem(cluster, status),
+        problem: problem && withAdvice(problem, advice),
         isDownEverywhere: status !== undefined && isDownEverywhere(assignment, status),
         consumers: local?.consumers.names().map((name) => ({ name, problem: undefined })) ?? [],
       });

@@ -4,6 +4,7 @@
  */
 import type { AccountOptions, ServerOptions, ListenerName } from '../config/index.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { Rescue } from '../../cluster/index.ts';
 import type { MemoryPressure } from '../../base/memory-pressure.ts';
 import type { StreamSummary } from '../jetstream/stream-summary.ts';
 import type { ConnectionFacts, SubscriptionFacts } from './connection-facts.ts';
@@ -247,6 +248,14 @@ export interface Readiness {
   readonly jetStream: 'off' | 'down' | 'running';
   /** Whether this server's copy of the cluster's catalogue is known to be up to date. */
   readonly meta: 'standalone' | 'recovering' | 'leaderless' | 'behind' | 'current';
+  /** Why the meta group has no leader, and what an operator should do. Undefined: that is not known. */
+  readonly advice?: string | undefined;
+  /** See `ClusterNode.awaitsFounders`. */
+  readonly awaitsFounders?: boolean;
+  /** See `ClusterNode.foreignRoutes`. */
+  readonly foreignRoutes?: readonly string[];
+  /** Undefined if this server has no part in rescues. */
+  readonly rescue?: Pick<Rescue, 'needsOperator' | 'lastRescueUs'> | undefined;
   /** Undefined: normal. */
   readonly memoryPressure?: MemoryPressure | undefined;
   /** Returns all streams that are assigned to this server. */

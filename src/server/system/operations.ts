@@ -4,9 +4,7 @@
  * `$SYS.REQ.SERVER.<id>.MILLRACE.<request>` in the system account.
  */
 import type { ClusterNode } from '../../cluster/index.ts';
-import type { NodeId } from '../../base/brand.ts';
 import { META_GROUP, type GroupHandle, type LogIndex } from '../../raft/index.ts';
-import type { ClusterRescue } from '../jetstream/upkeep/cluster-rescue.ts';
 import type { LeaderBalancer } from '../jetstream/upkeep/leader-balancer.ts';
 import { unsettledStreams } from '../jetstream/upkeep/unsettled-streams.ts';
 import { BadRequest, list, text } from './request.ts';
@@ -21,7 +19,6 @@ type Respond = (body: Body) => object | Promise<object>;
 
 interface RunningNode {
   readonly cluster: ClusterNode;
-  readonly rescue: ClusterRescue;
   readonly balancer: LeaderBalancer;
 }
 
@@ -55,11 +52,11 @@ export function serveOperations(options: OperationsOptions): void {
     return unsettledStreams(needed().cluster, question);
   });
   answer(`${prefix}.RESCUE`, async (body) => {
-    const { rescue } = needed();
+    const { rescue, clustered } = needed().cluster;
+    if (rescue === undefined)
+      throw new BadRequest(`this server ${clustered ? 'stores nothing' : 'belongs to no cluster'}`);
     try {
-      return body['confirm'] === undefined
-        ? await rescue.plan()
-        : await rescue.carryOut(list(body, 'confirm') as NodeId[]);
+      return body['confirm'] === undefined ? await rescue.plan() : await rescue.carryOut(list(body, 'confirm'));
     } catch (error) {
       throw error instanceof Error ? new BadRequest(error.message) : error;
     }
@@ -86,7 +83,7 @@ function digests(cluster: ClusterNode, systemAccount: string, body: Body): objec
     ...about,
     digests: (cluster.host.care(id)?.digests() ?? []).map(({ index, state, log }) => [index, state, log ?? null]),
   }));
-  return { total: described.length, offset, groups: shown };
+  return { total: described.length, offset, groups: shown, foreignRoutes: cluster.foreignRoutes() };
 }
 
 function describe(cluster: ClusterNode, systemAccount: string, { id, status }: GroupHandle) {

@@ -2,6 +2,8 @@
  * Owns the application of operations on a stream: deletions, configuration changes, expiry, and the steps of purges.
  */
 import { messageDeleteFailed, sequenceNotFound, STREAM_SEALED, type ApiError } from '../../base/api-errors.ts';
+import type { TimestampUs } from '../../base/brand.ts';
+import { ancestorsOfFork, identityOf } from '../lineage.ts';
 import { LimitSweep } from '../removal/limit-sweep.ts';
 import { Purger } from '../removal/purge.ts';
 import type { PurgeStep } from '../removal/purge-step.ts';
@@ -19,8 +21,15 @@ export interface SweepOperation {
   readonly op: 'sweep';
 }
 
+/** Gives the stream a new identity. The first entry of a leader whose log may have lost its end. */
+export interface ForkOperation {
+  readonly op: 'fork';
+  readonly createdUs: TimestampUs;
+  readonly life: string;
+}
+
 export type LoggedOperation =
-  Exclude<StreamOperation, { readonly op: 'purge' }> | PurgeStep | ExpireOperation | SweepOperation;
+  Exclude<StreamOperation, { readonly op: 'purge' }> | PurgeStep | ExpireOperation | SweepOperation | ForkOperation;
 type DeleteMessage = Extract<StreamOperation, { readonly op: 'deleteMessage' }>;
 
 export class OperationApplier {
@@ -59,6 +68,9 @@ export class OperationApplier {
         this.#state.ancestors = operation.lineage.ancestors;
         this.#state.sources.restore(operation.lineage.sources);
         return done(0);
+      case 'fork':
+        this.#fork(operation);
+        return done(0);
       case 'startAgain':
         return done(this.#startAgain(operation));
       case 'expire':
@@ -69,6 +81,14 @@ export class OperationApplier {
         this.#sweep.step();
         return done(0);
     }
+  }
+
+  #fork({ createdUs, life }: ForkOperation): void {
+    const state = this.#state;
+    const { lastSeq, lastTimestampUs } = state.store;
+    state.ancestors = ancestorsOfFork(state.ancestors, identityOf(createdUs, state.life), lastSeq);
+    state.life = life;
+    state.lastFork = { lastSeq, lastTimestampUs };
   }
 
   #startAgain({ life, origin }: Extract<StreamOperation, { readonly op: 'startAgain' }>): number {

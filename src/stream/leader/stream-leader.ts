@@ -5,9 +5,7 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { shortHash } from '../../base/short-hash.ts';
 import { nextSlice } from '../../base/slices.ts';
 import type { GroupHandle, Term } from '../../raft/index.ts';
 import { headerLevel, LEVEL_OF } from '../apply-level.ts';
@@ -23,6 +21,7 @@ import {
 } from '../entries/entry-format.ts';
 import type { LoggedOperation } from '../entries/operation-applier.ts';
 import { encodeProducedBatch } from '../entries/produced-batch.ts';
+import { identityOf } from '../lineage.ts';
 import { PublishIntake } from '../publish/intake.ts';
 import { Proposer, type PublishSink } from '../publish/proposer.ts';
 import type { PublishReplies } from '../publish/publish-replies.ts';
@@ -186,9 +185,7 @@ export class StreamLeader {
   /** See `StreamInstance.identity`. */
   async identity(): Promise<string> {
     await this.#identified;
-    const created = formatRfc3339(this.#dependencies.createdUs);
-    const { life } = this.#state;
-    return shortHash(life === '' ? created : `${created} ${life}`);
+    return identityOf(this.#dependencies.createdUs, this.#state.life);
   }
 
   #take(submission: Submission): void {

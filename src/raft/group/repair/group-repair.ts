@@ -9,7 +9,7 @@ import type { Applier } from '../applier.ts';
 import type { GroupCheckpoints } from '../checkpoints/group-checkpoints.ts';
 import type { GroupView } from '../group-view.ts';
 import type { NodeView } from '../node-view.ts';
-import type { GroupStorage } from '../../../storage/index.ts';
+import type { GroupStorage, WriteBatch } from '../../../storage/index.ts';
 import type { LogIndex } from '../../types.ts';
 import type { DigestNotice, PersistentNotice, NothingLeft } from '../../wire/node-frame.ts';
 import { DigestVote } from './digest-vote.ts';
@@ -75,7 +75,7 @@ export class GroupRepair {
   }
 
   /** Durably removes this replica from the quorum, then rebuilds its state from the beginning. */
-  rebuildState(): Actions {
+  rebuildState(log: 'keepLog' | 'voidLog' = 'keepLog'): Actions {
     if (this.#isRebuilding) return NO_ACTIONS;
     this.#isRebuilding = true;
     const { storage, checkpoints } = this.#group;
@@ -86,6 +86,9 @@ export class GroupRepair {
         change: (batch) => {
           storage.setRepairing(batch, true);
           checkpoints.checkpointer.forget(batch);
+          if (log === 'keepLog') return;
+          storage.setRepairing(batch, true, false);
+          storage.voidLog(batch);
         },
         durable: () => {
           this.#isRebuilding = false;
@@ -104,9 +107,14 @@ export class GroupRepair {
   }
 
   /** The host has marked all groups as repairing on disk: tells the core. */
-  marked(): Actions {
-    this.#group.storage.repairingMarked();
-    return [REPAIR_NEEDED];
+  marked(isForked: boolean): Actions {
+    const { storage } = this.#group;
+    storage.repairingMarked();
+    if (!isForked) return [REPAIR_NEEDED];
+    const change = (batch: WriteBatch): void => {
+      if (storage.repairing) storage.setRepairing(batch, true, true);
+    };
+    return [REPAIR_NEEDED, { kind: 'write', change }];
   }
 
   /**
@@ -121,7 +129,7 @@ export class GroupRepair {
     const { index } = broken;
     const entry = await storage.readEntry(index);
     if (group.members.isAlone || group.isLeader) return;
-    if (entry === undefined) yield this.#mark();
+    if (entry === undefined) yield this.mark();
     // A new start needs only the voters. A learner may still have the data from before.
     else if (storage.storage === 'memory' && index <= group.core.commitIndex && !group.isReplacing) {
       yield* this.memoryLoss.drop(group);
@@ -129,7 +137,7 @@ export class GroupRepair {
   }
 
   /** Promises may be lost: marks this replica as repairing, first on disk, then in the core. */
-  #mark(): Action {
+  mark(): Action {
     return {
       kind: 'write',
       change: (batch) => {

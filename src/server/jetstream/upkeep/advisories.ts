@@ -5,7 +5,7 @@ import type { NodeId, TimestampUs } from '../../../base/brand.ts';
 import { randomToken } from '../../../base/random-token.ts';
 import { formatRfc3339 } from '../../../base/time/rfc3339.ts';
 import type { Runtime } from '../../../base/runtime.ts';
-import type { StreamAssignment } from '../../../cluster/index.ts';
+import type { RescueReport, StreamAssignment } from '../../../cluster/index.ts';
 import type { AbandonReason, StreamState } from '../../../stream/index.ts';
 import { peerId, streamStateJson, type ApiRequest, type StreamAction } from '../../../api/index.ts';
 import type { Publisher, RouteHandle, Router } from '../../router/types.ts';
@@ -128,6 +128,17 @@ export class Advisories {
     const fields = { stream: name, consumer, replicas };
     this.#publish(account, subject, 'consumer_quorum_lost', fields);
     this.#publish(this.#options.systemAccount, subject, 'consumer_quorum_lost', { account, ...fields });
+  }
+
+  /** Reports a rescue to the operator, and each of its streams in that stream's account. */
+  rescued({ survivors, lost, streams }: RescueReport, automatic: boolean): void {
+    const cluster = { automatic, servers: survivors, lost_servers: lost, streams: streams.length };
+    this.#publish(this.#options.systemAccount, `${PREFIX}.SERVER.RESCUED`, 'cluster_rescued', cluster);
+    for (const { account, stream, state, node: leader, lastSeq } of streams) {
+      if (state === 'stopped') continue;
+      const fields = { stream, automatic, leader, last_seq: lastSeq };
+      this.#publish(account, `${PREFIX}.STREAM.RESCUED.${stream}`, 'stream_rescued', fields);
+    }
   }
 
   #mayTellLoss(key: string): boolean {

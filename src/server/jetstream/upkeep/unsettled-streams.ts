@@ -42,9 +42,10 @@ export function unsettledStreams(cluster: Cluster, { node: name, account, stream
     .filter((assignment) => (stream === '' || assignment.name === stream) && isUnsettled(assignment));
   const staying = catalogue.nodes().filter((member) => !isLeaving(member)).length;
   // Without a node to take its place, a replica is still dispensable if the others form a majority: every write is
-  // then on one of them.
-  const isDispensable = ({ members, reconfiguration }: StreamAssignment): boolean =>
+  // then on one of them. Without a leader, they may have lost their disks.
+  const isDispensable = ({ members, reconfiguration, group }: StreamAssignment): boolean =>
     reconfiguration === undefined &&
+    cluster.leaderOf(group) !== undefined &&
     staying < members.length &&
     members.filter((member) => !isLeaving(member) && cluster.isUp(member)).length * 2 > members.length;
   const listed = node === undefined ? found : found.filter((assignment) => !isDispensable(assignment));

@@ -1,5 +1,6 @@
 /** Owns `/healthz` for health probes, from "are the listeners open" to "is every stream current". */
 import { unlessEmpty } from '../format.ts';
+import { withAdvice } from '../group-contact.ts';
 import type { Query } from '../query.ts';
 import type { AssetReadiness, MonitoringSources, Readiness } from '../sources.ts';
 
@@ -83,10 +84,13 @@ function findErrors(sources: MonitoringSources, query: Query): readonly HealthEr
   if (serverOnly || readiness.jetStream === 'off') return [];
   if (readiness.jetStream === 'down') return [jetStreamError('JetStream not enabled')];
   if (enabledOnly) return [];
-  const meta = checkMeta(readiness);
+  const asksReady = query.boolean('ready');
+  // When one server grows into a cluster, it is restarted only after the new nodes, which wait for it, are ready.
+  if (asksReady && readiness.awaitsFounders === true) return [];
+  const meta = checkMeta(readiness) ?? (asksReady ? undefined : checkRoutes(readiness));
   if (meta !== undefined) return [meta];
   if (metaOnly) return [];
-  if (!query.boolean('ready')) return checkAssets(sources, readiness, scope);
+  if (!asksReady) return checkAssets(sources, readiness, scope);
   // A stream that is down everywhere raises an alert. Keeping clients away from this server would stop the others too.
   const assets = readiness.assets().map((asset) => (asset.isDownEverywhere ? { ...asset, problem: undefined } : asset));
   return checkAssets(sources, { ...readiness, assets: () => assets }, scope);
@@ -98,7 +102,7 @@ export function healthOfNode(readiness: Readiness): string | undefined {
   if (unreachable !== undefined) return unreachable.error;
   if (readiness.jetStream === 'off') return undefined;
   if (readiness.jetStream === 'down') return 'JetStream not enabled';
-  return checkMeta(readiness)?.error;
+  return (checkMeta(readiness) ?? checkRoutes(readiness))?.error;
 }
 
 function checkListeners({ missingListeners }: Readiness): HealthError | undefined {
@@ -121,14 +125,19 @@ function jetStreamError(error: string): HealthError {
   return { type: 'JETSTREAM', code: 503, error };
 }
 
-function checkMeta(readiness: Readiness): HealthError | undefined {
-  switch (readiness.meta) {
+function checkRoutes({ foreignRoutes = [] }: Readiness): HealthError | undefined {
+  if (foreignRoutes.length === 0) return undefined;
+  return jetStreamError(`a route leads to another cluster, at ${foreignRoutes.join(', ')}`);
+}
+
+function checkMeta({ meta, advice }: Readiness): HealthError | undefined {
+  switch (meta) {
     case 'recovering':
-      return jetStreamError('JetStream is still recovering meta layer');
+      return jetStreamError(withAdvice('JetStream is still recovering meta layer', advice));
     case 'leaderless':
-      return jetStreamError('JetStream has not established contact with a meta leader');
+      return jetStreamError(withAdvice('JetStream has not established contact with a meta leader', advice));
     case 'behind':
-      return jetStreamError('JetStream is not current with the meta leader');
+      return jetStreamError(withAdvice('JetStream is not current with the meta leader', advice));
     case 'standalone':
     case 'current':
       return undefined;

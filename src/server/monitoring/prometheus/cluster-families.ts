@@ -32,6 +32,24 @@ export const CLUSTER_FAMILIES: readonly Family[] = [
       return leader && (leader.name === undefined ? 0 : 1);
     },
   ),
+  single(
+    'gauge',
+    'millrace_rescue_needed',
+    "1 while a group of this server can't elect a leader, and only an operator can help; only in clusters.",
+    ({ sources }) => {
+      const { rescue } = sources.readiness();
+      return rescue && Number(rescue.needsOperator);
+    },
+  ),
+  single(
+    'gauge',
+    'millrace_rescue_age_seconds',
+    'Time since this server took part in a rescue; no series if it has not since its start.',
+    ({ sources }) => {
+      const lastUs = sources.readiness().rescue?.lastRescueUs;
+      return lastUs && (sources.nowUs() - lastUs) / 1e6;
+    },
+  ),
   byWord('gauge', 'millrace_raft_groups', {
     help: 'Raft groups of this server, by its role in them.',
     label: 'role',

@@ -1,9 +1,10 @@
-/** Owns `server rescue`: the remaining servers continue without the lost ones. The user first sees what may be lost. */
+/** Owns `server rescue`: groups that can't elect a leader continue with what is left. The user first sees what may be lost. */
 import { command } from '../../command.ts';
 import type { Context } from '../../context.ts';
+import { ToolError } from '../../failure.ts';
 import type { Column } from '../../output/index.ts';
 import { duration, flag, withDefault } from '../../parameters/index.ts';
-import { formatCountOf } from '../../units.ts';
+import { formatCount, formatCountOf, formatTime } from '../../units.ts';
 import { documentOf, type AnsweringServer } from '../all-servers.ts';
 
 interface Affected {
@@ -12,32 +13,41 @@ interface Affected {
   readonly fate: 'doubtful' | 'lost';
   readonly replicas: number;
   readonly left: readonly string[];
+  readonly node?: string;
+  readonly discarded?: readonly string[];
+  /** These three are only in the result. */
+  readonly state?: 'serves' | 'waits' | 'stopped';
+  readonly lastSeq?: number;
+  readonly lastTimestampUs?: number;
 }
 
+/** Servers of version 0.2 send none of the optional members. */
 interface Report {
+  readonly founds?: boolean;
   readonly survivors: readonly string[];
   readonly lost: readonly string[];
+  readonly empty?: readonly string[];
   readonly clusterHasMajority: boolean;
   readonly streams: readonly Affected[];
+  readonly unknownGroups?: readonly { readonly node: string; readonly groups: readonly number[] }[];
 }
 
 const COLUMNS: readonly Column<Affected>[] = [
   { title: 'Account', cell: ({ account }) => account },
   { title: 'Stream', cell: ({ stream }) => stream },
   { title: 'Replicas left', cell: ({ left, replicas }) => `${left.length} of ${replicas}` },
-  {
-    title: 'Result',
-    cell: ({ fate, left }) =>
-      fate === 'lost'
-        ? 'LOST: restore it from a backup'
-        : `continues on ${left.join(', ')}, may lack the last messages`,
-  },
+  { title: 'Result', cell: resultOf },
+];
+
+const END_COLUMNS: readonly Column<Affected>[] = [
+  { title: 'Last sequence', cell: ({ lastSeq }) => (lastSeq === undefined ? '' : formatCount(lastSeq)) },
+  { title: 'Stored at', cell: ({ lastTimestampUs: us = 0 }) => (us === 0 ? '' : formatTime(new Date(us / 1000))) },
 ];
 
 export const RESCUE = command({
-  summary: 'Continue without servers that are lost permanently',
+  summary: 'Continue after most disks were lost or rolled back',
   details:
-    'For a cluster, or streams, that lost the majority of their servers. First make sure that the missing servers are down, and will not come back with their data: messages that only they had are lost, and should they start again, they are refused and stop. It takes a user of the system account, and a server that is left.',
+    'For a cluster, or streams, that cannot elect a leader. Each continues from the most complete copy on the servers that answer. Servers that do not answer are removed, so first make sure that their disks are gone: messages that only they had are lost, and should they start again, they are refused and stop. If no server has data, it founds a new cluster without the missing ones. The command can be repeated, and takes a user of the system account.',
   parameters: {
     dryRun: flag('Only print what would be lost'),
     wait: withDefault(duration('How long to wait for the result'), 10 * 60_000, '10m'),
@@ -49,37 +59,74 @@ export const RESCUE = command({
   ],
   run: async ({ dryRun, wait, force }, context) => {
     const server = await connectedServer(context);
-    const plan = await documentOf<Report>(context, server, 'MILLRACE.RESCUE');
+    const plan = await documentOf<Report>(context, server, 'MILLRACE.RESCUE', {}, wait);
     const { output } = context;
     if (dryRun) {
       await output.document(plan, () => planText(plan, context));
       return;
     }
     if (!force) context.note(planText(plan, context));
-    await context.confirm(`Continue without ${plan.lost.join(', ')} permanently?`, force);
+    await context.confirm(questionOf(plan), force);
     const done = await documentOf<Report>(context, server, 'MILLRACE.RESCUE', { confirm: plan.lost }, wait);
-    await output.document(done, () =>
-      [
-        `The cluster continues with ${done.survivors.join(', ')}.\n`,
-        done.streams.length === 0 ? '' : output.table(COLUMNS, done.streams, ''),
-        'To replace the lost servers, start new ones, or the same ones with empty stores.\n',
-        'Then restore the number of replicas: millrace stream cluster scale STREAM 3\n',
-      ].join(''),
-    );
+    await output.document(done, () => resultText(done, context));
+    const failed = done.streams.filter(({ fate, state = 'serves' }) => fate !== 'lost' && state !== 'serves');
+    if (failed.length === 0) return;
+    const names = failed.map(({ stream }) => stream).join(', ');
+    throw new ToolError(`not in service yet: ${names}; run the command again to do what is left`);
   },
 });
 
-function planText({ survivors, lost, clusterHasMajority, streams }: Report, { output }: Context): string {
+function resultOf({ fate, left, node, state, discarded = [] }: Affected): string {
+  if (fate === 'lost') return 'LOST: restore it from a backup';
+  if (state === 'stopped') return 'STOPPED: it has no leader';
+  if (state === 'waits') return `WAITS: ${node ?? 'its leader'} is copying it to the other servers`;
+  const loss =
+    discarded.length > 0 ? `REPLACES other messages on ${discarded.join(', ')}` : 'may lack the last messages';
+  return `continues on ${node ?? left.join(' or ')}, ${loss}`;
+}
+
+function questionOf({ founds = false, lost }: Report): string {
+  if (founds) return `Found a new, empty cluster without ${lost.join(', ')}?`;
+  return lost.length > 0
+    ? `Continue without ${lost.join(', ')} permanently?`
+    : 'Continue with these disks permanently?';
+}
+
+function planText(report: Report, { output }: Context): string {
+  const { founds = false, survivors, lost, empty = [], clusterHasMajority, streams } = report;
+  const servers = [
+    `Answer:        ${survivors.join(', ')}\n`,
+    lost.length === 0 ? '' : `Do not answer: ${lost.join(', ')}\n`,
+    empty.length === 0 ? '' : `Empty stores:  ${empty.join(', ')}\n`,
+  ].join('');
+  if (founds) return `${servers}No server that answers has data. If a missing one has, start that one instead.\n`;
   const doubtful = streams.filter(({ fate }) => fate === 'doubtful').length;
   const gone = streams.length - doubtful;
   return [
-    `Answer:        ${survivors.join(', ')}\n`,
-    `Do not answer: ${lost.join(', ')}\n`,
+    servers,
     clusterHasMajority
       ? 'The cluster itself has a majority. Only streams without one are changed.\n'
       : 'The cluster has no majority: nothing can be created or changed, and the latest changes may be lost.\n',
     `${formatCountOf(doubtful, 'stream')} may lack the last messages, ${formatCountOf(gone, 'stream')} would be lost.\n`,
     streams.length === 0 ? '' : `\n${output.table(COLUMNS, streams, '')}`,
+  ].join('');
+}
+
+function resultText(
+  { founds = false, survivors, lost, streams, unknownGroups = [] }: Report,
+  context: Context,
+): string {
+  if (founds) return `The cluster was founded by ${survivors.join(', ')}. Other servers join it with empty stores.\n`;
+  return [
+    `The cluster continues with ${survivors.join(', ')}.\n`,
+    streams.length === 0 ? '' : context.output.table([...COLUMNS, ...END_COLUMNS], streams, ''),
+    ...unknownGroups.map(
+      ({ node, groups }) => `${node} keeps data of no known stream, in groups ${groups.join(', ')}.\n`,
+    ),
+    lost.length === 0
+      ? ''
+      : 'To replace the lost servers, start new ones, or the same ones with empty stores.\n' +
+        'Then restore the number of replicas: millrace stream cluster scale STREAM 3\n',
   ].join('');
 }
 

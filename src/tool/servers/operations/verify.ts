@@ -28,6 +28,8 @@ interface Replica {
 interface Page {
   readonly total: number;
   readonly groups: readonly Replica[];
+  /** Missing in version 0.2. */
+  readonly foreignRoutes?: readonly string[];
 }
 
 export interface Held extends Replica {
@@ -119,6 +121,9 @@ async function heldBy(servers: readonly AnsweringServer[], filter: object, conte
       const held: Held[] = [];
       for (;;) {
         const page = await documentOf<Page>(context, server, 'MILLRACE.DIGESTS', { ...filter, offset: held.length });
+        const [foreign] = page.foreignRoutes ?? [];
+        if (foreign !== undefined)
+          throw new ToolError(`a route of ${server.name} leads to another cluster, at ${foreign}`);
         held.push(...page.groups.map((replica) => ({ ...replica, server: server.name })));
         if (page.groups.length === 0 || held.length >= page.total) return held;
       }

@@ -1,0 +1,179 @@
+/**
+ * Owns noticing that groups of this node can't elect a leader. It says why, and what an operator can do. If no operator
+ * could do better, it starts the rescue itself.
+ */
+import type { Logger } from '../../base/logger.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
+import type { MetaEntry } from '../meta/meta-entry.ts';
+import { type Condition, type Diagnosis, nodesThatAre } from './diagnosis.ts';
+import { isOpen, mayRescueItself, type Situation } from './situation.ts';
+
+const TICK_MS = 1_000;
+/** Far longer than an election, so that a failover causes no survey. */
+const LEADERLESS_MS = 3_000;
+/** The time without a leader after which a rescue starts by itself. */
+const RESCUE_AFTER_MS = 10_000;
+/** A survey takes time with thousands of groups, so it is rare while only an operator or another node can help. */
+const SURVEY_AGAIN_MS = 10_000;
+
+const COMMAND = '"millrace server rescue"';
+const STATES: readonly (readonly [Condition, string])[] = [
+  ['silent', 'no answer from'],
+  ['empty', 'empty store on'],
+  ['damaged', 'damaged data on'],
+  ['behind', 'latest writes lost on'],
+];
+
+export interface RescueWatchOptions {
+  readonly host: RaftHost;
+  readonly entry: MetaEntry;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly tick: () => void;
+  /** Returns a text that changes whenever a node connects, disconnects or restarts. */
+  readonly processes: () => string;
+  /** Returns why the nodes can't be surveyed; undefined if they can. */
+  readonly obstacle: () => string | undefined;
+  readonly look: () => Promise<Situation>;
+  readonly rescue: () => Promise<void>;
+}
+
+export class RescueWatch {
+  readonly #options: RescueWatchOptions;
+  /** Since when each group of this node has had no leader. */
+  #leaderless = new Map<GroupId, number>();
+  #advice = new Map<GroupId, string>();
+  #needsOperator = false;
+  #logged: string | undefined;
+  #processes = '';
+  #nextSurveyMs = 0;
+  #isLooking = false;
+  #isRescuing = false;
+  #timer: Timer | undefined;
+
+  constructor(options: RescueWatchOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#timer = this.#options.runtime.after(TICK_MS, () => {
+      this.start();
+      this.#tick();
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  /** The advice must not outlive the state that it describes. */
+  nodesChanged(): void {
+    const processes = this.#options.processes();
+    if (processes === this.#processes) return;
+    this.#processes = processes;
+    this.#advice = new Map();
+    this.#nextSurveyMs = 0;
+  }
+
+  /** See `Rescue.advice`. */
+  advice(group: GroupId): string | undefined {
+    const missing = group === META_GROUP ? this.#options.entry.awaitedFounders() : undefined;
+    if (missing === undefined) return this.#advice.get(group);
+    if (missing.length === 0) return undefined;
+    return `a new cluster needs all its nodes, and waits for ${missing.join(', ')}; if they never had data and will not come, run ${COMMAND}`;
+  }
+
+  get needsOperator(): boolean {
+    return this.#needsOperator;
+  }
+
+  #tick(): void {
+    const { host, entry, runtime, tick, obstacle } = this.#options;
+    tick();
+    const nowMs = runtime.monotonicMs();
+    const groups = [...host.leaderlessGroups(), ...(host.group(META_GROUP) === undefined ? [META_GROUP] : [])];
+    this.#leaderless = new Map(groups.map((group) => [group, this.#leaderless.get(group) ?? nowMs]));
+    const overdue = groups.filter((group) => nowMs - this.#leaderless.get(group)! >= LEADERLESS_MS);
+    if (overdue.length === 0) this.#conclude(new Map(), false);
+    else if (entry.awaitedFounders() !== undefined) this.#log('cluster.waitsForNodes', this.advice(META_GROUP));
+    else if (obstacle() !== undefined) this.#conclude(new Map(overdue.map((group) => [group, obstacle()!])), true);
+    else if (!this.#isLooking && nowMs >= this.#nextSurveyMs) void this.#look();
+  }
+
+  async #look(): Promise<void> {
+    const { look, runtime, logger } = this.#options;
+    this.#isLooking = true;
+    try {
+      const processes = this.#processes;
+      const situation = await look();
+      if (processes !== this.#processes) throw new Error('the nodes have changed');
+      const isAutomatic = mayRescueItself(situation);
+      this.#conclude(adviceFor(situation, isAutomatic), !isAutomatic);
+      if (this.#needsOperator) this.#nextSurveyMs = runtime.monotonicMs() + SURVEY_AGAIN_MS;
+      const nowMs = runtime.monotonicMs();
+      const isDue = [...this.#advice.keys()].some(
+        (id) => nowMs - (this.#leaderless.get(id) ?? nowMs) >= RESCUE_AFTER_MS,
+      );
+      if (isAutomatic && isDue && !this.#isRescuing) void this.#rescue();
+    } catch (error) {
+      // A node has just failed. The next tick looks again.
+      logger.debug({ reason: String(error) }, 'rescue.surveyFailed');
+      this.#conclude(new Map(), false);
+    }
+    this.#isLooking = false;
+  }
+
+  async #rescue(): Promise<void> {
+    this.#isRescuing = true;
+    await this.#options.rescue().catch((error: unknown) => {
+      this.#options.logger.info({ reason: (error as Error).message }, 'rescue.postponed');
+    });
+    this.#isRescuing = false;
+  }
+
+  #conclude(advice: Map<GroupId, string>, needsOperator: boolean): void {
+    this.#advice = advice;
+    this.#needsOperator = needsOperator && advice.size > 0;
+    const [first] = advice;
+    this.#log('cluster.cannotElect', first?.[1], { group: first?.[0], groups: advice.size });
+  }
+
+  /** Writes one line for each change of the advice. */
+  #log(event: string, advice: string | undefined, fields?: object): void {
+    if (advice !== undefined && advice !== this.#logged) this.#options.logger.warn({ ...fields, advice }, event);
+    this.#logged = advice;
+  }
+}
+
+/** The advice for each group that can't elect, the meta group first. */
+function adviceFor(situation: Situation, isAutomatic: boolean): Map<GroupId, string> {
+  const { meta, stopped, surveys, silent } = situation;
+  const advice = new Map<GroupId, string>();
+  const add = (group: GroupId, diagnosis: Diagnosis): void => {
+    const missing = [...new Set([...silent, ...nodesThatAre('silent', diagnosis)])];
+    const remedy = isAutomatic ? 'the cluster is about to rescue itself' : remedyFor(diagnosis, missing);
+    advice.set(group, `too few replicas may vote (${stateOf(diagnosis)}); ${remedy}`);
+  };
+  if (!meta.canElect) add(META_GROUP, meta);
+  for (const stream of stopped) {
+    const startsAgain = stream.storage === 'memory' && nodesThatAre('silent', stream).length === 0;
+    if (isOpen(stream, surveys) && !startsAgain) add(stream.group, stream);
+  }
+  return advice;
+}
+
+function stateOf(diagnosis: Diagnosis): string {
+  const parts = STATES.flatMap(([condition, text]) => {
+    const nodes = nodesThatAre(condition, diagnosis);
+    return nodes.length === 0 ? [] : [`${text} ${nodes.join(', ')}`];
+  });
+  if (diagnosis.isDivided) parts.push(`another history on ${diagnosis.rivals.join(', ')}`);
+  return parts.join('; ') || 'their logs name other members';
+}
+
+function remedyFor(diagnosis: Diagnosis, silent: readonly string[]): string {
+  if (silent.length > 0) return `start ${silent.join(', ')}, or run ${COMMAND} if their disks are lost`;
+  if (nodesThatAre('empty', diagnosis).length > 0) return `mount the right disks, or run ${COMMAND} if they are lost`;
+  return `run ${COMMAND}`;
+}

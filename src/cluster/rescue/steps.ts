@@ -1,0 +1,184 @@
+/**
+ * Owns a node's part in a rescue: the steps that it carries out for the coordinating node, and the claim that keeps two
+ * rescues apart. Each step can be repeated, and leaves a state from which another rescue can start.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import { UnavailableError } from '../../base/errors.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import { type Appointment, type GroupCare, type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
+import type { MetaEntry } from '../meta/meta-entry.ts';
+import type { MetaKeeper } from '../meta/meta-keeper.ts';
+import type { MetaMember } from '../meta/meta-member.ts';
+import type { Requests } from '../requests.ts';
+import type { RescuedEnd } from '../types.ts';
+import { isMajority } from './diagnosis.ts';
+import { type CatalogueSurvey, type NodeSurvey, surveyCatalogue, surveyNode } from './survey.ts';
+
+const SERVICE = 'cluster.rescue';
+const STEP_TIMEOUT_MS = 10_000;
+/** A claim ends after this time without a step. Its holder may have failed to release it. */
+const CLAIM_MS = 45_000;
+
+/** The reason of the refusal while another rescue holds the claim. */
+export const CLAIMED = 'another rescue is running';
+
+export interface StepsOptions {
+  readonly host: RaftHost;
+  readonly meta: MetaMember;
+  readonly entry: MetaEntry;
+  readonly keeper: MetaKeeper;
+  readonly requests: Requests;
+  readonly runtime: Runtime;
+  readonly isUp: (node: NodeId) => boolean;
+  readonly endOf: (group: GroupId) => RescuedEnd | undefined;
+}
+
+/** `waits`: the leader is bringing a majority up to date. */
+export interface Outcome {
+  readonly state: 'serves' | 'waits' | 'stopped';
+  readonly end: RescuedEnd | undefined;
+}
+
+export const STOPPED: Outcome = { state: 'stopped', end: undefined };
+
+/** `id` names the rescue, and becomes the cluster's identity. Steps with it need the claim. */
+type Claimed<T = object> = T & { readonly id: string };
+
+interface StepTable {
+  survey(question: { readonly id?: string | undefined }): Promise<NodeSurvey>;
+  catalogue(question: object): Promise<CatalogueSurvey>;
+  outcomes(question: { readonly groups: readonly GroupId[] }): Promise<Outcome[]>;
+  claim(question: Claimed, from: NodeId): void;
+  release(question: { readonly id: string }): void;
+  prepare(question: Claimed<{ readonly survivors: readonly NodeId[]; readonly nextGroup: GroupId }>): Promise<void>;
+  commit(question: Claimed): Promise<void>;
+  fence(question: Claimed<{ readonly groups: readonly GroupId[] }>): Promise<void>;
+  discard(question: Claimed<{ readonly group: GroupId }>): Promise<void>;
+  appoint(question: Claimed<Appointment & { readonly group: GroupId }>): Promise<void>;
+  /** This step and the next one are for the meta leader. */
+  remove(question: Claimed<{ readonly node: NodeId }>): Promise<void>;
+  reassign(question: Claimed<Reassignment>): Promise<void>;
+}
+
+export interface Reassignment {
+  readonly group: GroupId;
+  readonly members: readonly NodeId[];
+  /** Default: the configuration stays as it is. */
+  readonly numReplicas?: number;
+}
+
+export type Step = keyof StepTable;
+export type Question<S extends Step> = Parameters<StepTable[S]>[0];
+export type Answer<S extends Step> = Awaited<ReturnType<StepTable[S]>>;
+
+export class RescueSteps {
+  readonly #options: StepsOptions;
+  #claim: { readonly id: string; readonly holder: NodeId; untilMs: number } | undefined;
+
+  constructor(options: StepsOptions) {
+    this.#options = options;
+    options.requests.serve(SERVICE, async (from, body) => {
+      const { step, question } = JSON.parse(body.toString()) as { step: Step; question: { id?: string } };
+      if (step !== 'claim' && step !== 'release' && question.id !== undefined) this.#renew(question.id);
+      const answer: unknown = await this.#table[step](question as never, from);
+      return Buffer.from(JSON.stringify({ answer }));
+    });
+  }
+
+  /** Has `node`, which may be this one, carry out a step. @throws {UnavailableError} */
+  async ask<S extends Step>(node: NodeId, step: S, question: Question<S>): Promise<Answer<S>> {
+    const { requests, runtime } = this.#options;
+    const body = Buffer.from(JSON.stringify({ step, question }));
+    // Requests to this node itself have no time limit of their own.
+    const reply = await new Promise<Buffer>((resolve, reject) => {
+      const timer = runtime.after(STEP_TIMEOUT_MS, () => {
+        reject(new UnavailableError('timeout', `${node} did not answer in ${STEP_TIMEOUT_MS} ms`));
+      });
+      void requests
+        .request(node, SERVICE, body, STEP_TIMEOUT_MS)
+        .then(resolve, reject)
+        .finally(() => {
+          timer.cancel();
+        });
+    });
+    return (JSON.parse(reply.toString()) as { answer: Answer<S> }).answer;
+  }
+
+  /** Ends the claim of a node that has failed. Call it regularly, and when a node has disconnected. */
+  review(): void {
+    const { isUp, runtime } = this.#options;
+    if (this.#claim === undefined) return;
+    if (!isUp(this.#claim.holder) || runtime.monotonicMs() > this.#claim.untilMs) this.#release();
+  }
+
+  readonly #table: StepTable = {
+    survey: () => {
+      const { host, entry, meta } = this.#options;
+      return surveyNode(host, entry, meta.status?.ready === true);
+    },
+    catalogue: async () => surveyCatalogue(await this.#options.meta.catalogueAtEnd()),
+    outcomes: ({ groups }) => Promise.resolve(groups.map((group) => this.#outcomeOf(group))),
+    claim: ({ id }, holder) => {
+      if (this.#claim !== undefined) throw new UnavailableError('refused', CLAIMED);
+      this.#claim = { id, holder, untilMs: this.#options.runtime.monotonicMs() + CLAIM_MS };
+      this.#options.entry.holdBack(true);
+    },
+    release: ({ id }) => {
+      if (this.#claim?.id === id) this.#release();
+    },
+    prepare: ({ id, survivors, nextGroup }) => {
+      this.#options.meta.reserveGroupsBelow(nextGroup);
+      return this.#options.entry.prepareIdentity(id, survivors);
+    },
+    commit: async ({ id }) => {
+      await this.#options.entry.commitIdentity(id);
+      this.#options.entry.holdBack(false);
+    },
+    fence: async ({ groups }) => {
+      await Promise.all(groups.flatMap((group) => this.#options.host.care(group)?.fence() ?? []));
+    },
+    discard: ({ group }) => (group === META_GROUP ? this.#options.meta.discard() : this.#care(group).discard()),
+    appoint: ({ group, voters, learners, generation, latestTerm }) =>
+      this.#care(group).appoint({ voters, learners, generation, latestTerm }),
+    remove: async ({ node }) => {
+      await this.#options.keeper.remove(node);
+    },
+    reassign: (question) => this.#reassign(question),
+  };
+
+  #renew(id: string): void {
+    if (this.#claim?.id !== id)
+      throw new UnavailableError('refused', `${this.#options.host.node} has left this rescue`);
+    this.#claim.untilMs = this.#options.runtime.monotonicMs() + CLAIM_MS;
+  }
+
+  #release(): void {
+    this.#claim = undefined;
+    this.#options.entry.holdBack(false);
+  }
+
+  #care(group: GroupId): GroupCare {
+    const care = this.#options.host.care(group);
+    if (care === undefined)
+      throw new UnavailableError('closed', `group ${group} is not open on ${this.#options.host.node}`);
+    return care;
+  }
+
+  async #reassign({ group, members, ...changed }: Claimed<Reassignment>): Promise<void> {
+    const { catalogue, writer } = this.#options.meta;
+    const stream = catalogue.streamOfGroup(group);
+    if (stream === undefined) return;
+    const { account, name, revision: expectedRevision } = stream;
+    const config = { ...stream.config, ...(changed.numReplicas !== undefined && { numReplicas: changed.numReplicas }) };
+    const { kind } = await writer.change({ kind: 'updateStream', account, name, config, members, expectedRevision });
+    if (kind === 'conflict') throw new UnavailableError('refused', `${name} was changed meanwhile`);
+  }
+
+  #outcomeOf(group: GroupId): Outcome {
+    const { host, isUp, endOf } = this.#options;
+    const status = host.group(group)?.status;
+    if (status?.leader === undefined || !isMajority(status.voters, isUp)) return STOPPED;
+    const isReady = status.role === 'leader' ? status.ready : status.caughtUp;
+    return { state: isReady ? 'serves' : 'waits', end: endOf(group) };
+  }
+}

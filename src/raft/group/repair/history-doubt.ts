@@ -1,0 +1,46 @@
+/**
+ * Owns a replica's doubts about its own history: whether its log may have lost its end, and whether the log grew before
+ * a loss was found.
+ */
+import type { Entry, Fork, LogEnd, LogIndex, Term } from '../../types.ts';
+
+const NO_ENTRY: LogEnd = { index: 0 as LogIndex, term: 0 as Term };
+
+export class HistoryDoubt {
+  /**
+   * True if committed entries may be missing that no other replica has either. If this replica leads next, its state
+   * machine is told. Hearing from another leader ends the doubt.
+   */
+  mayHaveLostEnd = false;
+  /** True if the checkpoint or a part of the log was lost, until the replica is repaired. */
+  isDamaged = false;
+  readonly #openedAt: LogEnd;
+  #hasWrites = false;
+  #fork: Fork = { from: NO_ENTRY, hasWrites: true };
+
+  constructor(openedAt: LogEnd) {
+    this.#openedAt = openedAt;
+  }
+
+  /** Meaningful while the replica is marked as forked. */
+  get fork(): Fork {
+    return this.#fork;
+  }
+
+  appended(entries: readonly Entry[]): void {
+    this.#hasWrites ||= entries.some(({ kind }) => kind === 'normal');
+  }
+
+  /** The node has found a loss from before its start. Returns true if the log has grown since that start. */
+  lossFound({ index, term }: LogEnd): boolean {
+    if (index === this.#openedAt.index && term === this.#openedAt.term) return false;
+    this.#fork = { from: this.#openedAt, hasWrites: this.#hasWrites };
+    return true;
+  }
+
+  /** The replica has applied everything that a leader had committed. */
+  caughtUp(): void {
+    this.mayHaveLostEnd = false;
+    this.isDamaged = false;
+  }
+}
