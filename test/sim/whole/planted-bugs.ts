@@ -1,5 +1,10 @@
 /** Owns bugs that are put into the real server, to show that the simulation of whole servers finds them. */
 import { ClusteredNode } from '../../../src/cluster/clustered-node.ts';
+import { CatalogueState } from '../../../src/cluster/catalogue/catalogue-state.ts';
+import { Formation } from '../../../src/cluster/meta/formation.ts';
+import { MetaMember } from '../../../src/cluster/meta/meta-member.ts';
+import { GroupMaintainer } from '../../../src/raft/host/group-maintainer.ts';
+import { RescueRun } from '../../../src/cluster/rescue/rescue-run.ts';
 import { KeyQueues } from '../../../src/consumer/order/key-queues.ts';
 import { ActiveSegment } from '../../../src/storage/log/active-segment.ts';
 import { LoggedDisk } from '../../../src/storage/log/logged-disk.ts';
@@ -21,11 +26,15 @@ export interface PlantedBug {
   readonly symptom: RegExp;
   /** A seed that is known to find it. */
   readonly seed: number;
-  /** True if only runs with MQTT devices can find it. */
-  readonly needsDevices?: boolean;
+  /** The kind of run that can find it. Default: an ordinary one. */
+  readonly needs?: 'devices' | 'disasters';
 }
 
 const append = Reflect.get(ActiveSegment.prototype, 'append');
+const carryOut = Reflect.get(RescueRun.prototype, 'carryOut');
+const participants = Reflect.get(Formation.prototype, 'participants');
+const standing = Reflect.get(GroupMaintainer.prototype, 'standing');
+const firstCatalogues = new WeakMap<MetaMember, CatalogueState>();
 
 export const PLANTED_BUGS = {
   silentLeader: {
@@ -44,8 +53,8 @@ export const PLANTED_BUGS = {
   lastingAmnesia: {
     what: 'a node that had a new disk doubts every later stream',
     changes: [faulty(LostGroups, { newGroupsBeginAt: () => undefined })],
-    symptom: /NEW|PASSING/,
-    seed: 4,
+    symptom: /NEW|PASSING|a rescue/,
+    seed: 3,
   },
   droppedPulls: {
     what: 'a change of leader drops the open pull requests',
@@ -107,7 +116,7 @@ export const PLANTED_BUGS = {
     ],
     symptom: /got message \d+ of \S+ after|messages of data/,
     seed: 1,
-    needsDevices: true,
+    needs: 'devices',
   },
   repeatedRelease: {
     what: 'a released message of QoS 2 stays held, and is published again with the next use of its packet id',
@@ -121,7 +130,64 @@ export const PLANTED_BUGS = {
     ],
     symptom: /got message \d+ of \S+ twice/,
     seed: 1,
-    needsDevices: true,
+    needs: 'devices',
+  },
+  downAfterPowerCut: {
+    what: 'with relaxed syncs, a cluster stays down after a power cut',
+    changes: [
+      faulty(RescueRun, {
+        carryOut(situation) {
+          const wasRelaxed = [...situation.surveys.values()].every(({ expectsLoss }) => expectsLoss);
+          return wasRelaxed ? Promise.resolve([]) : carryOut.call(this, situation);
+        },
+      }),
+    ],
+    symptom: /all nodes are healthy .*latest writes lost/,
+    seed: 7,
+    needs: 'disasters',
+  },
+  onlySilenceCounts: {
+    what: 'a rescue sees nothing to do while all nodes answer',
+    changes: [
+      faulty(GroupMaintainer, {
+        standing() {
+          return { ...standing.call(this), mayVote: true, mayCampaign: true };
+        },
+      }),
+    ],
+    symptom: /all nodes are healthy/,
+    seed: 6,
+    needs: 'disasters',
+  },
+  majorityFounds: {
+    what: 'a majority of empty nodes founds a second cluster',
+    changes: [
+      faulty(Formation, {
+        participants() {
+          const all = participants.call(this);
+          return all && all.nodes.length * 2 > all.size ? { ...all, size: all.nodes.length } : all;
+        },
+      }),
+    ],
+    symptom: /another cluster|which a present disk held/,
+    seed: 39,
+    needs: 'disasters',
+  },
+  checkpointedCatalogue: {
+    what: "a rescue knows only the streams in the survivor's checkpoint",
+    changes: [
+      faulty(MetaMember, {
+        catalogueAtEnd() {
+          const first = firstCatalogues.get(this) ?? new CatalogueState();
+          if (!firstCatalogues.has(this)) first.replace(this.catalogue.content());
+          firstCatalogues.set(this, first);
+          return Promise.resolve(first);
+        },
+      }),
+    ],
+    symptom: /all nodes are healthy .*JetStream stream/,
+    seed: 2,
+    needs: 'disasters',
   },
 } satisfies Record<string, PlantedBug>;
 

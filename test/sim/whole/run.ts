@@ -1,12 +1,15 @@
 /**
  * Runs seeds of the simulation of whole servers, and prints a command that replays each failure:
  *
- *     npm run sim:servers -- [--seeds N] [--from M] [--verbose] [--traffic] [--devices] [--workers] [--plant BUG]
+ *     npm run sim:servers -- [--seeds N] [--from M] [--verbose] [--traffic] [--devices] [--workers] [--disasters] [--plant BUG]
  *
  * With `--devices`, every seed has MQTT devices in place of its other workloads, and with `--workers` workers.
+ * With `--disasters`, every seed stands for a run in which disks are lost or rolled back (disasters/).
  * With `--plant`, the servers have one of the bugs in planted-bugs.ts, and the run ends at the first failure.
  */
 import { parseArgs } from 'node:util';
+import { disasterPlanOf, simulateDisasters } from './disasters/disasters.ts';
+import type { History } from './history.ts';
 import { PLANTED_BUGS, type PlantedBug, withBug } from './planted-bugs.ts';
 import { devicesPlanOf, planOf, simulateServers, workersPlanOf } from './simulation.ts';
 import type { World } from './world.ts';
@@ -21,6 +24,7 @@ const { values } = parseArgs({
     verbose: { type: 'boolean', default: false },
     devices: { type: 'boolean', default: false },
     workers: { type: 'boolean', default: false },
+    disasters: { type: 'boolean', default: false },
     plant: { type: 'string' },
     traffic: { type: 'boolean', default: false },
   },
@@ -29,6 +33,7 @@ const from = Number(values.from);
 const bug = new Map<string | undefined, PlantedBug>(Object.entries(PLANTED_BUGS)).get(values.plant);
 if (values.plant !== undefined && bug === undefined)
   throw new Error(`--plant: one of ${Object.keys(PLANTED_BUGS).join(', ')}`);
+const kind = bug?.needs ?? (['devices', 'workers', 'disasters'] as const).find((name) => values[name]);
 let seeds = 0;
 const failed: number[] = [];
 const counts = new Map<string, number>();
@@ -41,9 +46,17 @@ function prepare({ history }: World): void {
   };
 }
 
+async function simulate(seed: number): Promise<readonly [plan: object, History]> {
+  if (kind === 'disasters') {
+    const plan = disasterPlanOf(seed);
+    return [plan, await simulateDisasters(plan, prepare)];
+  }
+  const plan = (kind === 'devices' ? devicesPlanOf : kind === 'workers' ? workersPlanOf : planOf)(seed);
+  return [plan, await simulateServers(plan, prepare)];
+}
+
 async function runSeed(seed: number): Promise<void> {
-  const plan = (values.devices || bug?.needsDevices ? devicesPlanOf : values.workers ? workersPlanOf : planOf)(seed);
-  const history = await simulateServers(plan, prepare);
+  const [plan, history] = await simulate(seed);
   for (const [what, count] of history.counts) counts.set(what, (counts.get(what) ?? 0) + count);
   for (const [what, each] of history.durations) durations.set(what, [...(durations.get(what) ?? []), ...each]);
   if (values.verbose || values.traffic) console.log([JSON.stringify(plan), ...history.lines()].join('\n'));
@@ -52,7 +65,7 @@ async function runSeed(seed: number): Promise<void> {
     failed.push(seed);
     console.log(`seed ${seed}: ${history.violations[0]}`);
     console.log(
-      `  replay: npm run sim:servers -- --seeds 1 --from ${seed} --verbose${values.devices ? ' --devices' : ''}${values.workers ? ' --workers' : ''}${bug ? ` --plant ${values.plant}` : ''}`,
+      `  replay: npm run sim:servers -- --seeds 1 --from ${seed} --verbose${kind ? ` --${kind}` : ''}${bug ? ` --plant ${values.plant}` : ''}`,
     );
   }
 }

@@ -3,6 +3,7 @@
  * power cut.
  */
 import { errorWithClass } from '../../../src/base/error-text.ts';
+import { StorageError } from '../../../src/base/errors.ts';
 import { emptyOverrides, type LoadedOptions, loadOptions } from '../../../src/server/config/index.ts';
 import type { ServerLog, ServerLogger } from '../../../src/server/logging/log.ts';
 import { Server } from '../../../src/server/server.ts';
@@ -35,6 +36,10 @@ export class ServerNode {
   isShortOfMemory = false;
   /** The events that its processes have logged. */
   readonly logged = new Set<string>();
+  /** Called with each line of the log. */
+  onLog: ((event: string, fields: Readonly<Record<string, unknown>>) => void) | undefined;
+  /** If set, a process may refuse to run on its store. This is called with its last words. */
+  onRefusal: ((reason: string) => void) | undefined;
   readonly #around: NodeSurroundings;
   readonly #random: Random;
   #config: string;
@@ -157,7 +162,10 @@ export class ServerNode {
     const reason = errorWithClass(error);
     // A node may give up on a disk that has no room for its small files.
     if (reason.includes('ENOSPC')) this.#note('gives up', { reason });
-    else this.#around.history.violation(`${this.name} gave up: ${reason}`);
+    else if (this.onRefusal !== undefined && error instanceof StorageError && error.code === 'STORAGE_IDENTITY') {
+      this.#note('refuses its store', { reason });
+      this.onRefusal(reason);
+    } else this.#around.history.violation(`${this.name} gave up: ${reason}`);
     this.#exit(process);
   }
 
@@ -174,7 +182,10 @@ export class ServerNode {
         this.logged.add(event);
         history.note(this.name, event, { ...bound, ...fields });
         for (const bug of exceptionsInFields(fields)) history.violation(`${this.name} logged ${event}: ${bug}`);
-        if (DAMAGE.test(event)) history.violation(`${this.name} logged ${event}`);
+        // A replica that has given up its history finds its log without a beginning.
+        const isExpected = event === 'group.damaged' && this.logged.has('group.discarded');
+        if (DAMAGE.test(event) && !isExpected) history.violation(`${this.name} logged ${event}`);
+        this.onLog?.(event, { ...bound, ...fields });
       };
       const child = (fields: object): ServerLogger => loggerWith({ ...bound, ...fields });
       return { trace: nothing, debug: nothing, info: write, warn: write, error: write, fatal: write, child };

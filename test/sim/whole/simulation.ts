@@ -93,7 +93,13 @@ export async function simulateServers(plan: Plan, prepare?: (world: World) => vo
 
 async function play(stage: Stage, plan: Plan): Promise<void> {
   const { world, operator, history } = stage;
-  for (const node of world.nodes) node.start();
+  for (const node of world.nodes) {
+    // These faults must heal by Raft's own rules. A rescue would hide that they don't.
+    node.onLog = (event) => {
+      history.check(event !== 'rescue.begun', () => `${node.name} has begun a rescue`);
+    };
+    node.start();
+  }
   await stage.healthy();
   const drills = await Drills.setUp(stage);
   const workloads = [newStream, observer, ...plan.workloads.map((name) => WORKLOADS[name])];

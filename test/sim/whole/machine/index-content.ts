@@ -59,6 +59,14 @@ export class IndexContent {
     return [...this.#values, ...this.#replaced].some(([, value]) => value.includes(text));
   }
 
+  copy(): IndexContent {
+    const copy = new IndexContent();
+    for (const [key, value] of this.#values) copy.#change(key, value);
+    for (const [key, value] of this.#durable) copy.#durable.set(key, value);
+    copy.#unsynced = [...this.#unsynced];
+    return copy;
+  }
+
   losePower(random: Random): void {
     this.#keep(this.#unsynced.filter(() => random.chance(0.5)));
     this.#unsynced = [];

@@ -86,6 +86,15 @@ export class File {
     };
   }
 
+  copy(): File {
+    const copy = new File();
+    copy.length = this.length;
+    copy.#pages = [...this.#pages];
+    copy.#durableLength = this.length;
+    copy.#durablePages.push(...this.#pages);
+    return copy;
+  }
+
   losePower(random: Random): void {
     for (const page of this.#dirty) if (random.chance(0.5)) this.#durablePages[page] = this.#pages[page];
     const length = random.chance(0.5) ? this.length : this.#durableLength;
@@ -122,6 +131,14 @@ export class Directory {
     return found;
   }
 
+  copy(): Directory {
+    const copy = new Directory();
+    copy.index = this.index?.copy();
+    for (const [name, each] of this.names) copy.names.set(name, each.copy());
+    copy.sync();
+    return copy;
+  }
+
   losePower(random: Random): void {
     if (random.chance(0.5)) this.names = this.#durableNames;
     this.sync();
@@ -131,13 +148,22 @@ export class Directory {
 }
 
 export class Volume {
-  readonly root = new Directory();
+  readonly root: Directory;
   /** So small that the log's segments are small too, and are cleaned within a run. */
   totalBytes = 96 * 1024 * 1024;
   /** Space that other programs have taken. */
   foreignBytes = 0;
   /** Mean duration of a sync. */
   syncMs = 1;
+
+  constructor(root = new Directory()) {
+    this.root = root;
+  }
+
+  /** A snapshot of everything written so far, as if the process had been killed at this moment. */
+  copy(): Volume {
+    return Object.assign(new Volume(this.root.copy()), { syncMs: this.syncMs });
+  }
 
   get freeBytes(): number {
     return Math.max(0, this.totalBytes - this.foreignBytes - this.root.bytes);
