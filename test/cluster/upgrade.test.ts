@@ -1,10 +1,13 @@
 /**
  * Tests upgrades from released versions: a new server opens the store of each of them, and the nodes of a cluster of the
- * last one are replaced one by one while clients are active.
+ * last ones are replaced one by one while clients are active.
  */
 import assert from 'node:assert/strict';
+import { cp, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { connect, headers, RequestStrategy, StorageType, type NatsConnection, type PubAck } from 'nats';
+import { nextBeat } from '../harness/pace.ts';
 import { PATIENT } from '../harness/patience.ts';
 import {
   buildRelease,
@@ -12,6 +15,7 @@ import {
   LAST_RELEASE,
   missingRelease,
   SECOND_RELEASE,
+  THIRD_RELEASE,
   type ReleasedVersion,
 } from '../harness/released-version.ts';
 import { MILLRACE, startServers, type ServerProcess, type Servers } from '../harness/server-process.ts';
@@ -190,10 +194,10 @@ describe('an upgrade from the second release', { skip: obstacle ?? false }, () =
   });
 });
 
-describe('an upgrade from the last release', { skip: obstacle ?? false }, () => {
+describe('an upgrade from the third release', { skip: obstacle ?? false }, () => {
   let release: ReleasedVersion;
   before(async () => {
-    release = await buildRelease(LAST_RELEASE);
+    release = await buildRelease(THIRD_RELEASE);
   });
   after(() => release.remove());
 
@@ -277,3 +281,97 @@ describe('an upgrade from the last release', { skip: obstacle ?? false }, () => 
     }
   });
 });
+
+describe('an upgrade from the last release', { skip: obstacle ?? false }, () => {
+  let release: ReleasedVersion;
+  before(async () => {
+    release = await buildRelease(LAST_RELEASE);
+  });
+  after(() => release.remove());
+
+  test('the new version opens the complete store of an old server that was killed', async () => {
+    await assertOpensStore(release, 'SIGKILL');
+  });
+
+  test('nodes are upgraded one by one under load: no publish fails, none is lost, and nothing is rescued', async () => {
+    const servers = await startServers({ nodes: 3, binary: release.binary });
+    const acked = new Map<number, number>();
+    try {
+      await addNumbers(servers.first);
+      for (const [at, node] of servers.nodes.entries()) {
+        // A client library may drop a message while it reconnects, so the publisher uses a node that keeps running.
+        const connection = await connect({ servers: servers.nodes[(at + 1) % 3]!.url, ignoreClusterUpdates: true });
+        const progress = { isUpgraded: false };
+        const publish = async (): Promise<void> => {
+          while (!progress.isUpgraded) await publishNumbers(connection, acked, 4).then(nextBeat);
+        };
+        const upgrade = async (): Promise<void> => {
+          await node.kill('SIGTERM');
+          node.binary = MILLRACE;
+          node.start();
+          await node.ready();
+        };
+        await Promise.all([publish(), upgrade().finally(() => (progress.isUpgraded = true))]).finally(() =>
+          connection.close(),
+        );
+      }
+      await assertReplicas(servers, 'NUMBERS', acked);
+      for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /rescue|appointed|amnesia/, node.name);
+    } finally {
+      await servers.stop('SIGKILL');
+    }
+  });
+
+  test('a cluster whose disks were rolled back rescues itself only once its last node is upgraded', async () => {
+    const servers = await startServers({ nodes: 3, binary: release.binary });
+    const [first, second, third] = servers.nodes as [ServerProcess, ServerProcess, ServerProcess];
+    const acked = new Map<number, number>();
+    const storeOf = ({ directory, name }: ServerProcess): string => join(directory, name);
+    const stopAll = (): Promise<unknown> => Promise.all(servers.nodes.map((node) => node.kill('SIGTERM')));
+    try {
+      await addNumbers(first);
+      for (const node of servers.nodes) {
+        const connection = await connect({ servers: node.url });
+        for (let round = 0; round < 20; round++) await publishNumbers(connection, acked, 1);
+        await connection.close();
+        await assertReplicas(servers, 'NUMBERS', acked);
+        await stopAll();
+        await cp(storeOf(node), `${storeOf(node)}.copy`, { recursive: true });
+        if (node !== third) await servers.start();
+      }
+      for (const node of servers.nodes) {
+        await rm(storeOf(node), { recursive: true });
+        await rename(`${storeOf(node)}.copy`, storeOf(node));
+        if (node !== third) node.binary = MILLRACE;
+        node.start();
+      }
+      const advice = `a rescue is not possible while ${third.name} runs version 0.2.0`;
+      for (const node of [first, second]) await waitFor(advice, async () => (await node.log()).includes(advice));
+      for (const node of servers.nodes) assert.doesNotMatch(await node.log(), /rescue\.begun/, node.name);
+
+      await third.kill('SIGTERM');
+      third.binary = MILLRACE;
+      third.start();
+      await Promise.all(servers.nodes.map((node) => node.ready()));
+      assert.match(await third.log(), /cluster\.rescued/);
+      await assertReplicas(servers, 'NUMBERS', acked);
+    } finally {
+      await servers.stop('SIGKILL');
+    }
+  });
+});
+
+async function addNumbers({ url }: ServerProcess): Promise<void> {
+  const connection = await connect({ servers: url });
+  const { streams } = await connection.jetstreamManager(PATIENT);
+  await streams.add({ name: 'NUMBERS', subjects: ['NUMBERS.>'], num_replicas: 3, allow_direct: true });
+  await connection.close();
+}
+
+/** Publishes the next numbers at once, and repeats none. */
+async function publishNumbers(connection: NatsConnection, acked: Map<number, number>, count: number): Promise<void> {
+  const js = connection.jetstream(PATIENT);
+  const numbers = Array.from({ length: count }, (_, at) => acked.size + at);
+  const acks = await Promise.all(numbers.map((number) => js.publish('NUMBERS.next', String(number))));
+  for (const [at, { seq }] of acks.entries()) acked.set(numbers[at]!, seq);
+}

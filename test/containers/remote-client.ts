@@ -9,7 +9,7 @@ type Calls = typeof CALLS;
 
 /**
  * `planned`: no publish may fail, and no worker be idle. `unplanned`: clients may have to wait and retry. So they may in
- * an `upgrade`, where it is 0.1.0 that stops, and drops pull requests; but their default reconnects must be enough.
+ * an `upgrade`, where it is the last release that stops, with its faults; but their default reconnects must be enough.
  */
 export type OperationKind = 'planned' | 'upgrade' | 'unplanned';
 

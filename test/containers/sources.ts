@@ -9,7 +9,7 @@ import { ROOT } from '../../scripts/manifest-inputs.ts';
 import { quote, sh } from './shell.ts';
 
 /** The version from which installations are upgraded. */
-const LAST_RELEASE = '48e6bd9e';
+const LAST_RELEASE = 'b2fb7678';
 
 export async function prepareSources(work: string): Promise<void> {
   const [current, previous] = [join(work, 'current'), join(work, 'previous')];

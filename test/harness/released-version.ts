@@ -12,8 +12,9 @@ import { build, type Plugin } from 'esbuild';
 /** The first release, with store format 2, and the second one, which added format 3. Their stores must still open. */
 export const FIRST_RELEASE = '054e530';
 export const SECOND_RELEASE = 'b0fa0f0';
-/** Version 0.1.0, with store format 4. Its nodes and those of this version must form one cluster. */
-export const LAST_RELEASE = '48e6bd9e';
+/** Versions 0.1.0, with store format 4, and 0.2.0. Their nodes and those of this version must form one cluster. */
+export const THIRD_RELEASE = '48e6bd9e';
+export const LAST_RELEASE = 'b2fb7678';
 const ROOT = join(import.meta.dirname, '..', '..');
 
 const run = promisify(execFile);

@@ -1,8 +1,9 @@
 /** Owns the steps for the installations `production` and `monitoring`, for which docs/kubernetes.md is written. */
 import assert from 'node:assert/strict';
+import type { Target } from '../client/calls.ts';
 import { PRODUCTION, type Kubernetes } from '../kubernetes.ts';
 import type { OperationKind } from '../remote-client.ts';
-import { until } from '../shell.ts';
+import { quote, until } from '../shell.ts';
 import type { Step } from '../step.ts';
 import { checkUpgrade } from './upgrade.ts';
 
@@ -78,19 +79,76 @@ async function growAndShrink(cluster: Kubernetes): Promise<string> {
   return `growing: ${grown}; shrinking: ${shrunk}`;
 }
 
+/** Stores messages in a new stream. */
+async function startSaving(cluster: Kubernetes): Promise<Target> {
+  await install(cluster);
+  const target = await cluster.target();
+  await cluster.client.call('deleteStreams', target);
+  await cluster.client.call('fill', target, 'SAVED', SIZE);
+  return target;
+}
+
+/** Checks that the stream has what was stored in so many rounds, and takes more. */
+async function checkSaved(cluster: Kubernetes, target: Target, rounds: number): Promise<undefined> {
+  await cluster.settled();
+  await until('equal replicas', () => cluster.millrace('server verify'));
+  assert.equal(await cluster.client.call('count', target, 'SAVED'), rounds * SIZE.messages);
+  assert.equal((await cluster.client.call('fill', target, 'SAVED', SIZE)).length, SIZE.replicas);
+  return undefined;
+}
+
+async function loseTwoClaims(cluster: Kubernetes): Promise<undefined> {
+  const target = await startSaving(cluster);
+  await cluster.kubectl('delete pvc data-millrace-1 data-millrace-2 --wait=false');
+  await cluster.kubectl('delete pod millrace-1 millrace-2 --grace-period 1');
+  const advice = 'empty store on millrace-1, millrace-2';
+  await until('the advice', async () => (await cluster.kubectl('logs millrace-0 -c millrace')).includes(advice));
+  await follow(cluster, 'Restart and repair', 'server rescue');
+  return checkSaved(cluster, target, 1);
+}
+
+async function restoreClaims(cluster: Kubernetes): Promise<undefined> {
+  const target = await startSaving(cluster);
+  const pods = await cluster.pods();
+  for (const { metadata } of pods) {
+    // No client is active, so the copy is like a snapshot.
+    await cluster.kubectl(`exec ${metadata.name} -c millrace -- cp -a /data/jetstream /data/copy`);
+    await cluster.client.call('fill', target, 'SAVED', SIZE);
+  }
+  const { securityContext, containers } = JSON.parse(
+    await cluster.kubectl('get statefulset millrace -o jsonpath={.spec.template.spec}'),
+  ) as { securityContext: object; containers: [{ image: string; securityContext: object }] };
+  await cluster.kubectl('scale statefulset millrace --replicas 0');
+  await until('all pods being gone', async () => (await cluster.pods()).length === 0);
+  for (const { metadata } of pods) {
+    const [{ image, securityContext: restrictions }] = containers;
+    const command = ['sh', '-c', 'rm -r /data/jetstream && mv /data/copy /data/jetstream'];
+    const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+    const spec = {
+      securityContext,
+      containers: [{ name: 'restore', image, securityContext: restrictions, command, volumeMounts }],
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data-${metadata.name}` } }],
+    };
+    await cluster.kubectl(
+      `run restore --image ${image} --restart Never --overrides ${quote(JSON.stringify({ spec }))}`,
+    );
+    await cluster.kubectl('wait pod restore --for jsonpath={.status.phase}=Succeeded --timeout 5m');
+    await cluster.kubectl('delete pod restore');
+  }
+  await cluster.kubectl('scale statefulset millrace --replicas 3');
+  await checkSaved(cluster, target, pods.length);
+  assert.match(await cluster.kubectl('logs millrace-0 -c millrace'), /cluster\.rescued/);
+  return undefined;
+}
+
 export const PRODUCTION_STEPS: readonly Step<Kubernetes>[] = [
   {
     name: 'production-upgrade',
     summary: 'the installation of the last release is upgraded with its data',
     async run(cluster) {
-      const { previous } = cluster;
-      await cluster.install(undefined, PRODUCTION, async () => {
-        // Version 0.1.0 lacked the tag here, so every installation of it that runs has added one.
-        const tag = `images: [{ name: millrace, newTag: ${previous.version} }]`;
-        const file = 'deploy/k8s/production/kustomization.yaml';
-        await previous.sh(`grep -q ^images: ${file} || echo '${tag}' >>${file}`);
-        await previous.follow('kubernetes', 'Install', 'create secret');
-      });
+      await cluster.install(undefined, PRODUCTION, () =>
+        cluster.previous.follow('kubernetes', 'Install', 'create secret'),
+      );
       return checkUpgrade(cluster, () => follow(cluster, 'Upgrade', 'apply'));
     },
   },
@@ -108,6 +166,12 @@ export const PRODUCTION_STEPS: readonly Step<Kubernetes>[] = [
     await cluster.current.sh(commands.replaceAll('millrace-1', 'millrace-2'));
     await cluster.millrace('server verify');
   }),
+  { name: 'production-rescue', summary: 'two nodes lose their volumes at once', run: loseTwoClaims },
+  {
+    name: 'production-snapshots',
+    summary: 'all volumes are put back from copies of different times',
+    run: restoreClaims,
+  },
   operation(['production-password', 'all pods restart at once, with a new cluster password'], 'unplanned', (cluster) =>
     follow(cluster, 'A new cluster password, or TLS later', 'patch secret'),
   ),
