@@ -548,3 +548,31 @@ day(
     assert.equal(edge.logged.has('peer.down'), false);
   },
 );
+
+day(
+  'after the rescue of its origin, a mirror that is ahead stops, and one that is behind goes on',
+  { nodes: 5 },
+  async (day) => {
+    const { stage, client } = day;
+    const holders = await day.create('S', 10);
+    const mirrors = new Map<string, boolean>();
+    for (const name of day.nodes.map((_, at) => `M${at}`)) {
+      await createStream(stage, name, { mirror: { name: 'S' } });
+      mirrors.set(name, !holders.includes((await day.members(name))[0]!));
+    }
+    assert.equal(new Set(mirrors.values()).size, 2, 'some mirrors share a disk with the origin, and some do not');
+    const disks = await day.snapshots(holders);
+    day.cutPower();
+    day.mount(holders, disks);
+    day.start();
+    await day.healthy();
+    await day.fill('S', 15);
+    for (const [name, isAhead] of mirrors) {
+      await stage.eventually(`${name} ${isAhead ? 'stops' : 'goes on'}`, async () => {
+        const info = await streamInfo(client, name);
+        const hasStopped = JSON.stringify(info ?? {}).includes('the mirror has stopped');
+        return hasStopped === isAhead && info?.state.messages === (isAhead ? 40 : 45);
+      });
+    }
+  },
+);
