@@ -72,8 +72,12 @@ describe(
     }
 
     test('the reports of servers name the one that does not answer', async () => {
+      // On a busy machine, a second server may be too late for the short wait of `server ls`.
       for (const line of ['server ls', 'server report jetstream'])
-        assert.equal((await run(`${line} ${ADMIN}`)).stderr, `Incomplete: no answer from ${down}\n`, line);
+        await waitFor(
+          line,
+          async () => (await run(`${line} ${ADMIN}`)).stderr === `Incomplete: no answer from ${down}\n`,
+        );
     });
 
     for (const line of ['server check', 'server check jetstream']) {
