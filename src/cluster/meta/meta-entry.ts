@@ -1,6 +1,6 @@
 /**
  * Owns how this node enters the meta group: it opens the stored group, forms a new one with other nodes (formation.ts),
- * or joins an existing one. A rescue changes the group's identity. It leaves a group only if that has no streams, to enter another one.
+ * or joins an existing one. It leaves a group only if that has no streams, to enter another one.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
@@ -14,7 +14,8 @@ import { randomBase62 } from '../catalogue/group-name.ts';
 import type { KnownNodes } from '../known-nodes.ts';
 import type { MetaKeeper } from './meta-keeper.ts';
 import type { MetaMember } from './meta-member.ts';
-import type { DurableState, NodeState } from '../node-state.ts';
+import { StoredIdentity } from './stored-identity.ts';
+import type { DurableState } from '../node-state.ts';
 import { Renaming } from '../renaming.ts';
 import type { Requests } from '../requests.ts';
 import { StateKeeper } from '../state-keeper.ts';
@@ -30,8 +31,6 @@ const COME_BACK_SERVICE = 'cluster.comeBack';
 const JOIN_TIMEOUT_MS = 60_000;
 const JOIN_RETRY_MS = 500;
 const META_ID_CHARS = 16;
-/** A node with an older identity is still refused, but no longer told why. */
-const MAX_FORMER_IDS = 32;
 const ALL_GROUPS = 0xffff_ffff;
 /** Nodes that start together have found each other by then. */
 const FOUNDERS_LATE_MS = 2000;
@@ -57,11 +56,10 @@ export interface MetaEntryOptions {
 export class MetaEntry {
   /** Undefined unless this node was a single server without a name. */
   renaming: Renaming | undefined;
-  /** When this process last took a new identity in a rescue. */
-  identityChangedUs: number | undefined;
   readonly #options: MetaEntryOptions;
   readonly #startedMs: number;
   #keeper: StateKeeper | undefined;
+  #identity: StoredIdentity | undefined;
   #formation: Formation | undefined;
   /** True when the group is open or being opened, so that no other way must be started. */
   #entered = false;
@@ -69,8 +67,6 @@ export class MetaEntry {
   /** True if this process started with a stored group, and has not confirmed yet that it still belongs to it. */
   #isUnconfirmed = false;
   #isHeldBack = false;
-  /** Resolves when the latest identity is durable, and the other nodes were told. */
-  #committed: Promise<void> | undefined;
   #isLeaving = false;
   #hasToldOfConflict = false;
   #timer: Timer | undefined;
@@ -89,8 +85,16 @@ export class MetaEntry {
 
   /** Loads the stored state. Resolves with the addresses of other nodes before the restart. @throws {StorageError} */
   async load(): Promise<ReadonlyMap<NodeId, string>> {
-    const { state, fatal } = this.#options;
+    const { state, fatal, meta } = this.#options;
     this.#keeper = await StateKeeper.open(state, fatal);
+    this.#identity = new StoredIdentity(this.#keeper, {
+      ...this.#options,
+      changed: () => {
+        // The log with which the meta group continues may not know this node. The leader then admits it again.
+        this.#isUnconfirmed = !meta.catalogue.wasRemoved(meta.node);
+        this.reconsider();
+      },
+    });
     return this.#keeper.state.addresses;
   }
 
@@ -189,7 +193,7 @@ export class MetaEntry {
   reconsider(): void {
     if (this.#stopped || this.#keeper === undefined) return;
     this.#rememberAddresses(this.#keeper);
-    this.#followRescue();
+    this.identity.review();
     if (this.#isUnconfirmed) void this.#confirmMembership();
     const metaId = this.#metaIdOfPeers();
     if (this.#entered) {
@@ -252,60 +256,9 @@ export class MetaEntry {
     this.#isHeldBack = isHeldBack;
   }
 
-  get wasRescued(): boolean {
-    return this.#keeper!.state.formerIds.length > 0;
-  }
-
-  /** Stores the identity that a rescue with these nodes is about to give to the cluster. */
-  async prepareIdentity(id: string, survivors: readonly NodeId[]): Promise<void> {
-    await this.#updateIdentity({ next: { id, voters: [...survivors], learners: [] } });
-  }
-
-  /** Takes the prepared identity. Does nothing if this node has not prepared it, or has taken it already. */
-  async commitIdentity(id: string): Promise<void> {
-    const { knownNodes, meta, runtime, logger } = this.#options;
-    const { formed, formerIds, next } = this.#keeper!.state;
-    if (formed !== undefined && next?.id === id) {
-      const survivors = next.voters.filter((node) => node !== knownNodes.self.node);
-      const former = [...formerIds, formed.id].slice(-MAX_FORMER_IDS);
-      this.#committed = (async () => {
-        await this.#keeper!.update({ formed: { ...formed, id }, formerIds: former, survivors, next: undefined });
-        this.#presentIdentity();
-        this.identityChangedUs = runtime.wallUs();
-        logger.error({ metaId: id, nodes: next.voters }, 'cluster.rescued');
-        // The log with which the meta group continues may not know this node. The leader then admits it again.
-        this.#isUnconfirmed = !meta.catalogue.wasRemoved(knownNodes.self.node);
-        this.reconsider();
-      })();
-    }
-    await this.#committed;
-  }
-
-  /** Takes a prepared identity that another node has taken, and stops accepting the former one from nodes that have. */
-  #followRescue(): void {
-    const { knownNodes } = this.#options;
-    const { next, survivors, formed } = this.#keeper!.state;
-    if (next === undefined && survivors.length === 0) return;
-    const idOf = (node: NodeId): string | undefined => knownNodes.descriptionOf(node)?.metaId;
-    const awaited = survivors.filter((node) => idOf(node) !== formed?.id);
-    // A failed write was already reported as fatal.
-    if (next?.voters.some((node) => idOf(node) === next.id) === true)
-      void this.commitIdentity(next.id).catch(() => undefined);
-    else if (awaited.length < survivors.length && knownNodes.self.metaId === formed?.id) {
-      void this.#updateIdentity({ survivors: awaited }).catch(() => undefined);
-    }
-  }
-
-  async #updateIdentity(changes: Partial<NodeState>): Promise<void> {
-    await this.#keeper!.update(changes);
-    this.#presentIdentity();
-  }
-
-  #presentIdentity(): void {
-    const { knownNodes } = this.#options;
-    const { formed, formerIds, survivors, next } = this.#keeper!.state;
-    knownNodes.identity.setRefounding({ nextId: next?.id, formerIds, survivors });
-    if (knownNodes.self.metaId !== formed!.id) knownNodes.present({ metaId: formed!.id });
+  /** Call it only after `load`. */
+  get identity(): StoredIdentity {
+    return this.#identity!;
   }
 
   stop(): void {
@@ -325,7 +278,7 @@ export class MetaEntry {
       this.renaming = new Renaming({ host, meta, runtime, catalogueIsCurrent });
       await this.renaming.renameInCatalogue();
     }
-    this.#presentIdentity();
+    this.identity.present();
     this.#isUnconfirmed = true;
   }
 
@@ -391,7 +344,7 @@ export class MetaEntry {
       return;
     }
     // A node without JetStream doesn't keep an identity either, so that it can follow a cluster that is formed again.
-    if (knownNodes.self.jetstream) this.#presentIdentity();
+    if (knownNodes.self.jetstream) this.identity.present();
     logger.info({ metaId: group.id, voters: group.voters, learners: group.learners }, 'meta.opened');
   }
 

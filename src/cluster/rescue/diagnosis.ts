@@ -72,7 +72,7 @@ function conditionOf(group: GroupId, survey: NodeSurvey | undefined): Condition 
 
 function hasCopy(group: GroupId, { open, closed }: NodeSurvey): boolean {
   const standing = open[group];
-  return standing === undefined ? closed.includes(group) : standing.end.index > 0;
+  return standing === undefined ? closed[group] === true : standing.end.index > 0;
 }
 
 function canLead(candidate: Replica, replicas: readonly Replica[], surveys: Surveys): boolean {

@@ -16,7 +16,7 @@ import { MAX_META_VOTERS } from '../meta/formation-protocol.ts';
 import { diagnose, type Diagnosis, needsNoOperator } from './diagnosis.ts';
 import { catalogueSource, type DiagnosedStream, isOpen, isWithinReach, type Situation } from './situation.ts';
 import type { Answer, Question, RescueSteps, Step } from './steps.ts';
-import type { Surveys } from './survey.ts';
+import { groupsOf, type Surveys } from './survey.ts';
 
 /** A wait is given up after this time without progress. */
 const PATIENCE_MS = 30_000;
@@ -61,16 +61,14 @@ export class RescueRun {
     if (!situation.meta.canElect) await this.#continueMeta();
     for (const node of situation.silent) await this.#changeCatalogue('remove', { node });
     await this.#inParallel(await this.#stoppedStreams(), (stream) => this.#assignToCopies(stream));
-    const stopped = await this.#stoppedStreams();
-    return stopped.length === 0 ? [] : this.#continueStreams(stopped);
+    return this.#continueStreams(await this.#stoppedStreams());
   }
 
-  /** Every member stores the identity before any takes it, so one that crashes in between still follows the others. */
   async #changeIdentity(surveys: Surveys): Promise<void> {
     const { nodes } = this.#options;
     const survivors = nodes.filter((node) => surveys.get(node)!.isMember);
-    const stored = [...surveys.values()].flatMap(({ open, closed }) => [...Object.keys(open).map(Number), ...closed]);
-    const nextGroup = (stored.reduce((a, b) => Math.max(a, b)) + 1) as GroupId;
+    const stored = [...surveys.values()].flatMap(({ open, closed }) => [...groupsOf(open), ...groupsOf(closed)]);
+    const nextGroup = (stored.reduce((a, b) => Math.max(a, b), 0) + 1) as GroupId;
     await Promise.all(survivors.map((node) => this.#ask(node, 'prepare', { survivors, nextGroup })));
     await Promise.all(survivors.map((node) => this.#ask(node, 'commit', {})));
     // The empty nodes may join now.

@@ -93,8 +93,13 @@ export class RescueWatch {
     tick();
     const nowMs = runtime.monotonicMs();
     const groups = [...host.leaderlessGroups(), ...(host.group(META_GROUP) === undefined ? [META_GROUP] : [])];
-    this.#leaderless = new Map(groups.map((group) => [group, this.#leaderless.get(group) ?? nowMs]));
-    const overdue = groups.filter((group) => nowMs - this.#leaderless.get(group)! >= LEADERLESS_MS);
+    const before = this.#leaderless;
+    this.#leaderless = new Map(groups.map((group) => [group, before.get(group) ?? nowMs]));
+    const isOverdue = (sinceMs: number): boolean => nowMs - sinceMs >= LEADERLESS_MS;
+    const overdue = groups.filter((group) => isOverdue(this.#leaderless.get(group)!));
+    // After a start, thousands of groups elect in turn. Surveys would only slow them down.
+    const areElecting = [...before].some(([group, sinceMs]) => isOverdue(sinceMs) && !this.#leaderless.has(group));
+    if (areElecting) this.#nextSurveyMs = nowMs + TICK_MS / 2;
     if (overdue.length === 0) this.#conclude(new Map(), false);
     else if (entry.awaitedFounders() !== undefined) this.#log('cluster.waitsForNodes', this.advice(META_GROUP));
     else if (obstacle() !== undefined) this.#conclude(new Map(overdue.map((group) => [group, obstacle()!])), true);

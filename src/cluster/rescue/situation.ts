@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { type GroupId, META_GROUP } from '../../raft/index.ts';
 import { diagnose, type Diagnosis, isMajority, needsNoOperator, nodesThatAre } from './diagnosis.ts';
-import type { CatalogueSurvey, ListedStream, Surveys } from './survey.ts';
+import { type CatalogueSurvey, groupsOf, type ListedStream, type Surveys } from './survey.ts';
 
 export type DiagnosedStream = ListedStream & Diagnosis;
 
@@ -53,6 +53,11 @@ export function stoppedFileStreams({ stopped, surveys }: Situation): DiagnosedSt
   return stopped.filter((stream) => stream.storage === 'file' && isOpen(stream, surveys));
 }
 
+/** True if a rescue by an operator would change anything. */
+export function hasWork({ meta, silent, stopped, surveys }: Situation): boolean {
+  return !meta.canElect || silent.length > 0 || stopped.some((stream) => isWithinReach(stream, surveys));
+}
+
 /** True if some group needs a rescue, and neither waiting nor an operator could improve any choice in it. */
 export function mayRescueItself(situation: Situation): boolean {
   const { meta, silent, surveys } = situation;
@@ -66,7 +71,7 @@ export function mayRescueItself(situation: Situation): boolean {
 export function unknownGroups({ surveys, streams }: Situation): { node: NodeId; groups: GroupId[] }[] {
   const known = new Set([META_GROUP, ...streams.map(({ group }) => group)]);
   return [...surveys]
-    .map(([node, { closed }]) => ({ node, groups: closed.filter((group) => !known.has(group)) }))
+    .map(([node, { closed }]) => ({ node, groups: groupsOf(closed).filter((group) => !known.has(group)) }))
     .filter(({ groups }) => groups.length > 0);
 }
 

@@ -128,10 +128,10 @@ export class RescueSteps {
     },
     prepare: ({ id, survivors, nextGroup }) => {
       this.#options.meta.reserveGroupsBelow(nextGroup);
-      return this.#options.entry.prepareIdentity(id, survivors);
+      return this.#options.entry.identity.prepare(id, survivors);
     },
     commit: async ({ id }) => {
-      await this.#options.entry.commitIdentity(id);
+      await this.#options.entry.identity.commit(id);
       this.#options.entry.holdBack(false);
     },
     fence: async ({ groups }) => {

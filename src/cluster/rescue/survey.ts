@@ -17,7 +17,7 @@ export interface NodeSurvey {
   readonly firstGroup: number;
   readonly open: Readonly<Partial<Record<GroupId, Standing>>>;
   /** Groups that are stored, but not open. After a crash, the node's catalogue may not know them yet. */
-  readonly closed: readonly GroupId[];
+  readonly closed: Readonly<Partial<Record<GroupId, true>>>;
 }
 
 export type Surveys = ReadonlyMap<NodeId, NodeSurvey>;
@@ -36,10 +36,22 @@ export interface CatalogueSurvey {
 }
 
 export async function surveyNode(host: RaftHost, entry: MetaEntry, leadsMeta: boolean): Promise<NodeSurvey> {
-  const closed = await host.storedGroups();
+  const closed = Object.fromEntries((await host.storedGroups()).map((group) => [group, true as const]));
   const open = Object.fromEntries(Array.from(host.groups(), ({ id }) => [id, host.care(id)!.standing()]));
-  const { isMember, wasRescued, firstGroup } = entry;
-  return { isMember, leadsMeta, wasRescued, expectsLoss: host.expectsLoss, firstGroup, open, closed };
+  const { isMember, identity, firstGroup } = entry;
+  return {
+    isMember,
+    leadsMeta,
+    wasRescued: identity.hasChanged,
+    expectsLoss: host.expectsLoss,
+    firstGroup,
+    open,
+    closed,
+  };
+}
+
+export function groupsOf(table: NodeSurvey['open' | 'closed']): GroupId[] {
+  return Object.keys(table).map(Number) as GroupId[];
 }
 
 export function surveyCatalogue(catalogue: CatalogueState): CatalogueSurvey {

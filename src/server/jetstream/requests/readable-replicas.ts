@@ -1,6 +1,6 @@
 /** Owns choosing the replica on this node that may answer a read, and waiting until it is recent enough. */
 import type { Runtime } from '../../../base/runtime.ts';
-import type { Catalogue, ClusterNode, StreamAssignment } from '../../../cluster/index.ts';
+import { type Catalogue, type ClusterNode, holdersOf, type StreamAssignment } from '../../../cluster/index.ts';
 import type { LogIndex } from '../../../raft/index.ts';
 import type { StreamInstance } from '../../../stream/index.ts';
 import type { ApiReplicas, ApiRequest, ApiStream, ReadOutcome } from '../../../api/index.ts';
@@ -50,6 +50,15 @@ export class ReadableReplicas implements ApiReplicas {
     this.#mirrors.start();
     this.#cluster.onCatalogueChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) this.#seen.forget(previous.group);
+    });
+    let rescuedUs: number | undefined;
+    // Gets would wait in vain for an entry that was lost with a disk.
+    this.#cluster.onLeaderChange((group) => {
+      const { rescue, catalogue } = this.#cluster;
+      if (rescue?.lastRescueUs !== rescuedUs) this.#seen.clear();
+      rescuedUs = rescue?.lastRescueUs;
+      const stream = catalogue.streamOfGroup(group);
+      if (stream !== undefined && holdersOf(stream).length === 1) this.#seen.forget(group);
     });
   }
 

@@ -18,7 +18,12 @@ export class SeenIndexes {
     return this.#indexes.get(group) ?? (0 as LogIndex);
   }
 
-  /** The group was deleted. */
+  /** A rescue may have taken any log back. */
+  clear(): void {
+    this.#indexes.clear();
+  }
+
+  /** The group was deleted, or its log may have gone back. */
   forget(group: GroupId): void {
     this.#indexes.delete(group);
   }

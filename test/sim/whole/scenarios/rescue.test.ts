@@ -465,6 +465,35 @@ day(
   },
 );
 
+for (const replicas of [1, 3]) {
+  day(
+    `direct gets don't wait for entries that a stream of ${replicas} has lost with its disks`,
+    { nodes: 5 },
+    async (day) => {
+      const members = await day.create('S', 1, { num_replicas: replicas, allow_direct: true });
+      const emptied = members.slice(replicas === 1 ? 0 : 1);
+      const stale = members.filter((node) => !emptied.includes(node));
+      const client = day.stage.client('reader', {
+        node: day.nodes.find((node) => !members.includes(node))!,
+        stays: true,
+      });
+      day.cutPower(stale);
+      await day.fill('S', 30, client);
+      day.cutPower(emptied);
+      day.empty(emptied);
+      day.start(members);
+      for (const node of stale) {
+        await day.healthSays(node, /empty store on .*run "millrace server rescue"/);
+        await day.rescue(node);
+      }
+      await day.healthy();
+      await day.fill('S', 1, client);
+      const answer = await client.request('$JS.API.DIRECT.GET.S.S', '', { timeoutMs: 500 });
+      assert.equal(answer?.payload, [...(await day.ledger.contentOf(client, 'S')).values()].at(-1));
+    },
+  );
+}
+
 day('a stream whose only disk is emptied starts again under a new identity', {}, async (day) => {
   const only = await day.create('ONE', 5, { num_replicas: 1 });
   const { identity } = await day.ledger.lineageOf(day.client, 'ONE');

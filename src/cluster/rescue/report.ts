@@ -1,0 +1,116 @@
+/** Owns the report of a rescue: the plan before it, and afterwards what has really become of each stream. */
+import type { NodeId } from '../../base/brand.ts';
+import type { Runtime } from '../../base/runtime.ts';
+import type { GroupId } from '../../raft/index.ts';
+import type { RescuedStream, RescueReport } from '../types.ts';
+import { nodesThatAre } from './diagnosis.ts';
+import { type DiagnosedStream, type Situation, unknownGroups } from './situation.ts';
+import { type Outcome, type RescueSteps, STOPPED } from './steps.ts';
+
+const POLL_MS = 200;
+/** How long a report waits for streams whose data is being copied. The command waits a little longer. */
+const COPYING_MS = 9 * 60_000;
+/** How long it waits for a stream that has lost its leader again. */
+const STOPPED_MS = 5_000;
+
+export interface ReportSources {
+  readonly steps: Pick<RescueSteps, 'ask'>;
+  readonly runtime: Runtime;
+  readonly leaderOf: (group: GroupId) => NodeId | undefined;
+}
+
+export interface Course {
+  readonly before: Situation;
+  /** The streams that got a leader appointed, each as it was just before. */
+  readonly appointed: readonly DiagnosedStream[];
+  readonly after: Situation;
+}
+
+export function planOf(situation: Situation): RescueReport {
+  const { surveys, meta, silent, stopped } = situation;
+  return {
+    founds: false,
+    survivors: [...surveys.keys()],
+    lost: silent,
+    empty: nodesThatAre('empty', meta),
+    clusterHasMajority: meta.canElect,
+    streams: stopped.map((stream) => describe(stream, situation)),
+    unknownGroups: unknownGroups(situation),
+  };
+}
+
+/** Waits until the streams serve, including those that an earlier rescue has left to copy their data. */
+export async function resultOf({ before, appointed, after }: Course, sources: ReportSources): Promise<RescueReport> {
+  const copying = after.streams.filter(
+    ({ group, best }) => best && after.surveys.get(best)!.open[group]!.awaitsMajority,
+  );
+  const led = byGroup([...copying, ...appointed]);
+  const outcomes = await awaitOutcomes([...led.values()], sources);
+  // A stream with one replica starts empty by itself on an empty node, but the operator must learn of that.
+  const emptied = before.stopped.filter(({ copies }) => copies.length === 0);
+  const former = byGroup(before.streams);
+  const streams = Array.from(byGroup([...emptied, ...after.stopped, ...led.values()]).values(), (stream) => {
+    const { state, end } = outcomes.get(stream.group) ?? STOPPED;
+    const { members } = former.get(stream.group) ?? stream;
+    return { ...describe(stream, after), replicas: members.length, state, ...end };
+  });
+  return { ...planOf(before), streams, unknownGroups: unknownGroups(after) };
+}
+
+async function awaitOutcomes(
+  streams: readonly DiagnosedStream[],
+  sources: ReportSources,
+): Promise<ReadonlyMap<GroupId, Outcome>> {
+  const { runtime } = sources;
+  const startMs = runtime.monotonicMs();
+  const outcomes = new Map<GroupId, Outcome>();
+  /** When each stream was last seen with a leader. */
+  const ledMs = new Map<GroupId, number>();
+  for (let awaited = streams; ;) {
+    const nowMs = runtime.monotonicMs();
+    for (const [group, outcome] of await askLeaders(awaited, sources)) {
+      outcomes.set(group, outcome);
+      if (outcome.state === 'waits') ledMs.set(group, nowMs);
+    }
+    awaited = awaited.filter(
+      ({ group }) => outcomes.get(group)!.state !== 'serves' && nowMs - (ledMs.get(group) ?? startMs) < STOPPED_MS,
+    );
+    if (awaited.length === 0 || nowMs - startMs > COPYING_MS) return outcomes;
+    await new Promise<void>((resolve) => runtime.after(POLL_MS, resolve));
+  }
+}
+
+async function askLeaders(
+  streams: readonly DiagnosedStream[],
+  { steps, leaderOf }: ReportSources,
+): Promise<(readonly [GroupId, Outcome])[]> {
+  // The appointed node may have handed the stream over.
+  const leaders = streams.map(({ group, best }) => leaderOf(group) ?? best!);
+  const ask = async (node: NodeId): Promise<(readonly [GroupId, Outcome])[]> => {
+    const groups = streams.filter((_, at) => leaders[at] === node).map(({ group }) => group);
+    // If the node has failed, its streams count as stopped.
+    const answers = await steps.ask(node, 'outcomes', { groups }).catch(() => []);
+    return groups.map((group, at) => [group, answers[at] ?? STOPPED]);
+  };
+  return (await Promise.all(Array.from(new Set(leaders), ask))).flat();
+}
+
+/** Of several entries for one group, the last one counts. */
+function byGroup(streams: readonly DiagnosedStream[]): ReadonlyMap<GroupId, DiagnosedStream> {
+  return new Map(streams.map((stream) => [stream.group, stream]));
+}
+
+function describe(stream: DiagnosedStream, { surveys }: Situation): RescuedStream {
+  const { account, name, members, copies, best, rivals, group } = stream;
+  // A closed replica may have a better log.
+  const isChosen = best !== undefined && copies.every((node) => surveys.get(node)!.closed[group] === undefined);
+  return {
+    account,
+    stream: name,
+    fate: copies.length === 0 ? 'lost' : 'doubtful',
+    replicas: members.length,
+    left: copies,
+    ...(isChosen && { node: best }),
+    ...(stream.isDivided && { discarded: rivals }),
+  };
+}
