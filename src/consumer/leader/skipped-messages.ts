@@ -3,8 +3,9 @@
  * consumer may deliver them, so the consumer is rewound to the first of them, in the same entry that changes the
  * filter.
  *
- * With order by key, the position of any consumer can lie beyond its last delivery, at a message that waits for its key.
- * It is rewound to that delivery, after which a new filter applies for every other consumer.
+ * With order by key, the position of any consumer can lie beyond its last delivery, at a message that waits for its
+ * key. Such a consumer is rewound to its last delivery, so that the new filter applies from there, as it does without
+ * order by key.
  *
  * On a work queue, a rewind is impossible while a replica runs version 0.1, or a sourcing consumer keeps finished
  * messages in the stream. Then the consumer restarts instead. A restart forgets which messages clients are working

@@ -299,7 +299,7 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     return this.#flushScheduled ? new Promise((resolve) => this.#awaitingFlush.push(resolve)) : undefined;
   }
 
-  /** Resolves when the messages that wait for the stream's leader are on their way to it, or after an election's time. */
+  /** Resolves when the messages that wait for the stream's leader are sent, or after the time of an election. */
   async passed(group: GroupId): Promise<void> {
     const lane = this.#waitingIn(this.#lanes, group);
     if (lane !== undefined) await callLeader(lane, { bytes: 0, mayRepeat: true, ask: () => Promise.resolve(true) });

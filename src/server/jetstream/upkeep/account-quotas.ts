@@ -3,8 +3,8 @@
  * always known, that on other nodes is fetched at intervals. Meanwhile an account may exceed its limit by what other
  * leaders store.
  *
- * The fetched usage also lags behind removals. So a stream with `max_bytes` is not judged by it, as long as the account has
- * room for all such streams to be full.
+ * The fetched usage also lags behind removals. So a stream with `max_bytes` is not judged by it, as long as the account
+ * has room for all such streams to be full.
  */
 import { ACCOUNT_RESOURCES_EXCEEDED, NO_LIMITS_FOR_TIER } from '../../../base/api-errors.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
