@@ -21,7 +21,7 @@ const POLL_MS = 200;
 /** How long an operator's rescue waits for another one to end. */
 const TURN_MS = 60_000;
 
-export interface RescueOptions extends Omit<StepsOptions, 'endOf'> {
+export interface RescueOptions extends Omit<StepsOptions, 'endOf' | 'processOf'> {
   readonly knownNodes: KnownNodes;
   readonly logger: Logger;
   readonly leaderOf: (group: GroupId) => NodeId | undefined;
@@ -35,16 +35,14 @@ export class ClusterRescue implements Rescue {
 
   constructor(options: RescueOptions) {
     this.#options = options;
-    this.#steps = new RescueSteps({ ...options, endOf: (group) => this.#listener?.endOf(group) });
+    const processOf = (node: NodeId): string | undefined => options.knownNodes.descriptionOf(node)?.instance;
+    this.#steps = new RescueSteps({ ...options, processOf, endOf: (group) => this.#listener?.endOf(group) });
     this.#watch = new RescueWatch({
       ...options,
       tick: () => {
         this.#steps.review();
       },
-      processes: () =>
-        this.#answering()
-          .map((node) => options.knownNodes.descriptionOf(node)!.instance)
-          .join(),
+      processes: () => this.#answering().map(processOf).join(),
       obstacle: () => this.#versionObstacle(),
       look: () => this.#look(this.#participants()),
       rescue: async () => {
@@ -144,7 +142,7 @@ export class ClusterRescue implements Rescue {
     const surveys = new Map(await Promise.all(nodes.map(ask)));
     const source = catalogueSource(surveys);
     if (source === undefined) throw new Error('no node that answers has the catalogue');
-    return assess(surveys, await this.#steps.ask(source, 'catalogue', {}));
+    return assess(surveys, await this.#steps.ask(source, 'catalogue', { id }));
   }
 
   /** The nodes with JetStream that can be reached, including this one, sorted by name. */

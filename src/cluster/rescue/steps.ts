@@ -16,6 +16,10 @@ import { type CatalogueSurvey, type NodeSurvey, surveyCatalogue, surveyNode } fr
 
 const SERVICE = 'cluster.rescue';
 const STEP_TIMEOUT_MS = 10_000;
+/** A rescue gives up a node that is silent for this long, and a node gives up the rescue. */
+const SILENCE_MS = 15_000;
+const SILENCES: readonly UnavailableError['reason'][] = ['unreachable', 'linkLost', 'timeout'];
+const RETRY_MS = 200;
 /** A claim ends after this time without a step. Its holder may have failed to release it. */
 const CLAIM_MS = 45_000;
 
@@ -30,6 +34,8 @@ export interface StepsOptions {
   readonly requests: Requests;
   readonly runtime: Runtime;
   readonly isUp: (node: NodeId) => boolean;
+  /** Returns a text that changes when the node restarts. */
+  readonly processOf: (node: NodeId) => string | undefined;
   readonly endOf: (group: GroupId) => RescuedEnd | undefined;
 }
 
@@ -46,7 +52,7 @@ type Claimed<T = object> = T & { readonly id: string };
 
 interface StepTable {
   survey(question: { readonly id?: string | undefined }): Promise<NodeSurvey>;
-  catalogue(question: object): Promise<CatalogueSurvey>;
+  catalogue(question: { readonly id?: string | undefined }): Promise<CatalogueSurvey>;
   outcomes(question: { readonly groups: readonly GroupId[] }): Promise<Outcome[]>;
   claim(question: Claimed, from: NodeId): void;
   release(question: { readonly id: string }): void;
@@ -71,22 +77,48 @@ export type Step = keyof StepTable;
 export type Question<S extends Step> = Parameters<StepTable[S]>[0];
 export type Answer<S extends Step> = Awaited<ReturnType<StepTable[S]>>;
 
+interface Claim {
+  readonly id: string;
+  readonly holder: NodeId;
+  readonly process: string | undefined;
+  /** When the holder was last connected. */
+  heardMs: number;
+  untilMs: number;
+}
+
 export class RescueSteps {
   readonly #options: StepsOptions;
-  #claim: { readonly id: string; readonly holder: NodeId; untilMs: number } | undefined;
+  #claim: Claim | undefined;
 
   constructor(options: StepsOptions) {
     this.#options = options;
     options.requests.serve(SERVICE, async (from, body) => {
-      const { step, question } = JSON.parse(body.toString()) as { step: Step; question: { id?: string } };
-      if (step !== 'claim' && step !== 'release' && question.id !== undefined) this.#renew(question.id);
+      const { step, question } = JSON.parse(body.toString()) as { step: Step; question: object };
+      if (needsClaim(step, question)) this.#renew(question.id);
       const answer: unknown = await this.#table[step](question as never, from);
       return Buffer.from(JSON.stringify({ answer }));
     });
   }
 
-  /** Has `node`, which may be this one, carry out a step. @throws {UnavailableError} */
+  /**
+   * Has `node`, which may be this one, carry out a step. Within a rescue, the step is repeated if the node is silent for
+   * a moment: opening and copying thousands of streams may keep it that busy. @throws {UnavailableError}
+   */
   async ask<S extends Step>(node: NodeId, step: S, question: Question<S>): Promise<Answer<S>> {
+    const { runtime } = this.#options;
+    const endMs = runtime.monotonicMs() + (needsClaim(step, question) ? SILENCE_MS : 0);
+    for (;;) {
+      try {
+        return await this.#askOnce(node, step, question);
+      } catch (error) {
+        const isSilent = error instanceof UnavailableError && SILENCES.includes(error.reason);
+        if (!isSilent || runtime.monotonicMs() >= endMs) throw error;
+      }
+      await new Promise<void>((resolve) => runtime.after(RETRY_MS, resolve));
+    }
+  }
+
+  async #askOnce<S extends Step>(node: NodeId, step: S, question: Question<S>): Promise<Answer<S>> {
     const { requests, runtime } = this.#options;
     const body = Buffer.from(JSON.stringify({ step, question }));
     // Requests to this node itself have no time limit of their own.
@@ -104,11 +136,14 @@ export class RescueSteps {
     return (JSON.parse(reply.toString()) as { answer: Answer<S> }).answer;
   }
 
-  /** Ends the claim of a node that has failed. Call it regularly, and when a node has disconnected. */
+  /** Ends the claim of a node that has failed. Call it regularly, and when a node has connected or disconnected. */
   review(): void {
-    const { isUp, runtime } = this.#options;
-    if (this.#claim === undefined) return;
-    if (!isUp(this.#claim.holder) || runtime.monotonicMs() > this.#claim.untilMs) this.#release();
+    const { isUp, processOf, runtime } = this.#options;
+    const [claim, nowMs] = [this.#claim, runtime.monotonicMs()];
+    if (claim === undefined) return;
+    if (isUp(claim.holder)) claim.heardMs = nowMs;
+    const isGone = nowMs - claim.heardMs > SILENCE_MS || processOf(claim.holder) !== claim.process;
+    if (isGone || nowMs > claim.untilMs) this.#release();
   }
 
   readonly #table: StepTable = {
@@ -120,7 +155,8 @@ export class RescueSteps {
     outcomes: ({ groups }) => Promise.resolve(groups.map((group) => this.#outcomeOf(group))),
     claim: ({ id }, holder) => {
       if (this.#claim !== undefined) throw new UnavailableError('refused', CLAIMED);
-      this.#claim = { id, holder, untilMs: this.#options.runtime.monotonicMs() + CLAIM_MS };
+      const nowMs = this.#options.runtime.monotonicMs();
+      this.#claim = { id, holder, process: this.#options.processOf(holder), heardMs: nowMs, untilMs: nowMs + CLAIM_MS };
       this.#options.entry.holdBack(true);
     },
     release: ({ id }) => {
@@ -181,4 +217,8 @@ export class RescueSteps {
     const isReady = status.role === 'leader' ? status.ready : status.caughtUp;
     return { state: isReady ? 'serves' : 'waits', end: endOf(group) };
   }
+}
+
+function needsClaim(step: Step, question: { readonly id?: string | undefined } | object): question is Claimed {
+  return step !== 'claim' && step !== 'release' && 'id' in question && question.id !== undefined;
 }

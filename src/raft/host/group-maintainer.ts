@@ -94,6 +94,8 @@ export class GroupMaintainer implements GroupCare {
 
   async appoint({ latestTerm, ...members }: Appointment): Promise<void> {
     const group = this.#group;
+    // The appointment was repeated, and another member may lead by now.
+    if (group.core.currentTerm > latestTerm + VOTE_LEAP) return;
     await group.prepareToLead();
     if (!group.takesInputs || group.isReplacing) {
       throw new UnavailableError('closed', `group ${group.id}: its state is being replaced`);

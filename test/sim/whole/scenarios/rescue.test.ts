@@ -390,6 +390,28 @@ for (const step of ['claim', 'prepare', 'commit', 'fence', 'appoint', 'remove', 
   }
 }
 
+day('a node that stands still for some seconds at each step does not end the rescue', {}, async (day) => {
+  const [coordinator, slow, kept] = day.nodes;
+  await day.create('S', 20);
+  day.cutPower();
+  day.empty([coordinator, slow]);
+  day.start();
+  await day.healthSays(kept, /empty store on n1, n2/);
+  const frozenAt = new Set<string>();
+  const freezing = faulty(RescueSteps, {
+    ask(node, step, question) {
+      if (['commit', 'fence', 'appoint'].includes(step) && frozenAt.size < frozenAt.add(step).size) {
+        day.stage.world.node(node === coordinator.name ? slow.name : node).freeze(6000);
+      }
+      return ask.call(this, node, step, question) as never;
+    },
+  });
+  await withFaulty(freezing, async () => {
+    assert.deepEqual(resultsOf(await day.rescue(coordinator)), [['S', 'n3', 'serves', 20]]);
+  });
+  assert.deepEqual([frozenAt.size, day.hasLogged('peer.silent')], [3, true]);
+});
+
 day('two rescues at once give the cluster one new identity', {}, async (day) => {
   const [a, b, kept] = day.nodes;
   await day.create('S', 20);
