@@ -13,6 +13,10 @@ export class Fifo<T> {
     return this.#items?.at(-1);
   }
 
+  get size(): number {
+    return (this.#items?.length ?? 0) - this.#head;
+  }
+
   push(item: T): void {
     if (this.#items === undefined) this.#items = [item];
     else this.#items.push(item);

@@ -1,5 +1,7 @@
 /** Owns the subjects and the JSON of the requests about MQTT sessions, which the broker answers in each account. */
 
+export const MQTT_SESSIONS_STREAM = '$MQTT_sess';
+
 /** `LIST`, `INFO` or `DELETE` follows. */
 export const MQTT_SESSION_API = '$MQTT.API.SESSION.';
 
@@ -8,7 +10,7 @@ export interface MqttSessionSummary {
   readonly connected: boolean;
   /** The server that holds the connection. */
   readonly server?: string;
-  readonly version: '3.1.1' | '5';
+  readonly version: '3.1' | '3.1.1' | '5';
   readonly user?: string;
   readonly subscriptions: number;
   /** When the client connected or disconnected, in RFC 3339. */

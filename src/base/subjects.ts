@@ -28,7 +28,13 @@ export function hasWildcards(subject: string): boolean {
 
 /** About the memory that these subjects take as filters in a tree. */
 export function filterMemoryBytes(subjects: readonly string[]): number {
-  return subjects.reduce((sum, subject) => sum + subject.split('.').length * TREE_BYTES.token + 2 * subject.length, 0);
+  return subjects.reduce((sum, subject) => sum + tokenCount(subject) * TREE_BYTES.token + 2 * subject.length, 0);
+}
+
+function tokenCount(subject: string): number {
+  let count = 1;
+  for (let dot = subject.indexOf('.'); dot >= 0; dot = subject.indexOf('.', dot + 1)) count++;
+  return count;
 }
 
 export function isLiteralSubject(subject: string): boolean {

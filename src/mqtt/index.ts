@@ -29,11 +29,13 @@ export {
   parseFilter,
   subjectOfTopic,
   topicOfSubject,
+  widestSubjects,
   writeOrdinarySubject,
   writeOrdinaryTopic,
 } from './message/topics.ts';
 export { type Delivery, FeedPosition, parseDelivery } from './session/feed-position.ts';
 export {
+  candidatesAmong,
   type Filter,
   hasSameTerms,
   isStored,
@@ -42,9 +44,10 @@ export {
   shareKey,
   storedMatches,
   storedShares,
-  storedSubjects,
   type TopicMessage,
 } from './session/filters.ts';
+export { LiveOrder, markOf } from './session/live-order.ts';
+export { storedSubjects } from './session/stored-subjects.ts';
 export { NEW_OUTBOX, Outbox, type OutboxEffects, type OutboxState, type SavedFlight } from './session/outbox.ts';
 export {
   type Absence,

@@ -25,6 +25,8 @@ export class Message implements Publication {
   routeEnd = 0;
   /** A buffer that never changes again. While `buffer` is this one, a receiver may keep the body without a copy. */
   immutableBuffer: Buffer | undefined;
+  /** True if a client has published it itself, so that headers which speak for the MQTT broker prove nothing. */
+  isFromClient = false;
 
   /** Sets one buffer for all parts. */
   setBuffer(buffer: Buffer): void {
@@ -82,6 +84,7 @@ export class Message implements Publication {
     this.setBody(other.buffer, other.headersStart, other.payloadStart, other.payloadEnd);
     this.setRoute(other.routeBuffer, other.routeStart, other.routeEnd);
     this.immutableBuffer = other.immutableBuffer;
+    this.isFromClient = other.isFromClient;
   }
 
   /** Returns a copy in a buffer of its own, which is routed by its own subject. `headers` replace its own. */
@@ -95,6 +98,7 @@ export class Message implements Publication {
     copy.setSubject(whole, 0, subject.length);
     copy.setReply(whole, subject.length, headersStart);
     copy.setBody(whole, headersStart, headersStart + headers.length, whole.length);
+    copy.isFromClient = this.isFromClient;
     return copy;
   }
 

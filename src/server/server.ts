@@ -417,6 +417,7 @@ export class Server {
       serverName: this.#introduction.serverName,
       accounts: this.#logins.accounts,
       cluster: this.#cluster,
+      budget: this.#budget,
       options,
       serverOptions: () => this.#state.options,
       frontEnd: this.#frontEnd,

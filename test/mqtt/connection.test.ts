@@ -30,7 +30,8 @@ scenario(
     assert.equal(await knock(stage, 'same hash').ended(), 2, 'the hash of the client id is taken');
     const raw: [what: string, bytes: string, code: number | undefined][] = [
       ['level 6', '10 0c 0004 4d515454 06 02 0000 0000', 1],
-      ['MQTT 3.1', '10 0e 0006 4d5149736470 03 02 0000 0000', 1],
+      ['the name of 3.1 with level 4', '10 0e 0006 4d5149736470 04 02 0000 0000', 1],
+      ['level 5 as a bridge', '10 0c 0004 4d515454 85 02 0000 0000', 1],
       ['an empty id without a clean session', '10 0c 0004 4d515454 04 00 0000 0000', 2],
       ['the reserved flag', '10 0c 0004 4d515454 04 03 0000 0000', undefined],
       ['another packet first', 'c0 00', undefined],

@@ -134,6 +134,7 @@ scenario(
     const terms = { version: 5, properties: { receiveMaximum: 1 } } as const;
     const devices = await Promise.all(Array.from({ length: 120 }, (_, at) => connect(stage, `device${at}`, terms)));
     await Promise.all(devices.map((device) => device.subscribe({ 'kept/#': 1, live: 0 })));
+    await publisher.publish('kept/new', 'waits for the window', { qos: 1 });
     await stage.world.sleep(QUIET_MS);
     publisher.send('live', Buffer.alloc(1000 * KIB));
     await stage.world.sleep(QUIET_MS);

@@ -3,6 +3,7 @@
  * are checked where they become subjects.
  */
 import { NO_BYTES } from '../../protocol/index.ts';
+import { SHARE_PREFIX } from '../message/topics.ts';
 import { FieldReader, malformed, protocolError } from './field-reader.ts';
 import {
   type AckType,
@@ -30,6 +31,19 @@ import {
 import { type PropertyPlace, readProperties } from './properties.ts';
 
 const CONNECT_FLAGS = { reserved: 0x01, cleanStart: 0x02, will: 0x04, willRetain: 0x20, password: 0x40, user: 0x80 };
+const BRIDGE = 0x80;
+const LEVELS = {
+  MQIsdp: new Map<number, Version>([
+    [3, 3],
+    [BRIDGE | 3, 3],
+  ]),
+  MQTT: new Map<number, Version>([
+    [4, 4],
+    [BRIDGE | 4, 4],
+    [5, 5],
+  ]),
+};
+const DUP = 0x08;
 const SEND_RETAINED = ['always', 'ifNew', 'never'] as const;
 
 // Decoding is synchronous and never nested, so all connections share these.
@@ -51,6 +65,7 @@ export class PacketDecoder {
   /** Undefined until CONNECT has named a version that the broker speaks. */
   version: Version | undefined;
   readonly #handler: PacketHandler;
+  #isBridge = false;
 
   constructor(handler: PacketHandler) {
     this.#handler = handler;
@@ -63,7 +78,9 @@ export class PacketDecoder {
       throw protocolError(type === CONNECT ? 'a second CONNECT' : 'the first packet is not CONNECT');
     if (type === PUBLISH) return;
     const flags = type === PUBREL || type === SUBSCRIBE || type === UNSUBSCRIBE ? 2 : 0;
-    if ((first & 0x0f) !== flags) throw malformed(`wrong flags in a packet of type ${type}`);
+    // Version 3.1 marks a repetition of these packets.
+    const ignored = this.version === 3 && flags !== 0 ? DUP : 0;
+    if ((first & 0x0f & ~ignored) !== flags) throw malformed(`wrong flags in a packet of type ${type}`);
   }
 
   /** Passes on the packet whose body is buffer[start, end). False: the handler left it unread. @throws {PacketError} */
@@ -82,7 +99,7 @@ export class PacketDecoder {
         this.#handler.onConnect(this.#connect(), end - start);
         return true;
       case SUBSCRIBE:
-        this.#subscribe();
+        this.#subscribe(buffer[end] === first);
         return true;
       case UNSUBSCRIBE:
         this.#unsubscribe();
@@ -111,8 +128,8 @@ export class PacketDecoder {
   #publish(first: number): boolean {
     publish.qos = qosOf((first >> 1) & 3);
     publish.retain = (first & 1) !== 0;
-    publish.dup = (first & 8) !== 0;
-    if (publish.dup && publish.qos === 0) throw malformed('a PUBLISH of QoS 0 has the DUP flag');
+    publish.dup = (first & DUP) !== 0;
+    if (publish.dup && publish.qos === 0 && this.version !== 3) throw malformed('a PUBLISH of QoS 0 has the DUP flag');
     publish.buffer = fields.buffer;
     publish.topicStart = fields.skip(fields.uint16());
     publish.topicEnd = fields.at;
@@ -145,31 +162,37 @@ export class PacketDecoder {
   #connect(): Connect {
     const name = fields.text();
     if (name !== 'MQTT' && name !== 'MQIsdp') throw malformed('the protocol name is not MQTT');
-    const version = fields.byte();
-    if (name !== 'MQTT' || (version !== 4 && version !== 5))
-      throw new PacketError(REASON.unsupportedVersion, `protocol level ${version} is not supported`);
+    const level = fields.byte();
+    const version = LEVELS[name].get(level);
+    if (version === undefined)
+      throw new PacketError(REASON.unsupportedVersion, `protocol level ${level} is not supported`);
+    const isBridge = level !== version;
     this.version = version;
+    this.#isBridge = isBridge;
     const flags = fields.byte();
     const has = (flag: keyof typeof CONNECT_FLAGS): boolean => (flags & CONNECT_FLAGS[flag]) !== 0;
     const willQos = qosOf((flags >> 3) & 3);
-    if (has('reserved')) throw malformed('the reserved flag of CONNECT is set');
-    if (!has('will') && (willQos > 0 || has('willRetain'))) throw malformed('flags of a will without a will');
+    if (has('reserved') && version !== 3) throw malformed('the reserved flag of CONNECT is set');
+    if (!has('will') && (willQos > 0 || has('willRetain')) && version !== 3)
+      throw malformed('flags of a will without a will');
     if (version === 4 && has('password') && !has('user')) throw malformed('a password without a user name');
     const keepAliveS = fields.uint16();
     const properties = checkedForConnect(this.#properties('connect') ?? {});
     const clientId = fields.text();
     const will = has('will') ? this.#will(willQos, has('willRetain')) : undefined;
-    const user = has('user') ? fields.text() : '';
-    const password = has('password') ? fields.binary().toString() : '';
+    // In version 3.1 the length of the packet counts for more than these two flags.
+    const isThere = (flag: 'user' | 'password'): boolean => has(flag) && (version !== 3 || !fields.atEnd);
+    const user = isThere('user') ? fields.text() : '';
+    const password = isThere('password') ? fields.binary().toString() : '';
     fields.expectEnd();
-    return { version, clientId, cleanStart: has('cleanStart'), keepAliveS, user, password, will, properties };
+    return { version, isBridge, clientId, cleanStart: has('cleanStart'), keepAliveS, user, password, will, properties };
   }
 
   #will(qos: Qos, retain: boolean): ConnectWill {
     return { qos, retain, properties: this.#properties('will') ?? {}, topic: fields.text(), payload: fields.binary() };
   }
 
-  #subscribe(): void {
+  #subscribe(isFollowed: boolean): void {
     const id = fields.packetId();
     const [subscriptionId] = this.#properties('subscribe')?.subscriptionIds ?? [];
     if (subscriptionId === 0) throw protocolError('the subscription identifier is 0');
@@ -183,14 +206,14 @@ export class PacketDecoder {
       filters.push({
         filter,
         qos: qosOf(options & 3),
-        noLocal: (options & 4) !== 0,
-        retainAsPublished: (options & 8) !== 0,
+        noLocal: (options & 4) !== 0 || (this.#isBridge && !filter.startsWith(SHARE_PREFIX)),
+        retainAsPublished: (options & 8) !== 0 || this.#isBridge,
         sendRetained,
         subscriptionId: subscriptionId ?? 0,
       });
     }
     if (filters.length === 0) throw protocolError('a SUBSCRIBE without filters');
-    this.#handler.onSubscribe(id, filters);
+    this.#handler.onSubscribe(id, filters, isFollowed);
   }
 
   #unsubscribe(): void {

@@ -48,7 +48,7 @@ export function encodeConnack(
   version: Version,
   { reason, sessionPresent, properties }: Acceptance,
 ): Buffer | undefined {
-  const flags = sessionPresent === true ? 1 : 0;
+  const flags = sessionPresent === true && version !== 3 ? 1 : 0;
   if (version === 5) return packet(CONNACK, [Buffer.of(flags, reason), ...sized(encodeProperties(properties))]);
   const code = RETURN_CODES.get(reason);
   return code === undefined ? undefined : packet(CONNACK, [Buffer.of(flags, code)]);

@@ -1,7 +1,8 @@
-/** Owns the vocabulary of MQTT 3.1.1 and 5: packet types, reason codes, and the packets that a client sends. */
+/** Owns the vocabulary of MQTT 3.1, 3.1.1 and 5: packet types, reason codes, and the packets that a client sends. */
 
-/** The protocol level of CONNECT. 4 is MQTT 3.1.1. */
-export type Version = 4 | 5;
+/** The protocol level of CONNECT. What this code says of 3.1.1 also holds for 3.1. */
+export type Version = 3 | 4 | 5;
+export const VERSION_NAMES = { 3: '3.1', 4: '3.1.1', 5: '5' } as const;
 export type Qos = 0 | 1 | 2;
 
 export const CONNECT = 1;
@@ -103,6 +104,8 @@ export interface ConnectWill {
 
 export interface Connect {
   readonly version: Version;
+  /** True if the client is another broker, which says so by the highest bit of the protocol level. */
+  readonly isBridge: boolean;
   readonly clientId: string;
   readonly cleanStart: boolean;
   readonly keepAliveS: number;
@@ -145,7 +148,8 @@ export interface PacketHandler {
   /** Both return false to leave the packet unread. They must then have paused the reader. */
   onPublish(packet: PublishView): boolean;
   onAck(type: AckType, id: number, reason: number): boolean;
-  onSubscribe(id: number, filters: readonly FilterRequest[]): void;
+  /** `isFollowed`: the next packet is a SUBSCRIBE too, and has begun to arrive. */
+  onSubscribe(id: number, filters: readonly FilterRequest[], isFollowed: boolean): void;
   onUnsubscribe(id: number, filters: readonly string[]): void;
   onPing(): void;
   onDisconnect(reason: number, properties: Properties): void;

@@ -10,7 +10,7 @@ import { SubjectTree } from '../../base/matching/subject-tree.ts';
 const SLASH = 0x2f;
 const DOT = 0x2e;
 const DOLLAR = 0x24;
-const SHARE_PREFIX = '$share/';
+export const SHARE_PREFIX = '$share/';
 /** The broker's own subjects begin with this. Devices neither publish to them nor receive them. */
 export const OWN_PREFIX = '$MQTT.';
 

@@ -1,10 +1,13 @@
 /** Owns the subscriptions of a session, and what each makes of a message that it matches. */
+import { SubjectTree } from '../../base/matching/subject-tree.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import { subjectsCollide } from '../../base/subjects.ts';
 import type { Properties, Qos } from '../codec/packets.ts';
 import type { Envelope } from '../message/headers.ts';
 import { isCertificate, withDeathTime } from '../message/sparkplug.ts';
-import { isHiddenFrom, type ParsedFilter, topicOfSubject, widestSubjects } from '../message/topics.ts';
+import { isHiddenFrom, type ParsedFilter, topicOfSubject } from '../message/topics.ts';
+
+const FEW_FILTERS = 16;
 
 /** One granted subscription. */
 export interface Filter extends ParsedFilter {
@@ -54,11 +57,6 @@ export function hasSameTerms(a: Filter, b: Filter): boolean {
   return (['qos', 'noLocal', 'retainAsPublished', 'subscriptionId'] as const).every((term) => a[term] === b[term]);
 }
 
-/** The filters of the session's consumer, without the stream's prefix. Empty: the session needs no consumer. */
-export function storedSubjects(filters: readonly Filter[]): string[] {
-  return widestSubjects(filters.filter(isStored).flatMap(({ subjects }) => subjects));
-}
-
 /** Names a shared subscription, for all its members. */
 export function shareKey({ filter }: Filter): string {
   return `share-${shortHash(filter)}`;
@@ -67,6 +65,13 @@ export function shareKey({ filter }: Filter): string {
 /** The shared subscriptions that need a consumer. */
 export function storedShares(filters: readonly Filter[]): Filter[] {
   return filters.filter(({ qos, group }) => qos > 0 && group !== undefined);
+}
+
+/** Returns a function that finds the filters which may match a subject, without trying each of many. */
+export function candidatesAmong(filters: readonly Filter[]): (subject: string) => readonly Filter[] {
+  if (filters.length <= FEW_FILTERS) return () => filters;
+  const tree = new SubjectTree(filters.flatMap((filter) => filter.subjects.map((each) => [each, filter] as const)));
+  return (subject) => tree.including(subject);
 }
 
 /** The filters through which the session with this key gets the stored message `seq`. */

@@ -19,6 +19,8 @@ const STORED_IDS = 0xe000;
 const LAST_ID = 0xffff;
 /** Memory of a waiting message, beside its topic and payload. */
 const QUEUED_BYTES = 300;
+/** With so many topics that live messages have passed, those wait for the retained ones again. */
+const MAX_PASSED_TOPICS = 16_384;
 
 /** `received`: PUBREC has arrived, and is being saved. `released`: PUBREL was sent. */
 type Step = 'queued' | 'sent' | 'received' | 'released' | 'done';
@@ -68,6 +70,8 @@ class Flight {
   sentAtMs = 0;
   /** Its part of `unacknowledgedRetainedBytes`. */
   retainedBytes = 0;
+  /** For a retained message: the hold of its subscription. */
+  hold = 0;
 
   constructor(source: Flight['source'], seq: number) {
     this.source = source;
@@ -96,9 +100,8 @@ export class Outbox {
   /** Stored messages from the saved state that the consumer has not delivered again yet, in the order of the stream. */
   readonly #expected = new Fifo<Flight>();
   readonly #queue = new Fifo<Flight>();
-  /** Retained messages go before all others, and QoS 0 waits for them in `#live`. */
+  /** Retained messages go before all others, until `letPass`. */
   readonly #retained = new Fifo<Flight>();
-  readonly #live = new Fifo<Flight>();
   /** In the order of sending. */
   readonly #byId = new Map<number, Flight>();
   #inFlight = 0;
@@ -109,6 +112,10 @@ export class Outbox {
   #holds = 0;
   /** While there are holds: how often each topic's retained message was replaced by a message that waits here. */
   #replacements: Map<string, number> | undefined;
+  /** Number of calls of `hold` so far. */
+  #lastHold = 0;
+  /** Defined after `letPass`: the topics that were sent since, each with the last hold before that. */
+  #passed: Map<string, number> | undefined;
 
   constructor(
     effects: OutboxEffects,
@@ -128,14 +135,24 @@ export class Outbox {
     }
   }
 
-  /** True if a message of QoS 0 may go straight to the client. */
+  /** True if no retained messages are being read or sent. */
   get isOpen(): boolean {
     return this.#holds === 0 && this.#retained.first === undefined;
   }
 
+  /** True if a message of QoS 0 may go straight to the client. */
+  get isClear(): boolean {
+    return this.isOpen && this.#queue.first === undefined;
+  }
+
+  /** Number of the consumer's messages that the outbox has not acknowledged yet. */
+  get storedCount(): number {
+    return this.#stored.size;
+  }
+
   /** True if a message of QoS 1 would go straight to the client. */
   get sendsAtOnce(): boolean {
-    return this.isOpen && this.#queue.first === undefined && this.#inFlight < this.#window;
+    return this.#mayLeave(this.#queue) && this.#queue.first === undefined && this.#inFlight < this.#window;
   }
 
   get hasRetained(): boolean {
@@ -159,8 +176,12 @@ export class Outbox {
 
   /** Takes a message of QoS 0. */
   live(message: Outgoing): void {
-    if (this.isOpen) this.#effects.send(message, 0, false);
-    else this.#admit(new Flight('live', 0), message, this.#live);
+    if (this.#mayLeave(this.#queue) && this.#queue.first === undefined) {
+      this.#passed?.set(message.topic, this.#lastHold);
+      this.#effects.send(message, 0, false);
+    } else {
+      this.#admit(new Flight('live', 0), message, this.#queue);
+    }
   }
 
   /** Takes the consumer's next message. `message` undefined: the client must not get it. */
@@ -206,17 +227,26 @@ export class Outbox {
     this.#pump(nowMs);
   }
 
-  /** Keeps all other messages back until `release`, so that none is followed by an older retained one. */
-  hold(): void {
+  /** Keeps all other messages back until `release`, so that none is followed by an older retained one. Returns its number. */
+  hold(): number {
     this.#holds++;
     this.#replacements ??= new Map();
+    return ++this.#lastHold;
   }
 
-  /** Takes a retained message, between `hold` and `release`. */
-  retained(seq: number, message: Outgoing, nowMs: number): void {
+  /** Other messages have waited long enough. They go first now, and the older retained ones of their topics are left out. */
+  letPass(nowMs: number): void {
+    if (!this.isOpen) this.#passed ??= new Map();
+    this.#pump(nowMs);
+  }
+
+  /** Takes a retained message, between `hold` and `release`. `hold`: the one with which its subscription began. */
+  retained(seq: number, message: Outgoing, nowMs: number, hold = this.#lastHold): void {
     // It may be the later of two messages that wait, and would overtake the earlier one.
     if ((this.#replacements?.get(message.topic) ?? 0) > 1) return;
-    this.#admit(new Flight('retained', seq), message, this.#retained);
+    const flight = new Flight('retained', seq);
+    flight.hold = hold;
+    this.#admit(flight, message, this.#retained);
     this.#pump(nowMs);
   }
 
@@ -227,7 +257,7 @@ export class Outbox {
 
   /** The connection has closed. Frees the waiting messages, which its next one gets from their streams, if at all. */
   dropQueued(): void {
-    for (const queue of [this.#retained, this.#live, this.#queue])
+    for (const queue of [this.#retained, this.#queue])
       for (let flight = queue.shift(); flight !== undefined; flight = queue.shift()) flight.message = undefined;
     this.queuedBytes = 0;
   }
@@ -304,17 +334,17 @@ export class Outbox {
     }
     // Most messages leave within this call, so their payload is only copied if they have to wait.
     const leavesNow = queue.first === undefined && this.#mayLeave(queue) && this.#hasRoomFor(flight, message);
-    flight.message =
-      leavesNow || message.isShared === true ? message : { ...message, payload: Buffer.from(message.payload) };
-    this.queuedBytes += bytesOf(message);
+    flight.message = leavesNow ? message : withOwnPayload(message);
+    this.queuedBytes += queuedBytesOf(message);
     queue.push(flight);
     if (message.wasRetained && queue !== this.#retained)
       this.#replacements?.set(message.topic, (this.#replacements.get(message.topic) ?? 0) + 1);
   }
 
   #pump(nowMs: number): void {
+    if (this.#passed !== undefined) this.#drain(this.#queue, nowMs);
     this.#drain(this.#retained, nowMs);
-    this.#drain(this.#live, nowMs);
+    if (this.isOpen) this.#passed = undefined;
     this.#drain(this.#queue, nowMs);
     let last: Flight | undefined;
     while (this.#stored.first?.step === 'done') {
@@ -327,7 +357,7 @@ export class Outbox {
   }
 
   #mayLeave(queue: Fifo<Flight>): boolean {
-    return queue === this.#retained || this.isOpen;
+    return queue === this.#retained || this.isOpen || (this.#passed?.size ?? Infinity) < MAX_PASSED_TOPICS;
   }
 
   #drain(queue: Fifo<Flight>, nowMs: number): void {
@@ -336,8 +366,12 @@ export class Outbox {
       if (flight.step === 'queued' && !this.#hasRoomFor(flight, message)) return;
       queue.shift();
       flight.message = undefined;
-      this.queuedBytes -= bytesOf(message);
-      if (flight.step === 'queued') this.#send(flight, message, nowMs);
+      this.queuedBytes -= queuedBytesOf(message);
+      if (flight.step !== 'queued') continue;
+      if (queue === this.#queue) this.#passed?.set(message.topic, this.#lastHold);
+      const isOutdated = queue === this.#retained && (this.#passed?.get(message.topic) ?? -1) >= flight.hold;
+      if (isOutdated) this.#abandon(flight);
+      else this.#send(flight, message, nowMs);
     }
   }
 
@@ -434,7 +468,12 @@ function storedId(seq: number): number {
   return ((seq - 1) % STORED_IDS) + 1;
 }
 
-function bytesOf({ topic, payload }: Outgoing): number {
+/** Returns a message that may wait. */
+export function withOwnPayload(message: Outgoing): Outgoing {
+  return message.isShared === true ? message : { ...message, payload: Buffer.from(message.payload) };
+}
+
+export function queuedBytesOf({ topic, payload }: Outgoing): number {
   return QUEUED_BYTES + topic.length + payload.length;
 }
 

@@ -14,6 +14,8 @@ import { NEW_OUTBOX, type OutboxState } from './outbox.ts';
 export const NEVER_S = 0xffffffff;
 /** Ends the reference's key for the parent of a filter that ends in `/#`. */
 const PARENT_SUFFIX = ' fwc';
+/** More filters than this are not repeated in the reference's form, which would double the record. */
+const MAX_REFERENCE_FILTERS = 4096;
 
 export interface Will {
   readonly message: TopicMessage;
@@ -108,7 +110,8 @@ export function willDueAtMs(absence: Absence, maxExpiryMs: number): number {
 
 interface OwnJson extends Omit<SessionRecord, 'clientId' | 'will' | 'filters'> {
   readonly will?: (Omit<Will, 'message'> & { subject: string; headers: string; payload: string }) | undefined;
-  readonly filters: readonly Omit<Filter, 'subjects' | 'group'>[];
+  readonly filters: readonly (Pick<Filter, 'filter' | 'qos' | 'subscriptionId' | 'afterSeq'> &
+    Partial<Record<'noLocal' | 'retainAsPublished', boolean | undefined>>)[];
 }
 
 interface RecordJson {
@@ -124,7 +127,7 @@ interface RecordJson {
 export function encodeRecord(record: SessionRecord): Buffer {
   const { clientId, will, filters } = record;
   const subs: Record<string, number> = Object.create(null) as Record<string, number>;
-  for (const { subjects, group, qos } of filters) {
+  for (const { subjects, group, qos } of filters.length > MAX_REFERENCE_FILTERS ? [] : filters) {
     if (group !== undefined) continue;
     for (const [at, subject] of subjects.entries()) subs[at === 0 ? subject : subject + PARENT_SUFFIX] = qos;
   }
@@ -139,7 +142,14 @@ export function encodeRecord(record: SessionRecord): Buffer {
       isPostponed: will.isPostponed,
     },
     filters: filters.map(({ filter, qos, noLocal, retainAsPublished, subscriptionId, afterSeq }) => {
-      return { filter, qos, noLocal, retainAsPublished, subscriptionId, afterSeq };
+      return {
+        filter,
+        qos,
+        noLocal: noLocal || undefined,
+        retainAsPublished: retainAsPublished || undefined,
+        subscriptionId,
+        afterSeq,
+      };
     }),
   };
   const json: RecordJson = { origin: record.server, id: clientId, clean: record.expiryS === 0, subs, millrace };
@@ -226,7 +236,7 @@ function referenceRecord({ id, origin, clean, subs, cons, pubrel }: RecordJson, 
 }
 
 function withSubjects(terms: OwnJson['filters'][number]): Filter[] {
-  const { filter, qos, noLocal, retainAsPublished, subscriptionId, afterSeq } = terms;
+  const { filter, qos, noLocal = false, retainAsPublished = false, subscriptionId, afterSeq } = terms;
   const parsed = parseFilter(filter);
   if (parsed === undefined) return [];
   const { subjects, group } = parsed;

@@ -3,7 +3,7 @@ import { goDurationText } from '../../base/time/go-duration.ts';
 import type { SecurityOptions } from './options.ts';
 import { type OwnLoginDraft, ownLoginRows, ownSecurity, type ServerLogin } from './own-login.ts';
 import type { Position, Problems } from './problems.ts';
-import { DEFAULT_HOST, domain, duration, flag, integer, port, type Reading, text } from './readers.ts';
+import { DEFAULT_HOST, domain, duration, flag, integer, port, type Reading, storageSize, text } from './readers.ts';
 import { listen, section } from './section.ts';
 import { type DraftOf, option, optional, rowsOf, valuesOf, type ValuesOf } from './table.ts';
 import { describeTls, tls } from './tls.ts';
@@ -61,6 +61,13 @@ export const MQTT = {
 
   /** Most messages that wait for an absent session or a shared subscription. The oldest are dropped. */
   maxQueuedMessages: option('max_queued_messages', count, 100_000, LIMIT),
+  /** The same in bytes, also while the client is connected. Undefined: it follows the storage limit. */
+  maxQueuedBytes: optional('max_queued_bytes', storageSize({ min: -1 }), {
+    settle: (given) => (given === undefined ? given : orInfinity(given)),
+    show: (value) => (value === Infinity ? 0 : value),
+  }),
+  /** For each session. */
+  maxFilters: option('max_filters', count, 65_536, LIMIT),
   /** Longest time that a message waits for a session. */
   maxMessageAgeMs: option('max_message_age', age, 7 * DAY_MS, TIME_LIMIT),
   /** Longest time that a session outlives its connection. */

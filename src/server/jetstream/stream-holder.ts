@@ -118,7 +118,8 @@ export class StreamHolder {
           const status = this.#parts.streams.get(group)?.instance.status;
           return status?.role === 'leader' && status.ready;
         };
-        return this.limits.gate({ account, group, storage, replicas, hasMaxBytes, isLedHere, seekRoom });
+        const name = (): string | undefined => cluster.catalogue.streamOfGroup(group)?.name;
+        return this.limits.gate({ account, name, group, storage, replicas, hasMaxBytes, isLedHere, seekRoom });
       },
       statusChanged: (group, status) => {
         cluster.groupStatusChanged(group, status);

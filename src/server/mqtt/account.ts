@@ -3,7 +3,7 @@ import type { BrokerContext } from './context.ts';
 import { Dispatch } from './publish/dispatch.ts';
 import { Releases } from './publish/releases.ts';
 import { Directory } from './sessions/directory.ts';
-import { Janitor } from './sessions/janitor.ts';
+import { Janitor, type JanitorPlace } from './sessions/janitor.ts';
 import { Sessions, type SessionStores } from './sessions/sessions.ts';
 import { Shares } from './sessions/shares.ts';
 import { Consumers } from './store/consumers.ts';
@@ -12,12 +12,9 @@ import { RetainedMessages } from './store/retained.ts';
 import { StreamLink } from './store/stream-link.ts';
 import { type StreamPlace, Streams } from './store/streams.ts';
 
-export interface AccountPlace extends StreamPlace {
+export interface AccountPlace extends StreamPlace, JanitorPlace {
   /** The domain behind a leaf link that holds the streams; empty if it has no name. Undefined: this cluster does. */
   readonly remoteDomain: string | undefined;
-  readonly isAlone: boolean;
-  /** Whether the stream of sessions is known to exist. */
-  readonly hasRecords: () => boolean;
   /** Undefined: that account has no sessions. */
   readonly linkOf: (account: string) => StreamLink | undefined;
 }

@@ -7,7 +7,7 @@ import type { AccountRegistry } from '../accounts/account-registry.ts';
 import type { ForeignClient } from '../client/client.ts';
 import type { ConnectionContext } from '../client/connection-context.ts';
 import type { ConnectionOrigin } from '../client/connection.ts';
-import type { AccountOptions, ServerOptions } from '../config/index.ts';
+import type { AccountOptions, ServerOptions, StorageBudget } from '../config/index.ts';
 import { MqttAccount } from './account.ts';
 import { MqttConnection } from './client/connection.ts';
 import type { BrokerContext } from './context.ts';
@@ -18,6 +18,8 @@ import { Departures } from './sessions/departures.ts';
 import { MESSAGES, SESSIONS } from './store/streams.ts';
 
 const DEFAULT_REPLICAS = 3;
+/** Stands in for the storage limit of another domain, which this node doesn't know. */
+const FAR_STORAGE_BYTES = 4 * 2 ** 30;
 /** Time for the last sessions' records and wills when the server stops. Other nodes do what is left. */
 const STOP_MS = 3000;
 /** `default_js_domain` is a mapping of the API's subjects. */
@@ -28,6 +30,8 @@ export interface BrokerParts extends Omit<BrokerContext, 'counters' | 'denials' 
   readonly accounts: AccountRegistry;
   /** Undefined: the server has neither streams nor other nodes. */
   readonly cluster: ClusterNode | undefined;
+  /** Undefined: the server has no JetStream. */
+  readonly budget: StorageBudget | undefined;
 }
 
 export class Broker {
@@ -125,6 +129,9 @@ export class Broker {
       domain: domain || undefined,
       remoteDomain,
       isAlone: this.#parts.cluster?.clustered !== true && leafNodes === undefined,
+      mayBeCutOff: () => (remoteDomain === undefined ? this.#isInMinority() : !account.link.isAnswering),
+      storageBytes: () => (remoteDomain === undefined ? this.#storageBytes(name) : FAR_STORAGE_BYTES),
+      maxPayloadBytes: () => this.#parts.serverOptions().maxPayloadBytes,
       replicas: () => (remoteDomain === undefined ? this.#replicas() : undefined),
       hasRecords: () => isInCatalogue(SESSIONS) || account.streams.isEnsured,
       linkOf: (other) =>
@@ -135,6 +142,20 @@ export class Broker {
     this.#accounts.set(name, account);
     return account;
   };
+
+  #isInMinority(): boolean {
+    const { cluster, router } = this.#parts;
+    const reached = [...router.peers()].filter(({ isStalled }) => !isStalled).length + 1;
+    return 2 * reached <= (cluster?.catalogue.nodes().length ?? 1);
+  }
+
+  /** An account's limit counts each replica, unless it is that of a tier. */
+  #storageBytes(account: string): number {
+    const limits = this.#known.get(account)?.options.jetStream;
+    const replicas = this.#context.options().streamReplicas ?? this.#replicas() ?? 1;
+    const ofAccount = limits?.tiers?.[`R${replicas}`]?.maxStorageBytes ?? (limits?.maxStorageBytes ?? 0) / replicas;
+    return Math.min(this.#parts.budget?.maxFileBytes || FAR_STORAGE_BYTES, ofAccount > 0 ? ofAccount : Infinity);
+  }
 
   #defaultDomain(account: string): string | undefined {
     const mapping = this.#known.get(account)?.options.mappings.find(({ source }) => source === '$JS.API.>');

@@ -2,7 +2,7 @@
 
 export class MqttCounters {
   /** Clients that are connected now. */
-  readonly connections = { '3.1.1': 0, '5': 0 };
+  readonly connections = { '3.1': 0, '3.1.1': 0, '5': 0 };
   /** Messages from and to clients, by QoS. */
   readonly received: [number, number, number] = [0, 0, 0];
   readonly sent: [number, number, number] = [0, 0, 0];

@@ -11,7 +11,7 @@ import {
 } from '../../base/mqtt-session-api.ts';
 import { shortHash } from '../../base/short-hash.ts';
 import { isLiteralSubject } from '../../base/subjects.ts';
-import { decodeHeaders, endsAtMs, isText, OWN_PREFIX, topicOfSubject } from '../../mqtt/index.ts';
+import { decodeHeaders, endsAtMs, isText, OWN_PREFIX, topicOfSubject, VERSION_NAMES } from '../../mqtt/index.ts';
 import type { Publication } from '../../protocol/index.ts';
 import type { Publisher } from '../router/types.ts';
 import type { MqttAccount } from './account.ts';
@@ -153,7 +153,7 @@ export class Services {
       client_id: entry.clientId,
       connected: entry.connected,
       ...(entry.connected && { server: entry.server }),
-      version: entry.version === 5 ? '5' : '3.1.1',
+      version: VERSION_NAMES[entry.version],
       ...(entry.user !== '' && { user: entry.user }),
       subscriptions: entry.filterCount,
       since: new Date(entry.sinceMs).toJSON(),

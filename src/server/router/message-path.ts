@@ -23,6 +23,8 @@ import type { Handler, Hop, StreamImport, Subscription } from './subscription.ts
 const MAX_COPIED_BYTES = 1024 * 1024;
 
 export class MessagePath {
+  /** Counts the messages, so that a receiver can tell a second subscription's copy from a second message. */
+  serial = 0;
   readonly #runtime: Runtime;
   /** The current message as an importing account sees it. Receivers copy it before they publish. */
   readonly #imported = new Message();
@@ -50,6 +52,7 @@ export class MessagePath {
   deliver(source: Source, match: MatchResult, given: Message): boolean {
     source.account.statistics.matches++;
     if (match.empty) return false;
+    this.serial = (this.serial + 1) | 0;
     let { origin } = source;
     if (source.mapping !== undefined) {
       if (origin.mapped === 'drop' || source.isLost) return false;

@@ -97,6 +97,8 @@ export class PublishGate {
     const wasMapped = source.mapping !== undefined;
     const message = this.#parts.path.map(source, given, isSame);
     const { buffer, subjectStart, subjectEnd } = message;
+    // A device's messages have the broker's headers.
+    message.isFromClient = this.#reserved === undefined;
     this.#isSubjectStale = false;
     this.isNewSubject = !isSame || wasMapped || source.mapping !== undefined;
     if (this.isNewSubject) this.#isSubjectRefused = !this.allows(buffer, subjectStart, subjectEnd);

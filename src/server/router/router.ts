@@ -444,6 +444,7 @@ export class SubjectRouter implements Router {
     message.setBuffer(NO_BYTES);
     message.setReply(NO_BYTES, 0, 0);
     message.setRoute(NO_BYTES, 0, 0);
+    message.isFromClient = false;
     this.#spare = message;
   }
 

@@ -82,6 +82,8 @@ export interface CaptureHandler {
   readonly stream?: string | undefined;
   /** False if the stream has `no_ack`. */
   readonly acknowledges?: boolean;
+  /** The stream refuses a message whose headers and payload are larger. */
+  readonly maxMessageBytes?: number;
   /** Bytes captured but not stored yet. A consumer that delivers into the stream is slowed down by it. */
   readonly pendingBytes?: number;
   /**

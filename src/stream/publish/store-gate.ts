@@ -12,9 +12,17 @@ import type { Proposer } from './proposer.ts';
 import type { PublishReplies } from './publish-replies.ts';
 import { SplitSubmission } from './split-submission.ts';
 
-/** `refused`: only `roomBytes` more may be stored. `moving`: leadership is moving to a node that has room. */
-export type Shortage =
-  { readonly kind: 'refused'; readonly error: ApiError; readonly roomBytes: number } | { readonly kind: 'moving' };
+/** `moving`: leadership is moving to a node that has room. */
+export type Shortage = Refusal | { readonly kind: 'moving' };
+
+interface Refusal {
+  readonly kind: 'refused';
+  readonly error: ApiError;
+  /** Only so much more may be stored. */
+  readonly roomBytes: number;
+  /** The stream may still grow by this much during the shortage, and by as much again on subjects that it has. */
+  readonly graceBytes?: number;
+}
 
 /** The node's limits for what a stream's leader may store. */
 export interface StoreGate {
@@ -41,6 +49,8 @@ export interface StoreAdmissionOptions {
 export class StoreAdmission {
   readonly #options: StoreAdmissionOptions;
   readonly #view = emptyMessageView();
+  /** The stream's size when the present shortage began. */
+  #bytesAtShortage: number | undefined;
 
   constructor(options: StoreAdmissionOptions) {
     this.#options = options;
@@ -49,10 +59,21 @@ export class StoreAdmission {
   submit(submission: Submission): void {
     const { messages, count } = submission;
     const shortage = this.#shortage(messages.length + count * MAX_EXTRA_BYTES);
+    if (shortage === undefined) this.#bytesAtShortage = undefined;
     if (shortage === undefined) this.#take(submission);
     else if (shortage.kind === 'moving') submission.settle({ kind: 'refused', reason: 'notLeader' });
-    else this.#takeWhatFits(submission, shortage);
+    else this.#takeInShortage(submission, shortage);
     this.noteHeld();
+  }
+
+  #takeInShortage(submission: Submission, refusal: Refusal): void {
+    const { graceBytes = 0 } = refusal;
+    const heldBytes = this.#heldBytes();
+    this.#bytesAtShortage = Math.min(this.#bytesAtShortage ?? heldBytes, heldBytes);
+    const grownBytes = heldBytes - this.#bytesAtShortage;
+    if (grownBytes < graceBytes) this.#take(submission);
+    else if (grownBytes < 2 * graceBytes) this.#takeKnown(submission, new IndexGrowth(this.#options.state, false));
+    else this.#takeWhatFits(submission, refusal);
   }
 
   /** Checks that `bytes` more can be stored. @throws {NoRoomError} @throws {UnavailableError} */
@@ -134,7 +155,7 @@ export class StoreAdmission {
   }
 
   /** Accepts the first messages as long as there is room, and answers the others with the error. */
-  #takeWhatFits(submission: Submission, { error, roomBytes }: Extract<Shortage, { readonly kind: 'refused' }>): void {
+  #takeWhatFits(submission: Submission, { error, roomBytes }: Refusal): void {
     const { messages, count, isSourced = false } = submission;
     const split = new SplitSubmission(submission, this.#options.replies);
     const { ordinals, end } = this.#fitting(submission, roomBytes);

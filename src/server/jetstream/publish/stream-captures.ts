@@ -104,8 +104,7 @@ export class StreamCaptures {
       this.#add(assignment, config);
       return;
     }
-    capture.ingest.setNoAck(config.noAck);
-    capture.ingest.duplicateWindowMs = config.duplicateWindowMs;
+    capture.ingest.follow(config);
     const subjects = this.#subjectsOf(assignment);
     if (sameSubjects(capture.subjects, subjects)) return;
     const withdrawOld = capture.withdraw;
@@ -130,7 +129,7 @@ export class StreamCaptures {
       quota: this.#quota,
       noAck: config.noAck,
     });
-    ingest.duplicateWindowMs = config.duplicateWindowMs;
+    ingest.follow(config);
     const subjects = this.#subjectsOf(assignment);
     const withdraw = this.#addCapture(account, subjects, ingest);
     this.#captures.set(group, { ingest, subjects, withdraw });

@@ -8,7 +8,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { renewedIfEmpty } from '../../../base/collections.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { GroupId } from '../../../raft/index.ts';
-import type { SubmissionOutcome } from '../../../stream/index.ts';
+import type { StreamConfig, SubmissionOutcome } from '../../../stream/index.ts';
 import type { RefusalCounts } from '../../client/refusal-counts.ts';
 import type { CaptureHandler, Publication, Publisher, Router } from '../../router/types.ts';
 import { LeaderTask, type Lane, type LeaderRoute } from '../leader-route.ts';
@@ -111,6 +111,7 @@ export class StreamIngest implements CaptureHandler {
   readonly #acks: PublishAckWriter;
   readonly #refusals: RefusalCounts;
   #keepReplies: boolean;
+  maxMessageBytes = Infinity;
   #open: OpenSubmission | undefined;
   readonly #pool: SubmissionPool;
   readonly #quota: SenderQuota;
@@ -180,8 +181,11 @@ export class StreamIngest implements CaptureHandler {
     return this.#keepReplies;
   }
 
-  setNoAck(noAck: boolean): void {
+  /** Takes the stream's present settings. */
+  follow({ noAck, duplicateWindowMs, maxMsgSize }: StreamConfig): void {
     this.#keepReplies = !noAck;
+    this.duplicateWindowMs = duplicateWindowMs;
+    this.maxMessageBytes = maxMsgSize < 0 ? Infinity : maxMsgSize;
   }
 
   capture(publication: Publication, publisher: Publisher): boolean {

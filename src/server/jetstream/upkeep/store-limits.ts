@@ -6,6 +6,7 @@
  */
 import { INSUFFICIENT_RESOURCES } from '../../../base/api-errors.ts';
 import type { MemoryPressure } from '../../../base/memory-pressure.ts';
+import { MQTT_SESSIONS_STREAM } from '../../../base/mqtt-session-api.ts';
 import type { GroupId } from '../../../raft/index.ts';
 import type { Shortage, StoreGate } from '../../../stream/index.ts';
 import type { ServerLimits } from '../../../api/index.ts';
@@ -13,6 +14,8 @@ import type { AccountQuotas } from './account-quotas.ts';
 import type { Storage, StoreTotals } from './store-totals.ts';
 
 const NO_MEMORY: Shortage = { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 };
+/** An MQTT device must write its session's record before it can take the messages that fill the store. */
+const SESSIONS_GRACE_BYTES = 4 * 1024 * 1024;
 
 export interface StoreLimitsOptions {
   readonly totals: StoreTotals;
@@ -42,6 +45,7 @@ export class StoreLimits {
   /** The limits for one stream. They apply while this node leads it. */
   gate(stream: {
     readonly account: string;
+    readonly name: () => string | undefined;
     readonly group: GroupId;
     readonly storage: Storage;
     readonly replicas: () => number;
@@ -53,6 +57,10 @@ export class StoreLimits {
     const { account, group, storage } = stream;
     const { pressureOf, quotas } = this.#options;
     const noteTotal = this.#options.totals.stream(account, storage, stream.replicas);
+    const withGrace = (shortage: Shortage | undefined): Shortage | undefined =>
+      shortage?.kind === 'refused' && stream.name() === MQTT_SESSIONS_STREAM
+        ? { ...shortage, graceBytes: SESSIONS_GRACE_BYTES }
+        : shortage;
     let heldBytes = 0;
     return {
       holds: (bytes) => {
@@ -70,13 +78,17 @@ export class StoreLimits {
         const roomBytes = isLow ? 0 : this.#roomBytes(storage);
         // A stream that removes as much as it stores needs no additional room.
         if (isLow || (bytes > 0 && bytes > roomBytes)) {
-          return stream.seekRoom() ? { kind: 'moving' } : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes };
+          return withGrace(
+            stream.seekRoom() ? { kind: 'moving' } : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes },
+          );
         }
-        return quotas.shortage(account, storage, {
-          bytes,
-          replicas: stream.replicas(),
-          hasMaxBytes: stream.hasMaxBytes(),
-        });
+        return withGrace(
+          quotas.shortage(account, storage, {
+            bytes,
+            replicas: stream.replicas(),
+            hasMaxBytes: stream.hasMaxBytes(),
+          }),
+        );
       },
     };
   }

@@ -18,6 +18,7 @@ import {
   type PublishView,
   PUBREL,
   REASON,
+  VERSION_NAMES,
 } from '../../../mqtt/index.ts';
 import type { CloseReason } from '../../../protocol/index.ts';
 import type { ForeignClient } from '../../client/client.ts';
@@ -240,7 +241,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     this.#trace(
       `CONNECT version=${connect.version} clean=${String(connect.cleanStart)} keepAlive=${connect.keepAliveS}`,
     );
-    if (connect.clientId === '' && connect.version === 4 && !connect.cleanStart)
+    if (connect.clientId === '' && connect.version !== 5 && !connect.cleanStart)
       throw new PacketError(REASON.invalidClientId, 'an empty client id needs a clean session');
     if (connect.properties.authenticationMethod !== undefined)
       throw new PacketError(REASON.badAuthenticationMethod, 'no method of enhanced authentication is supported');
@@ -274,11 +275,12 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     return true;
   }
 
-  onSubscribe(id: number, filters: readonly FilterRequest[]): void {
+  onSubscribe(id: number, filters: readonly FilterRequest[], isFollowed: boolean): void {
     this.#trace(`SUBSCRIBE ${filters.map(({ filter, qos }) => `${filter} qos=${qos}`).join(', ')}`);
     if (filters.some(({ filter, noLocal }) => noLocal && parseFilter(filter)?.group !== undefined))
       throw new PacketError(REASON.protocolError, 'a shared subscription has No Local');
-    this.#lifecycle!.session!.subscribe(id, filters);
+    this.#lifecycle!.session!.gather(id, filters);
+    if (!isFollowed) this.#lifecycle!.session!.subscribe();
   }
 
   onUnsubscribe(id: number, filters: readonly string[]): void {
@@ -348,7 +350,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   #accept(acceptance: Acceptance): void {
     const { version } = this.output;
     this.#isAccepted = true;
-    this.#broker.context.counters.connections[version === 5 ? '5' : '3.1.1']++;
+    this.#broker.context.counters.connections[VERSION_NAMES[version]]++;
     this.transport.silentSinceMs = this.#context.runtime.monotonicMs();
     this.transport.writer.bytes(encodeConnack(version, acceptance)!);
     this.transport.flushSoon();
@@ -405,6 +407,7 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
 
   afterRead(): void {
     this.#lifecycle?.intake?.closeBatch();
+    if (!this.closed) this.#lifecycle?.session?.subscribe();
   }
 
   beforeFlush(): boolean {
@@ -458,10 +461,10 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   #sayFarewell({ code, reason, why }: Ending): void {
     const { counters } = this.#broker.context;
     const version = this.transport.reader.version ?? (code === REASON.unsupportedVersion ? 4 : undefined);
-    if (this.#isAccepted) counters.connections[version === 5 ? '5' : '3.1.1']--;
+    if (this.#isAccepted) counters.connections[VERSION_NAMES[this.output.version]]--;
     if (code === REASON.success) return;
     if (!this.#isAccepted) counters.refusedConnects[refusalKind(code)]++;
-    if (version === undefined || (this.#isAccepted && version === 4)) return;
+    if (version === undefined || (this.#isAccepted && version !== 5)) return;
     // A refused login is not explained.
     const mayExplain =
       why !== undefined &&

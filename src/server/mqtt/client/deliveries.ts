@@ -1,16 +1,20 @@
 /**
  * Owns the paths by which messages reach one connected session. What is published with QoS 0, and all for a
  * subscription of QoS 0, comes live from the router. The rest comes from the session's consumer, or from that of a
- * shared subscription. The outbox then decides what is sent when.
+ * shared subscription. `LiveOrder` merges the first two, and the outbox then decides what is sent when.
  */
 import { byteString } from '../../../base/byte-string.ts';
 import { headerValue } from '../../../base/headers/header-block.ts';
 import {
   bareQos,
+  candidatesAmong,
   decodeHeaders,
   type Delivery,
   FeedPosition,
   type Filter,
+  isStored,
+  LiveOrder,
+  markOf,
   Outbox,
   type OutboxEffects,
   type OutboxState,
@@ -31,19 +35,23 @@ import type { Identity } from '../../client/rights/connection-auth.ts';
 import { type Subscriber, Subscription } from '../../router/index.ts';
 import type { Publisher } from '../../router/types.ts';
 import type { MqttAccount } from '../account.ts';
-import { type BrokerContext, wallMs } from '../context.ts';
-import { storedMessageOf, subjectOf } from '../message-layout.ts';
+import { type BrokerContext, delay, wallMs } from '../context.ts';
+import { MESSAGE_PREFIX, storedMessageOf, subjectOf } from '../message-layout.ts';
 import { replySubjectOf } from '../publish/response-routes.ts';
 import { mayReceive, maySubscribe } from '../sessions/readers.ts';
 import type { Share, SharedJob, ShareMember } from '../sessions/share.ts';
 import { type ConsumerInfo, MAX_REPEAT_MS, SHARE_QUEUE } from '../store/consumers.ts';
-import { asStoreError } from '../store/store-error.ts';
+import { asStoreError, StoreError } from '../store/store-error.ts';
 import type { Device } from './device.ts';
 
 /** With more than this on its kind to the client, stored messages stay in their stream. */
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
 /** A member has at most this part of a shared subscription's unacknowledged messages, so that it can't stop the others. */
 const SHARED_PART = 1 / 8;
+/** Retained messages keep the others back for at most this time. */
+const MAX_HOLD_MS = 250;
+/** The pauses before the consumer is asked whether messages of QoS 0 still have anything to wait for. */
+const CATCH_UP_MS = { first: 20, most: 1000 };
 const DOLLAR = 0x24;
 
 /** A subscription in the router. */
@@ -107,7 +115,13 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
   readonly #key: string;
   readonly #position: FeedPosition;
   #filters: readonly Filter[] = [];
+  #candidates: ReturnType<typeof candidatesAmong> | undefined;
   #subscriptions: DeviceSubscription[] = [];
+  /** Undefined until the session has a consumer or expects a message from one. */
+  #order: LiveOrder | undefined;
+  #announcedSerial = -1;
+  #isCatchingUp = false;
+  #isHoldTimed = false;
   #shares: Map<Filter, Share> | undefined;
   /** `paused`: the client's backlog is too large, and the consumer must restart when that is gone. */
   #feed: DeviceSubscription | 'paused' | undefined;
@@ -175,6 +189,7 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
     for (const each of this.#subscriptions) if (!wanted.has(each.filter!)) subjects.unsubscribe(each);
     this.#subscriptions = this.#subscriptions.filter(({ closed }) => !closed).concat(added);
     this.#filters = filters;
+    this.#candidates = undefined;
     const { shares } = this.#account;
     for (const filter of this.#shares?.keys() ?? [])
       if (!wanted.has(filter) && this.#shares!.delete(filter)) shares.detach(this, filter);
@@ -182,10 +197,11 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
   }
 
   /** Starts taking from the session's consumer, unless it does already. `info`: of a consumer without subscribers. */
-  attach(info: ConsumerInfo): void {
+  attach(info: ConsumerInfo, { isResumed = false } = {}): void {
     if (this.#feed !== undefined) return;
     this.#isOverLimit = info.num_pending + info.num_ack_pending > this.#context.options().maxQueuedMessages;
     this.#position.continueAfter(info.num_ack_pending === 0 ? info.delivered.consumer_seq : 0);
+    if (isResumed) this.#order ??= this.#newOrder(true);
     this.#feed = 'paused';
     if (info.num_ack_pending === 0) this.#subscribeToFeed();
     else void this.#restart();
@@ -205,7 +221,7 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
     const outcome = this.#takePlain(filter, message) || this.#takeLive(filter, message);
     if (outcome !== true) return outcome === 'comesStored';
     subscription.delivered++;
-    this.#device.transport.checkBacklog(publisher, this.outbox.queuedBytes);
+    this.#device.transport.checkBacklog(publisher, this.#queuedBytes);
     return true;
   }
 
@@ -273,10 +289,26 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
     for (const reply of replies.values()) this.#account.link.tell(reply, '+WPI');
   }
 
+  /** Like `Outbox.hold`, but other messages wait only for a moment. */
+  hold(): number {
+    const { runtime } = this.#context;
+    if (!this.#isHoldTimed) {
+      runtime.after(MAX_HOLD_MS, () => {
+        this.#isHoldTimed = false;
+        if (this.#device.closed || this.outbox.isOpen) return;
+        this.outbox.letPass(runtime.monotonicMs());
+        this.outboxChanged();
+      });
+    }
+    this.#isHoldTimed = true;
+    return this.outbox.hold();
+  }
+
   /** Takes no further message. It may be called during a delivery. */
   stop(): void {
     this.setFilters([]);
     this.detach();
+    this.#order = undefined;
     this.outbox.dropQueued();
     this.#chargeQueue();
   }
@@ -327,10 +359,11 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
     const { buffer, headersStart, headersEnd } = message;
     const qos = headersEnd === headersStart ? 0 : bareQos(buffer, headersStart, headersEnd);
     if (qos === undefined || message.routedByOther) return false;
-    if (qos > 0 && this.#comesStored(filter)) return 'comesStored';
+    if (qos > 0 && this.#comesStored(filter, message)) return 'comesStored';
     const { output, rights } = this.#device;
     if (output.version === 5 && (filter.subscriptionId !== 0 || message.replyEnd > message.replyStart)) return false;
-    return this.outbox.isOpen && rights.permissions?.mayReceive === undefined && output.publishPlain(message);
+    const isClear = this.outbox.isClear && this.#order?.isClear !== false;
+    return isClear && rights.permissions?.mayReceive === undefined && output.publishPlain(message);
   }
 
   #takeLive(filter: Filter, given: Message): boolean | 'comesStored' {
@@ -342,7 +375,7 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
     let envelope = decodeHeaders(headers, 'live', 0);
     // A copy that a stream or a consumer has made still has the header, and is not stored for sessions.
     const isOriginal = envelope.qos > 0 && !given.routedByOther && headerValue(headers, 'Nats-Stream') === undefined;
-    if (isOriginal && this.#comesStored(filter)) return 'comesStored';
+    if (isOriginal && this.#comesStored(filter, given)) return 'comesStored';
     if (replyEnd > replyStart && envelope.properties?.responseTopic === undefined) {
       const responseTopic = topicOfSubject(replyBuffer.toString('utf8', replyStart, replyEnd));
       envelope = { ...envelope, properties: { ...envelope.properties, responseTopic } };
@@ -350,20 +383,66 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
     }
     const nowMs = wallMs(this.#context);
     const message = { subject, envelope, payload: given.buffer.subarray(given.payloadStart, given.payloadEnd) };
-    if (!this.outbox.isOpen)
-      this.#device.transport.checkBacklog(undefined, this.outbox.queuedBytes + message.payload.length);
+    if (!this.outbox.isClear || this.#order?.isClear === false)
+      this.#device.transport.checkBacklog(undefined, this.#queuedBytes + message.payload.length);
     if (this.#device.closed) return false;
     const copy = outgoing(message, [filter], { maxQos: 0, publishedMs: nowMs, nowMs });
-    this.outbox.live(canSharePayload(given) ? { ...copy, isShared: true } : copy);
+    (this.#order ?? this.outbox).live(canSharePayload(given) ? { ...copy, isShared: true } : copy);
+    if (this.#order?.hasWaiting === true && !this.#isCatchingUp) void this.#catchUp(this.#order);
     this.outboxChanged();
     return true;
   }
 
   /** A member with QoS 0 leaves stored messages to the members with QoS 1, so that the group gets each once. */
-  #comesStored(filter: Filter): boolean {
+  #comesStored(filter: Filter, message: Message): boolean {
+    if (message.isFromClient) return false;
+    if (isStored(filter)) this.#keepPlace(filter, message);
     if (filter.qos > 0 || filter.group === undefined) return filter.qos > 0;
     const { link, consumers } = this.#account;
     return link.account.exact(consumers.deliverSubject(shareKey(filter)))?.queues.get(SHARE_QUEUE)?.empty === false;
+  }
+
+  /** Overlapping filters each bring a live copy, but the consumer brings one message. */
+  #keepPlace(filter: Filter, message: Message): void {
+    const { router, runtime, memoryBudget } = this.#context;
+    const { subjectBuffer, subjectStart, subjectEnd } = message;
+    if (this.#announcedSerial === router.path.serial) return;
+    if (this.#device.rights.permissions?.mayReceive !== undefined && !this.mayReceive(filter, subjectOf(message)))
+      return;
+    this.#announcedSerial = router.path.serial;
+    const order = (this.#order ??= this.#newOrder(false));
+    const mark = markOf(subjectBuffer, subjectStart, subjectEnd, message);
+    order.announced(mark, runtime.monotonicMs(), memoryBudget.outputMustWait(order.bytes));
+    this.#chargeQueue();
+  }
+
+  #newOrder(isBehind: boolean): LiveOrder {
+    return new LiveOrder(this.outbox.live.bind(this.outbox), { isBehind });
+  }
+
+  /** While the streams don't answer, messages of QoS 0 go out without their order. */
+  async #catchUp(order: LiveOrder): Promise<void> {
+    const { consumers } = this.#account;
+    const isWaiting = (): boolean => order.hasWaiting && !this.#device.closed;
+    this.#isCatchingUp = true;
+    for (let pauseMs = CATCH_UP_MS.first; isWaiting(); pauseMs = Math.min(2 * pauseMs, CATCH_UP_MS.most)) {
+      await delay(this.#context, pauseMs);
+      if (!isWaiting()) break;
+      const { ticket } = order;
+      const staleMs = this.#staleMs(this.#context.runtime.monotonicMs());
+      const info = await consumers.info(consumers.nameOf(this.#key)).catch(asStoreError);
+      if (!isWaiting()) break;
+      if (info instanceof StoreError) order.giveUp(ticket);
+      else if (info === undefined || (info.num_pending === 0 && info.num_ack_pending <= this.outbox.storedCount))
+        order.caughtUp(ticket, staleMs);
+      this.outboxChanged();
+    }
+    this.#isCatchingUp = false;
+  }
+
+  /** A message that was published before this time has been stored by `nowMs`, or has failed. */
+  #staleMs(nowMs: number): number {
+    return nowMs - this.#context.options().apiTimeoutMs;
   }
 
   #takeStored(given: Message): boolean {
@@ -383,7 +462,7 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
       verdict = this.#position.judge(delivery);
     }
     const nowMs = this.#context.runtime.monotonicMs();
-    if (verdict === 'next') this.outbox.stored(delivery, reply, this.#unlessDropped(given, delivery), nowMs);
+    if (verdict === 'next') this.#takeNext(given, delivery, reply, nowMs);
     else if (verdict === 'gap') void this.#restart();
     else
       this.outbox.storedAgain(delivery.seq, reply, { nowMs, overdueMs: this.#overdueMs(nowMs) }, () =>
@@ -391,6 +470,16 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
       );
     this.outboxChanged();
     return true;
+  }
+
+  #takeNext(given: Message, delivery: Delivery, reply: string, nowMs: number): void {
+    const { subjectBuffer, subjectStart, subjectEnd } = given;
+    const order = (this.#order ??= this.#newOrder(false));
+    const message = this.#unlessDropped(given, delivery);
+    const mark = markOf(subjectBuffer, subjectStart + MESSAGE_PREFIX.length, subjectEnd, given);
+    if (message !== undefined) order.beforeStored(mark, delivery.waiting, nowMs);
+    this.outbox.stored(delivery, reply, message, nowMs);
+    order.afterStored(delivery.waiting, this.#staleMs(nowMs));
   }
 
   /** Version 5 forbids sending again on the same connection. */
@@ -411,7 +500,8 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
 
   #storedCopy(given: Message, delivery: Delivery): Outgoing | undefined {
     const message = storedMessageOf(given);
-    const matches = storedMatches(this.#filters, this.#key, message, delivery.seq);
+    this.#candidates ??= candidatesAmong(this.#filters.filter(isStored));
+    const matches = storedMatches(this.#candidates(message.subject), this.#key, message, delivery.seq);
     if (matches.length === 0 || !this.mayReceive(matches[0]!, message.subject)) return undefined;
     return this.#copyFor(matches, message, delivery, 2);
   }
@@ -436,8 +526,13 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
     this.#account.link.account.subscribe(this.#feed);
   }
 
+  /** Unlike `pendingBytes`, it includes messages that wait for the consumer, and so must not pause that. */
+  get #queuedBytes(): number {
+    return this.outbox.queuedBytes + (this.#order?.bytes ?? 0);
+  }
+
   #chargeQueue(): void {
-    const bytes = this.#device.closed ? 0 : this.outbox.queuedBytes;
+    const bytes = this.#device.closed ? 0 : this.#queuedBytes;
     const { output } = this.#context.memoryBudget.shares;
     if (bytes > this.#chargedBytes) output.charge(bytes - this.#chargedBytes);
     else output.release(this.#chargedBytes - bytes);

@@ -39,6 +39,21 @@ export function endingOf(reason: CloseReason, why: string | undefined): Ending {
   return { code: CODES[reason] ?? REASON.unspecified, reason, why };
 }
 
+/** Why a session's holder is evicted, by the reason code that a node or the janitor gives. */
+const EVICTIONS = new Map<number, Omit<Ending, 'code'>>([
+  [REASON.administrativeAction, { reason: 'Kicked' }],
+  [
+    REASON.quotaExceeded,
+    { reason: 'Slow Consumer (Pending Bytes)', why: 'connection closed: more than max_queued_bytes wait for it' },
+  ],
+  [REASON.busy, { reason: 'JetStream Failure', why: 'connection closed: this node may no longer own the session' }],
+]);
+
+export function evictionEnding(code: number): Ending {
+  const known = EVICTIONS.get(code);
+  return known === undefined ? { code: REASON.takenOver, reason: 'Duplicate Client ID' } : { code, ...known };
+}
+
 export function failureEnding({ reason: code, message }: PacketError): Ending {
   return { code, reason: REASONS.get(code) ?? 'Protocol Violation', why: message };
 }
@@ -49,7 +64,7 @@ export function storeEnding(error: StoreError, isAccepted: boolean): Ending {
   if (error instanceof HashTaken) return { code: REASON.invalidClientId, reason: 'Protocol Violation', why: message };
   if (error instanceof ForeignSession) return endingOf('Authentication Failure', message);
   const ending = { reason: 'JetStream Failure', why: `connection closed: ${message}` } as const;
-  if (code === API_CODE.storeFailed) return { ...ending, code: REASON.quotaExceeded };
+  if (code === API_CODE.storeFailed || error.lacksRoom) return { ...ending, code: REASON.quotaExceeded };
   if (!isAccepted) return { ...ending, code: REASON.unavailable };
   return { ...ending, code: isPassing ? REASON.busy : REASON.implementationSpecific };
 }

@@ -7,6 +7,7 @@
 import { fromByteString } from '../../../base/byte-string.ts';
 import { copyBytes } from '../../../base/bytes/byte-writing.ts';
 import {
+  type AckType,
   BARE_HEADERS,
   encodeHeaders,
   type Envelope,
@@ -25,8 +26,9 @@ import {
 import { Message } from '../../../protocol/index.ts';
 import type { Permitted, PublishGate } from '../../router/index.ts';
 import type { MqttAccount } from '../account.ts';
-import type { BrokerContext } from '../context.ts';
+import { type BrokerContext, delay } from '../context.ts';
 import { Receipts } from '../publish/dispatch.ts';
+import type { ReleaseOutcome } from '../publish/releases.ts';
 import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
 import { subscribingOf } from './deliveries.ts';
 import type { Device } from './device.ts';
@@ -35,6 +37,7 @@ import { MAX_TOPIC_ALIASES } from './packet-output.ts';
 /** Most messages of QoS 2 that a client of version 5 may leave without PUBREL. Those of QoS 1 are only slowed down. */
 export const RECEIVE_MAXIMUM = 4096;
 const RELEASES_AT_ONCE = 32;
+const FULL_STORE_PAUSE_MS = 1000;
 const MAX_PLAIN_TOPIC_BYTES = 512;
 const MAX_PLAIN_PAYLOAD_BYTES = 64 * 1024;
 const [PLAIN_HEADERS] = BARE_HEADERS;
@@ -189,10 +192,13 @@ export class Intake {
       if (message !== undefined) this.#account.dispatch.publish(message, this.#device.author);
       return;
     }
-    if (qos === 2 && message !== undefined) this.#countHeld(id);
-    const ack: Acknowledgement = { type: qos === 1 ? PUBACK : PUBREC, id, reason, outcome: undefined };
+    // PUBREC can say more than PUBCOMP. Version 3.1.1 would be closed, and send the message again for ever.
+    const isRefusable = qos === 2 && message !== undefined && this.#device.output.version === 5;
+    const failure = isRefusable ? this.#account.dispatch.foreseenRefusal(message) : undefined;
+    if (qos === 2 && message !== undefined && failure === undefined) this.#countHeld(id);
+    const ack: Acknowledgement = { type: qos === 1 ? PUBACK : PUBREC, id, reason, outcome: failure && { failure } };
     this.#batch.push(ack);
-    if (message === undefined) return;
+    if (message === undefined || failure !== undefined) return;
     this.#unsettled++;
     if (qos === 2) {
       void this.#hold({ ...message, payload: Buffer.from(payload) }, ack, packet.dup);
@@ -277,49 +283,57 @@ export class Intake {
     if (--this.#unsettled === 0 && this.#isBatchClosed) this.#acknowledge();
   };
 
-  /** Version 3.1.1 has no way to refuse a message but to close. */
   #acknowledge(): void {
-    const { output } = this.#device;
     for (const { type, id, reason, outcome } of this.#batch) {
       const failure = outcome?.failure;
+      const isFull = failure?.code === API_CODE.storeFailed || failure?.lacksRoom === true;
       if (this.#device.closed) break;
-      if (failure === undefined) {
-        output.ack(type, id, reason);
-      } else if (failure.isPassing || output.version === 4) {
-        this.#device.storeFailed(failure);
-      } else {
-        this.#context.counters.storeFailures++;
-        this.#device.logRefusal('Publish Refused By A Stream', failure.message);
-        output.ack(
-          type,
-          id,
-          failure.code === API_CODE.storeFailed ? REASON.quotaExceeded : REASON.implementationSpecific,
-        );
-      }
+      if (failure === undefined) this.#device.output.ack(type, id, reason);
+      else this.#refuse(type, id, failure, isFull ? REASON.quotaExceeded : REASON.implementationSpecific);
     }
     this.#batch = [];
     this.#isBatchClosed = this.#hasWaited = false;
     this.#resumeInput();
   }
 
+  /** PUBREC has promised the message to the client, so a release waits as long as the store is full. */
   async #releaseAll(): Promise<void> {
     const { heldAs } = this.#session;
-    while (this.#releases.length > 0) {
-      const ids = this.#releases.slice(0, RELEASES_AT_ONCE);
+    for (let atOnce = RELEASES_AT_ONCE; this.#releases.length > 0;) {
+      const ids = this.#releases.slice(0, atOnce);
       const outcomes = await this.#account.releases.release(heldAs, ids, this.#device.author);
-      this.#releases.splice(0, ids.length);
-      for (const [at, outcome] of outcomes.entries()) {
-        if (outcome instanceof StoreError) {
-          this.hasDoubts = true;
-          this.#releases.length = 0;
-          this.#device.storeFailed(outcome);
-          break;
-        }
-        this.#heldIds?.delete(ids[at]!);
-        if (!this.#device.closed) this.#device.output.ack(PUBCOMP, ids[at]!, outcome);
-      }
+      const postponed = ids.filter((id, at) => !this.#completes(id, outcomes[at]));
+      this.#releases.splice(0, ids.length, ...postponed);
+      this.hasDoubts ||= postponed.length > 0;
+      // One at a time, a small message can't overtake a large one for which there is no room yet.
+      atOnce = postponed.length > 0 ? 1 : RELEASES_AT_ONCE;
+      if (postponed.length > 0 && this.#device.closed) this.#releases.length = 0;
       this.#resumeInput();
+      if (this.#releases.length === 0) return;
+      if (postponed.length > 0) await delay(this.#context, FULL_STORE_PAUSE_MS);
     }
+  }
+
+  /** Answers a PUBREL. False: its message is still held. */
+  #completes(id: number, outcome: ReleaseOutcome | undefined): boolean {
+    if (outcome === undefined || (outcome instanceof StoreError && outcome.lacksRoom)) return false;
+    // PUBCOMP has no other code for a failure.
+    if (outcome instanceof StoreError) this.#refuse(PUBCOMP, id, outcome, REASON.idNotFound);
+    else if (!this.#device.closed) this.#device.output.ack(PUBCOMP, id, outcome);
+    this.#heldIds?.delete(id);
+    return !(outcome instanceof StoreError && outcome.isPassing);
+  }
+
+  /** Version 3.1.1 has no way to refuse a message but to close. */
+  #refuse(type: AckType, id: number, failure: StoreError, reason: number): void {
+    const device = this.#device;
+    if (device.closed || failure.isPassing || device.output.version !== 5) {
+      device.storeFailed(failure);
+      return;
+    }
+    this.#context.counters.storeFailures++;
+    device.logRefusal('Publish Refused By A Stream', failure.message);
+    device.output.ack(type, id, reason);
   }
 
   #wait(): false {

@@ -4,6 +4,7 @@
  */
 import { filterMemoryBytes } from '../../../base/subjects.ts';
 import {
+  candidatesAmong,
   encodeSuback,
   encodeUnsuback,
   type Filter,
@@ -31,21 +32,27 @@ import { MESSAGES } from '../store/streams.ts';
 import { Deliveries } from './deliveries.ts';
 import type { Device } from './device.ts';
 import type { IntakeSession } from './intake.ts';
-import { retainedCopy, RetainedFeed } from './retained-feed.ts';
+import { retainedCopy, RetainedFeed, type SubscriptionStart } from './retained-feed.ts';
 
-/** The record names all filters of a session, and is written with each change. */
-const MAX_FILTERS = 4096;
-const MAX_FILTER_TEXT_BYTES = 512 * 1024;
+/** The record names all filters of a session. Their texts may have this length on average, or the least total. */
+const FILTER_TEXT_BYTES = { each: 96, leastTotal: 512 * 1024, mostTotal: 16 * 1024 * 1024 };
+/** A session that ends with its connection, and has more filters than this, writes changes of QoS 0 only after a pause. */
+const LAZY_SAVE = { filters: 256, pauseMs: 1000 };
 const SESSION_BYTES = 4 * 1024;
 /** A session may have subscriptions of this size even if the node is short of memory. */
 const FEW_FILTERS_BYTES = 16 * 1024;
 /** `Filter.afterSeq` of a subscription whose start is not known yet. */
 const NOT_YET = Infinity;
 
+interface SubscribeRequest {
+  readonly id: number;
+  readonly filters: readonly FilterRequest[];
+}
+
 interface SubscribePlan {
   /** All filters that the session will have. */
   readonly filters: readonly Filter[];
-  /** The codes for SUBACK. */
+  /** The codes for the SUBACKs, one after the other. */
   readonly reasons: number[];
   readonly wantRetained: readonly Filter[];
 }
@@ -61,6 +68,9 @@ export class LiveSession implements IntakeSession {
   readonly #saves = new SharedRun(() => this.#write());
   /** Ends when the last change of subscriptions has. */
   #changes: Promise<void> | undefined;
+  /** The SUBSCRIBE packets that will share the next change. */
+  #gathered: SubscribeRequest[] = [];
+  #isSaveDue = false;
   #holding: Promise<string> | undefined;
   #retainedFeed: RetainedFeed | undefined;
   /** Differs from the record's filters while a SUBSCRIBE is being stored. */
@@ -125,12 +135,20 @@ export class LiveSession implements IntakeSession {
     accept();
     this.#useFilters();
     deliveries.outbox.resume(retained, this.#context.runtime.monotonicMs());
-    if (info !== undefined) deliveries.attach(info);
+    if (info !== undefined) deliveries.attach(info, { isResumed: true });
   }
 
-  subscribe(id: number, requests: readonly FilterRequest[]): void {
+  /** Takes a SUBSCRIBE. Call `subscribe` before any other packet, and after the read. */
+  gather(id: number, filters: readonly FilterRequest[]): void {
+    this.#gathered.push({ id, filters });
+  }
+
+  /** Carries out the gathered packets together. */
+  subscribe(): void {
+    if (this.#gathered.length === 0) return;
     const deliveries = this.deliveries!;
-    const done = this.#change(() => this.#subscribe(id, this.#plan(requests)));
+    const packets = this.#gathered.splice(0);
+    const done = this.#change(() => this.#subscribe(packets, this.#plan(packets.flatMap(({ filters }) => filters))));
     this.#account.subscribing++;
     deliveries.subscribing = done.then(() => {
       this.#account.subscribing--;
@@ -158,12 +176,15 @@ export class LiveSession implements IntakeSession {
     return { filters: [...byText.values()], reasons, wantRetained };
   }
 
-  async #subscribe(id: number, { filters, reasons, wantRetained }: SubscribePlan): Promise<void> {
+  async #subscribe(
+    packets: readonly SubscribeRequest[],
+    { filters, reasons, wantRetained }: SubscribePlan,
+  ): Promise<void> {
     const { output } = this.#device;
     const { outbox } = this.deliveries!;
     const before = this.claim.record.filters;
     let lastSeq = 0;
-    outbox.hold();
+    const hold = this.deliveries!.hold();
     try {
       // Many clients repeat their subscriptions with each connection, which needs no write.
       if (filters.some((filter, at) => filter !== before[at])) {
@@ -181,14 +202,18 @@ export class LiveSession implements IntakeSession {
       await this.#setFilters(before);
       reasons.forEach((reason, at) => (reasons[at] = isFailure(reason) ? reason : REASON.quotaExceeded));
     }
-    if (!this.#device.closed) output.packet(encodeSuback(output.version, id, reasons));
-    if (lastSeq > 0) this.#sendRetained(wantRetained, lastSeq);
+    for (const {
+      id,
+      filters: { length },
+    } of this.#device.closed ? [] : packets)
+      output.packet(encodeSuback(output.version, id, reasons.splice(0, length)));
+    if (lastSeq > 0) this.#sendRetained(wantRetained, { lastSeq, hold });
     outbox.release(this.#context.runtime.monotonicMs());
   }
 
-  #sendRetained(filters: readonly Filter[], lastSeq: number): void {
+  #sendRetained(filters: readonly Filter[], start: SubscriptionStart): void {
     const parts = { retained: this.#account.retained, device: this.#device, deliveries: this.deliveries! };
-    (this.#retainedFeed ??= new RetainedFeed(this.#context, parts)).add(filters, lastSeq);
+    (this.#retainedFeed ??= new RetainedFeed(this.#context, parts)).add(filters, start);
   }
 
   /** A consumer that lags would bring older messages for a new filter, which the stream keeps for other sessions. */
@@ -252,12 +277,19 @@ export class LiveSession implements IntakeSession {
     const { record } = this.claim;
     const { consumers, shares } = this.#account;
     const before = record.filters;
-    const isSame = record.hasConsumer && storedSubjects(before).join(' ') === storedSubjects(filters).join(' ');
+    const isSame =
+      record.hasConsumer &&
+      (haveSameStored(before, filters) || storedSubjects(before).join(' ') === storedSubjects(filters).join(' '));
     record.filters = filters;
     record.hasConsumer ||= filters.some(isStored);
     this.#useFilters();
+    if (record.expiryS === 0 && filters.length > LAZY_SAVE.filters && haveSameStored(before, filters)) {
+      this.#saveLater();
+      return;
+    }
     await this.#saves.run();
-    const joined = storedShares(filters).filter((filter) => !before.includes(filter));
+    const had = new Set(storedShares(before));
+    const joined = storedShares(filters).filter((filter) => !had.has(filter));
     const [info] = await Promise.all([
       isSame ? undefined : this.#fitConsumer(),
       ...joined.map((filter) => consumers.putShare(filter)),
@@ -322,8 +354,12 @@ export class LiveSession implements IntakeSession {
   #roomBeside(filters: readonly Filter[]): { take(filter: Filter): boolean } {
     const { kept, isShort } = this.#context.memoryBudget;
     const limit = this.#device.rights.maxSubscriptions ?? (this.#device.limits.maxSubscriptions || Infinity);
-    let count = Math.min(limit, MAX_FILTERS) - filters.length;
-    let textBytes = MAX_FILTER_TEXT_BYTES - filters.reduce((sum, { filter }) => sum + filter.length, 0);
+    const { maxFilters } = this.#context.options();
+    const { each, leastTotal, mostTotal } = FILTER_TEXT_BYTES;
+    let count = Math.min(limit, maxFilters) - filters.length;
+    let textBytes =
+      Math.min(mostTotal, Math.max(leastTotal, each * maxFilters)) -
+      filters.reduce((sum, { filter }) => sum + filter.length, 0);
     let memoryBytes = isShort ? FEW_FILTERS_BYTES - this.#keptBytes : kept.limitBytes - kept.heldBytes;
     return {
       take: ({ filter, subjects }) => {
@@ -344,12 +380,13 @@ export class LiveSession implements IntakeSession {
     const flights = outbox.flights.filter(({ source, step }) => source === 'retained' && step === 'sent');
     if (flights.length === 0) return found;
     const messages = await this.#account.retained.bySeqs([...new Set(flights.map(({ seq }) => seq))]);
+    const candidates = candidatesAmong(filters);
     const bySeq = new Map(messages.map((message) => [message.seq, message]));
     for (const { seq, id } of flights) {
       const message = bySeq.get(seq);
       if (message === undefined) continue;
       const { rights } = this.#device;
-      const matches = storedMatches(filters, '', message, Infinity).filter(
+      const matches = storedMatches(candidates(message.subject), '', message, Infinity).filter(
         (filter) => maySubscribe(rights, filter) && mayReceive(rights, filter, message.subject),
       );
       if (matches.length > 0) found.set(id, retainedCopy(this.#context, message, matches));
@@ -361,6 +398,16 @@ export class LiveSession implements IntakeSession {
     if (!this.#device.closed) this.#saves.run().catch(this.#failed);
   };
 
+  /** No later connection needs these filters. Only operators read them. */
+  #saveLater(): void {
+    if (this.#isSaveDue) return;
+    this.#isSaveDue = true;
+    this.#context.runtime.after(LAZY_SAVE.pauseMs, () => {
+      this.#isSaveDue = false;
+      this.#saveSoon();
+    });
+  }
+
   async #write(): Promise<void> {
     await Promise.resolve(); // All changes of this turn share the write.
     const outbox = this.deliveries?.outbox;
@@ -368,6 +415,12 @@ export class LiveSession implements IntakeSession {
     await this.claim.save();
     if (!this.#device.closed) outbox?.saved(this.#context.runtime.monotonicMs());
   }
+}
+
+/** Whether only filters of QoS 0 differ. */
+function haveSameStored(before: readonly Filter[], after: readonly Filter[]): boolean {
+  const [one = [], other = []] = [before, after].map((filters) => filters.filter(({ qos }) => qos > 0));
+  return one.length === other.length && one.every((filter, at) => filter === other[at]);
 }
 
 export function memoryOfFilters(filters: readonly Filter[]): number {

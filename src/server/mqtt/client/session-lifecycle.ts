@@ -21,7 +21,7 @@ import type { Holding, SessionHolder } from '../sessions/holdings.ts';
 import type { Arrival, ArrivingClient } from '../sessions/sessions.ts';
 import { API_CODE, asStoreError } from '../store/store-error.ts';
 import type { Device } from './device.ts';
-import { endingOf } from './endings.ts';
+import { endingOf, evictionEnding } from './endings.ts';
 import { admitted, forwarded, Intake, RECEIVE_MAXIMUM } from './intake.ts';
 import { LiveSession, memoryOfFilters } from './live-session.ts';
 import { MAX_TOPIC_ALIASES } from './packet-output.ts';
@@ -114,8 +114,9 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
 
   evict(code: number): void {
     if (this.#device.closed) return;
-    if (code === REASON.takenOver) this.#context.counters.takeovers++;
-    this.#device.end({ code, reason: code === REASON.takenOver ? 'Duplicate Client ID' : 'Kicked' });
+    const ending = evictionEnding(code);
+    if (ending.code === REASON.takenOver) this.#context.counters.takeovers++;
+    this.#device.end(ending);
   }
 
   /** Takes the client's DISCONNECT. Any reason but success leaves the will in force. @throws {PacketError} */
@@ -165,11 +166,13 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
     Object.assign(claim.record, { connected: false, sinceMs });
     // The will belongs to a connection that was accepted.
     if (this.intake === undefined) claim.record.will = undefined;
+    // If the record kept a will that the client has withdrawn, the janitor would publish it.
+    const mustBeStored = this.#arrival.will !== undefined && claim.record.will === undefined;
     claim.hasDoubts ||= this.intake?.hasDoubts === true;
     for (;;) {
       const failure = await this.#account.sessions.close(claim).catch(asStoreError);
       if (failure === undefined || failure instanceof Superseded || this.#account.link.isClosed) return;
-      if (!failure.isPassing) {
+      if (!failure.isPassing && !(failure.lacksRoom && mustBeStored)) {
         this.#context.logger.warn({ client: claim.record.clientId, reason: failure.message }, 'mqtt.sessionNotStored');
         return;
       }

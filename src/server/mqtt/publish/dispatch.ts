@@ -14,7 +14,7 @@ import type { Publisher } from '../../router/types.ts';
 import type { BrokerContext } from '../context.ts';
 import { MESSAGE_PREFIX, messageOf } from '../message-layout.ts';
 import type { RetainedMessages } from '../store/retained.ts';
-import { StoreError } from '../store/store-error.ts';
+import { API_CODE, StoreError } from '../store/store-error.ts';
 import type { Awaiting, Stored, StreamLink } from '../store/stream-link.ts';
 import type { Author } from './author.ts';
 import { importedCopies } from './imported-copies.ts';
@@ -25,8 +25,8 @@ const MESSAGE_ID = 'Nats-Msg-Id';
 /** Gathers the answers of the streams to one message. The first failure counts. */
 export class Receipts implements Awaiting {
   failure: StoreError | undefined;
-  /** True if `$MQTT_msgs` had the message already. */
-  isDuplicate = false;
+  /** What `$MQTT_msgs` has answered to a message with an id. */
+  outcome: 'stored' | 'duplicate' | StoreError | undefined;
   #open = 1;
   readonly #settled: (receipts: Receipts) => void;
 
@@ -56,6 +56,8 @@ export interface DispatchParts {
 
 export class Dispatch {
   readonly responses: ResponseRoutes;
+  /** Is told the size of each message for this account's sessions. */
+  onStored: ((bytes: number) => void) | undefined;
   readonly #context: BrokerContext;
   readonly #parts: DispatchParts;
   /** Nobody waits for a message of QoS 0, so a failure to retain it is only logged. */
@@ -97,11 +99,12 @@ export class Dispatch {
 
   /**
    * Publishes a message that may have been published before with the same id. Streams then keep only the first, and
-   * subscribers get it only if the streams didn't have it. @throws {StoreError}
+   * subscribers get it from the one attempt that `$MQTT_msgs` has stored, or has finally refused. @throws {StoreError}
    */
   async publishOnce(message: Permitted<TopicMessage>, author: Author, messageId: string): Promise<void> {
-    const { failure, isDuplicate } = await this.storeOnce(message, author, messageId);
-    if (!isDuplicate && failure?.isPassing !== true) this.announce(message, author);
+    const { failure, outcome } = await this.storeOnce(message, author, messageId);
+    const isRefused = outcome instanceof StoreError && !outcome.isPassing && !outcome.lacksRoom;
+    if (outcome === 'stored' || isRefused) this.announce(message, author);
     if (failure !== undefined) throw failure;
   }
 
@@ -117,9 +120,20 @@ export class Dispatch {
       const subject = Buffer.from(message.subject);
       const match = this.#parts.link.account.match(subject, 0, subject.length);
       if (message.envelope.qos > 0) this.#store(message, author, receipts, { match, messageId });
-      this.#retain(message, author, receipts);
+      this.#retain(message, author, receipts, messageId);
       receipts.answered();
     });
+  }
+
+  /** The refusal of a user's stream that is known in advance. */
+  foreseenRefusal({ subject, envelope, payload }: TopicMessage): StoreError | undefined {
+    const bytes = Buffer.from(subject);
+    const streams = streamsIn(this.#parts.link.account.match(bytes, 0, bytes.length));
+    const isTooLarge = streams.some(
+      ({ maxMessageBytes = Infinity, acknowledges }) =>
+        acknowledges !== false && encodeHeaders(envelope, 'live').length + payload.length > maxMessageBytes,
+    );
+    return isTooLarge ? new StoreError(API_CODE.messageTooLarge, 'message size exceeds maximum allowed') : undefined;
   }
 
   /** Returns the receivers of the message's subject. */
@@ -159,6 +173,7 @@ export class Dispatch {
     );
     const request = { subject: MESSAGE_PREFIX + subject, headers, payload, publisher, isShared: true, isBulk: true };
     link.send(request, messageId === undefined ? receipts.expecting() : notingDuplicate(receipts.expecting()));
+    this.onStored?.(subject.length + headers.length + payload.length);
     for (const { account, subject: local } of importedCopies(this.#context, link.account, subject, match)) {
       const id = messageId === undefined ? undefined : [`${MESSAGE_ID}:${messageId} ${local}`];
       const copy = { subject: MESSAGE_PREFIX + local, headers: encodeHeaders(envelope, 'stored', id) };
@@ -184,11 +199,13 @@ export class Dispatch {
   }
 
   /** As in the reference server, a Sparkplug birth is retained as its certificate, and only if it has no retain flag. */
-  #retain(message: TopicMessage, author: Author, receipts: Receipts | undefined): void {
+  #retain(message: TopicMessage, author: Author, receipts: Receipts | undefined, messageId?: string): void {
     const { envelope } = message;
     const certificate = certificateOf(message.subject);
     if (certificate === undefined) {
-      if (envelope.retain) this.#parts.retained.put(message, author, receipts?.expecting() ?? this.#unawaited);
+      const { user, publisher } = author;
+      if (envelope.retain)
+        this.#parts.retained.put(message, { user, publisher, messageId }, receipts?.expecting() ?? this.#unawaited);
     } else if (!envelope.retain) {
       const copy = { subject: certificate, envelope: { ...envelope, retain: true }, payload: message.payload };
       const permitted = author.permit(copy, 'derived');
@@ -201,7 +218,8 @@ export class Dispatch {
 function notingDuplicate(receipts: Receipts): Awaiting {
   return {
     answered: (outcome) => {
-      receipts.isDuplicate = (outcome as Stored).duplicate === true;
+      const isDuplicate = (outcome as Stored).duplicate === true;
+      receipts.outcome = outcome instanceof StoreError ? outcome : isDuplicate ? 'duplicate' : 'stored';
       receipts.answered(outcome);
     },
   };

@@ -9,8 +9,12 @@ import type { Dispatch } from './dispatch.ts';
 
 const READS_AT_ONCE = 256;
 
-/** The reason code for PUBCOMP, or why the release has failed. */
+/** The reason code for PUBCOMP, or why the release has failed. The message is still held if that failure `mayPass`. */
 export type ReleaseOutcome = number | StoreError;
+
+function mayPass({ isPassing, lacksRoom }: StoreError): boolean {
+  return isPassing || lacksRoom;
+}
 
 export class Releases {
   readonly #context: BrokerContext;
@@ -51,19 +55,16 @@ export class Releases {
   }
 
   /**
-   * Publishes a held message if its author still may, and removes it. That comes before PUBCOMP, because the client then
+   * Publishes a held message if its author still may, and removes it, also if a stream refuses it. That comes before PUBCOMP, because the client then
    * uses its packet id for another one. `author` undefined: the user is gone.
    */
   async publish(held: HeldMessage, author: Author | undefined): Promise<ReleaseOutcome> {
     const message = author?.permit(held, held.isAnswer ? 'answered' : undefined);
-    try {
-      if (message === undefined) this.#denied(held, author);
-      else await this.#dispatch.publishOnce(message, author!, held.messageId);
-      await this.#held.remove(held);
-      return message === undefined ? REASON.idNotFound : REASON.success;
-    } catch (error) {
-      return asStoreError(error);
-    }
+    if (message === undefined) this.#denied(held, author);
+    const failure = message && (await this.#dispatch.publishOnce(message, author!, held.messageId).catch(asStoreError));
+    if (failure instanceof StoreError && mayPass(failure)) return failure;
+    const removal = await this.#held.remove(held).catch(asStoreError);
+    return removal ?? failure ?? (message === undefined ? REASON.idNotFound : REASON.success);
   }
 
   #denied({ subject }: HeldMessage, author: Author | undefined): void {

@@ -21,7 +21,9 @@ const REREAD_PAUSE_MS = 5;
 const NO_SHARES: readonly string[] = [];
 
 export interface Entry
-  extends Absence, Readonly<Pick<SessionRecord, 'clientId' | 'key' | 'owner' | 'server' | 'version' | 'user'>> {
+  extends
+    Absence,
+    Readonly<Pick<SessionRecord, 'clientId' | 'key' | 'owner' | 'claim' | 'server' | 'version' | 'user'>> {
   readonly seq: number;
   readonly filterCount: number;
   /** Keys of the shared subscriptions whose consumers it needs. */
@@ -31,13 +33,14 @@ export interface Entry
 }
 
 export function entryOf(seq: number, record: SessionRecord): Entry {
-  const { clientId, key, owner, server, version, user, connected, sinceMs, expiryS, will, filters } = record;
+  const { clientId, key, owner, claim, server, version, user, connected, sinceMs, expiryS, will, filters } = record;
   const shares = storedShares(filters).map(shareKey);
   return {
     seq,
     clientId,
     key,
     owner,
+    claim,
     server,
     version,
     user,
@@ -54,8 +57,6 @@ export function entryOf(seq: number, record: SessionRecord): Entry {
 export class Directory {
   /** By the hash of the client id. */
   readonly entries = new Map<string, Entry>();
-  /** Is told of each record that was read from the stream. */
-  onRead: ((hash: string, seq: number, record: SessionRecord) => void) | undefined;
   readonly #context: BrokerContext;
   readonly #streams: Streams;
   readonly #syncs = new SharedRun(() => this.#sync());
@@ -118,15 +119,13 @@ export class Directory {
   async #readFrom(fromSeq: number): Promise<Set<string>> {
     const { sessionPrefix } = this.#streams;
     const present = new Set<string>();
-    for await (const page of this.#streams.read(SESSIONS, [`${sessionPrefix}*`], fromSeq)) {
+    for await (const page of this.#streams.read(SESSIONS, [`${sessionPrefix}*`], { fromSeq })) {
       for (const { subject, seq, storedMs, payload } of page) {
         const hash = subject.slice(sessionPrefix.length);
         present.add(hash);
         this.#readThrough = Math.max(this.#readThrough, seq);
         const record = seq > (this.entries.get(hash)?.seq ?? 0) ? decodeRecord(payload, storedMs) : undefined;
-        if (record === undefined) continue;
-        this.note(hash, seq, record);
-        this.onRead?.(hash, seq, record);
+        if (record !== undefined) this.note(hash, seq, record);
       }
     }
     return present;

@@ -62,6 +62,10 @@ export class Holdings {
     return this.#last.get(hash);
   }
 
+  all(): Holding[] {
+    return [...this.#last.values()];
+  }
+
   /** Resolves when all present holders have left. */
   async released(): Promise<void> {
     await Promise.all(Array.from(this.#last.values(), (holding) => holding.left()));

@@ -7,46 +7,57 @@ import type { Timer } from '../../../base/runtime.ts';
 import { type Absence, endsAtMs, REASON, willDueAtMs } from '../../../mqtt/index.ts';
 import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
 import type { ConsumerInfo } from '../store/consumers.ts';
-import { asStoreError } from '../store/store-error.ts';
+import { API_CODE, asStoreError } from '../store/store-error.ts';
 import { MESSAGES } from '../store/streams.ts';
 import { loadRecord } from './claim.ts';
 import { type Entry, entryOf } from './directory.ts';
-import { trimQueue } from './queue-limit.ts';
+import { QueueLimits, type QueuePlace } from './queue-limits.ts';
 import type { Sessions, SessionStores } from './sessions.ts';
 
 const ROUND_MS = 1500;
 /** An owner has failed if it is out of reach in so many rounds in a row, while the records are within reach. */
 const ROUNDS_UNTIL_FAILED = 4;
+/** A node that is cut off, and has not read the records for so long, must expect that others have taken its sessions. */
+const DOUBT_MS = 5000;
 const ROUNDS_PER_SWEEP = 10;
 const SWEEPS_PER_SEARCH = 20;
 const SESSIONS_AT_ONCE = 64;
 /** A deadline that is this near gets a timer on the node that set it, which the rounds of other nodes leave time for. */
 const NEAR_MS = 60_000;
 
+export interface JanitorPlace extends QueuePlace {
+  /** True if no other node writes records. */
+  readonly isAlone: boolean;
+  /** Whether the stream of sessions is known to exist. */
+  readonly hasRecords: () => boolean;
+  /** Whether other nodes may be writing records while this one gets no answers. */
+  readonly mayBeCutOff: () => boolean;
+}
+
 export class Janitor {
   readonly #context: BrokerContext;
   readonly #stores: SessionStores;
   readonly #sessions: Sessions;
-  readonly #place: { readonly hasRecords: () => boolean; readonly isAlone: boolean };
+  readonly #place: JanitorPlace;
+  readonly #queues: QueueLimits;
   /** For each owner that is out of reach: in how many rounds in a row. */
   #missed = new Map<string, number>();
   readonly #nearTimers = new Map<string, Timer>();
   #timer: Timer | undefined;
   #rounds = 0;
+  #syncedAtMs: number | undefined;
   #isSweeping = false;
   #isStopped = false;
 
-  /** `isAlone`: no other node writes records. */
-  constructor(
-    context: BrokerContext,
-    stores: SessionStores,
-    sessions: Sessions,
-    place: { readonly hasRecords: () => boolean; readonly isAlone: boolean },
-  ) {
+  constructor(context: BrokerContext, stores: SessionStores, sessions: Sessions, place: JanitorPlace) {
     this.#context = context;
     this.#stores = stores;
     this.#sessions = sessions;
     this.#place = place;
+    this.#queues = new QueueLimits(context, stores, sessions, place);
+    stores.dispatch.onStored = (bytes) => {
+      if (this.#queues.mayOverflowWith(bytes)) void this.#sweep(false);
+    };
     sessions.onAbsent = (hash, record) => {
       this.#watchDeadline(hash, entryOf(0, record));
     };
@@ -79,7 +90,7 @@ export class Janitor {
     dispatch.responses.expire();
     if (!this.#place.hasRecords()) return;
     const isSweep = this.#rounds % ROUNDS_PER_SWEEP === 0;
-    if (isSweep || !this.#place.isAlone) await directory.sync();
+    if (isSweep || !this.#place.isAlone) await this.#confirmOwnership();
     if (isSweep) void this.#sweep((this.#rounds / ROUNDS_PER_SWEEP) % SWEEPS_PER_SEARCH === 1);
     this.#rounds++;
     this.#noteMissedOwners();
@@ -90,6 +101,27 @@ export class Janitor {
       const at = Math.floor(this.#context.runtime.random() * Math.ceil(due.length / SESSIONS_AT_ONCE));
       await Promise.all(due.splice(at * SESSIONS_AT_ONCE, SESSIONS_AT_ONCE).map((hash) => this.#review(hash)));
     }
+  }
+
+  /** A connection lives only as long as this node can tell that its session is still here. @throws {StoreError} */
+  async #confirmOwnership(): Promise<void> {
+    const { runtime } = this.#context;
+    const { directory, streams } = this.#stores;
+    const beganMs = runtime.monotonicMs();
+    const syncedAtMs = (this.#syncedAtMs ??= beganMs);
+    const wasAway = !this.#place.isAlone && beganMs - syncedAtMs > 2 * ROUND_MS;
+    const failure = await directory.sync({ isExact: wasAway }).catch(asStoreError);
+    if (failure === undefined) {
+      this.#syncedAtMs = beganMs;
+      this.#sessions.evictSuperseded();
+      return;
+    }
+    const isCutOff = runtime.monotonicMs() - syncedAtMs >= DOUBT_MS && this.#place.mayBeCutOff();
+    if (failure.code === API_CODE.streamNotFound) streams.forget();
+    if (isCutOff || failure.code === API_CODE.streamNotFound)
+      for (const { holder } of this.#sessions.holdings.all())
+        if (holder.claim !== undefined) holder.evict?.(REASON.busy);
+    throw failure;
   }
 
   #noteMissedOwners(): void {
@@ -143,29 +175,16 @@ export class Janitor {
   async #sweep(searchesOrphans: boolean): Promise<void> {
     if (this.#isSweeping) return;
     this.#isSweeping = true;
+    this.#queues.beginSweep();
     try {
       const { state } = await this.#stores.streams.info(MESSAGES);
       if (state.consumer_count === 0) return;
       if (searchesOrphans) await this.#removeOrphans();
-      // Listing the consumers is costly, so it is done only if a queue can be too long.
-      if (state.messages > this.#context.options().maxQueuedMessages) await this.#trimQueues();
+      await this.#queues.enforce(state);
     } catch (error) {
       this.#failed(error);
     } finally {
       this.#isSweeping = false;
-    }
-  }
-
-  async #trimQueues(): Promise<void> {
-    const { streams, consumers } = this.#stores;
-    const { maxQueuedMessages } = this.#context.options();
-    const tooLong: string[] = [];
-    for await (const { name, push_bound: isBound, num_pending: waiting, num_ack_pending: sent } of consumers.list())
-      if (isBound !== true && waiting + sent > maxQueuedMessages) tooLong.push(name);
-    for (const name of tooLong) {
-      const info = await this.#infoIfUnbound(name);
-      if (info?.config.deliver_subject !== undefined)
-        await trimQueue(this.#context, { link: streams.link, consumers }, info);
     }
   }
 

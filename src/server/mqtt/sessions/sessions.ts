@@ -15,7 +15,7 @@ import type { Dispatch } from '../publish/dispatch.ts';
 import type { Releases } from '../publish/releases.ts';
 import type { Consumers } from '../store/consumers.ts';
 import type { HeldMessages } from '../store/held-messages.ts';
-import { API_CODE, StoreError } from '../store/store-error.ts';
+import { StoreError } from '../store/store-error.ts';
 import {
   Claim,
   ForeignSession,
@@ -65,14 +65,9 @@ export class Sessions {
     this.holdings = new Holdings(context, stores.streams.link);
     this.owners = new Owners(context, stores.streams.link, async (hash, reason) => {
       const holding = this.holdings.get(hash);
-      holding?.holder.evict?.(reason === REASON.administrativeAction ? reason : REASON.takenOver);
+      holding?.holder.evict?.(reason);
       await holding?.left();
     });
-    stores.directory.onRead = (hash, seq, record) => {
-      const holder = this.holdings.get(hash)?.holder;
-      if (holder?.claim !== undefined && seq > holder.claim.seq && record.claim !== holder.claim.record.claim)
-        holder.evict?.(REASON.takenOver);
-    };
   }
 
   /**
@@ -148,9 +143,42 @@ export class Sessions {
     return this.holdings.during(hash, REASON.administrativeAction, async () => {
       const existed = wasHere || (await loadRecord(this.#stores, hash)).record !== undefined;
       const { seq, record } = await this.#loadReleased(hash, REASON.administrativeAction);
-      if (record !== undefined) await this.close(this.#claim(hash, seq, { ...record, expiryS: 0 }));
+      if (record !== undefined) await this.#end(this.#claim(hash, seq, { ...record, expiryS: 0 }));
       return existed;
     });
+  }
+
+  /** A will that still finds no room after the session's messages are gone doesn't keep the session. */
+  async #end(claim: Claim): Promise<void> {
+    for (let attempt = 1; attempt <= 2; attempt++) {
+      await this.close(claim);
+      if (claim.record.will === undefined) return;
+    }
+    this.#context.logger.warn({ client: claim.record.clientId, reason: 'no room' }, 'mqtt.willRefused');
+    claim.record.will = undefined;
+    await this.close(claim);
+  }
+
+  /**
+   * Closes the connections whose record the directory shows as deleted or taken. Other nodes do that when they can't
+   * reach this one. Call it after a sync.
+   */
+  evictSuperseded(): void {
+    for (const { hash, holder } of this.holdings.all()) {
+      const { claim } = holder;
+      const entry = this.#stores.directory.entries.get(hash);
+      if (
+        claim === undefined ||
+        (entry !== undefined && (entry.seq <= claim.seq || entry.claim === claim.record.claim))
+      )
+        continue;
+      holder.evict?.(REASON.takenOver);
+    }
+  }
+
+  /** Closes the session's connection on any node, and resolves when its record is final. @throws {StoreError} */
+  async evict(hash: string, reason: number): Promise<void> {
+    await this.holdings.during(hash, reason, () => this.#loadReleased(hash, reason));
   }
 
   /** Call it before a client evicts the session's holder on this node. @throws {ForeignSession} */
@@ -257,7 +285,7 @@ export class Sessions {
     const { failure } = await dispatch.storeOnce(message, author, `${record.key} will ${record.sinceMs}`);
     if (failure?.isPassing === true) throw failure;
     const fields = { client: record.clientId, reason: failure?.message };
-    if (failure?.code !== API_CODE.noRoom) {
+    if (failure?.lacksRoom !== true) {
       if (failure !== undefined) logger.warn(fields, 'mqtt.willRefused');
       counters.wills++;
       record.will = undefined;

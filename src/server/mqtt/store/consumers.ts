@@ -15,6 +15,7 @@ interface ConsumerConfig extends Readonly<Record<string, unknown>> {
   readonly durable_name: string;
   readonly deliver_subject: string;
   readonly deliver_group?: string;
+  readonly filter_subjects?: readonly string[];
 }
 
 export interface ConsumerInfo {
@@ -42,6 +43,10 @@ export class Consumers {
   /** `key` is that of a session or of a shared subscription. */
   nameOf(key: string): string {
     return this.#prefix + key;
+  }
+
+  keyOf(name: string): string {
+    return name.slice(this.#prefix.length);
   }
 
   deliverSubject(key: string): string {
@@ -119,7 +124,7 @@ export class Consumers {
   async keys(): Promise<Set<string>> {
     const keys = new Set<string>();
     for await (const page of this.#pages<string>('NAMES'))
-      for (const name of page) if (name.startsWith(this.#prefix)) keys.add(name.slice(this.#prefix.length));
+      for (const name of page) if (name.startsWith(this.#prefix)) keys.add(this.keyOf(name));
     return keys;
   }
 

@@ -4,7 +4,6 @@ import { hasWildcards } from '../../../base/subjects.ts';
 import {
   decodeHeaders,
   encodeHeaders,
-  type Filter,
   headerLine,
   type Qos,
   type TopicMessage,
@@ -14,7 +13,7 @@ import type { Publisher } from '../../router/types.ts';
 import type { BrokerContext } from '../context.ts';
 import { type PacedReads, payloadBytes, readsForOutput } from './paced-reads.ts';
 import { API_CODE, asStoreError, StoreError } from './store-error.ts';
-import type { Awaiting, Stored } from './stream-link.ts';
+import { type Awaiting, STORED, type Stored } from './stream-link.ts';
 import {
   type MessagePage,
   type MessageSelector,
@@ -29,6 +28,8 @@ const SOURCE = 'Nmqtt-RSource';
 /** The mark of a deletion is removed at once, or after this time if its node fails first. */
 const MARK_TTL_S = 60;
 const GETS_AT_ONCE = 256;
+/** For more topics, a consumer costs less than a get for each. */
+const FEW_SUBJECTS = 4;
 
 export interface RetainedMessage extends TopicMessage {
   readonly seq: number;
@@ -46,6 +47,9 @@ export class RetainedMessages {
   readonly #context: BrokerContext;
   readonly #streams: Streams;
   readonly #gets: PacedReads;
+  /** The number of this node's last unanswered write of each subject. */
+  readonly #lastWrites = new Map<string, number>();
+  #writes = 0;
 
   constructor(context: BrokerContext, streams: Streams) {
     this.#context = context;
@@ -56,7 +60,7 @@ export class RetainedMessages {
   /** Replaces the subject's retained message. An empty payload deletes it. */
   put(
     message: TopicMessage,
-    by: { readonly user: string; readonly publisher?: Publisher | undefined },
+    by: { readonly user: string; readonly publisher: Publisher | undefined; readonly messageId: string | undefined },
     awaiting: Awaiting,
   ): void {
     const { subject, envelope, payload } = message;
@@ -68,7 +72,16 @@ export class RetainedMessages {
       headerLine('Nmqtt-ROrigin', this.#context.serverName),
       ...(by.user === '' ? [] : [headerLine(SOURCE, by.user)]),
       ...(ttlS !== undefined && this.#streams.retainedHasTtl ? [`Nats-TTL:${Math.max(1, ttlS)}s`] : []),
+      ...(by.messageId === undefined ? [] : [`Nats-Msg-Id:${by.messageId}`]),
     ];
+    const write = ++this.#writes;
+    const isOutdated = (): boolean => this.#lastWrites.get(subject) !== write;
+    const answered = (outcome: object): void => {
+      const wasLast = !isOutdated() && this.#lastWrites.delete(subject);
+      if (isDeletion) this.#deleted(wasLast ? subject : undefined, outcome, awaiting);
+      else awaiting.answered(outcome);
+    };
+    this.#lastWrites.set(subject, write);
     this.#streams.link.send(
       {
         subject: RETAINED_PREFIX + subject,
@@ -77,21 +90,35 @@ export class RetainedMessages {
         publisher: by.publisher,
         isShared: true,
         // With QoS 0 the publisher doesn't wait, so a repetition could replace a later message.
-        mayRepeat: envelope.qos > 0,
+        isOutdated: envelope.qos === 0 ? isOutdated : undefined,
         isBulk: !isDeletion,
       },
-      isDeletion ? this.#removingMark(awaiting) : awaiting,
+      { answered },
     );
   }
 
-  /** The mark is for reference servers that follow the stream. A full stream refuses it only if nothing was retained. */
-  #removingMark(awaiting: Awaiting): Awaiting {
-    return {
-      answered: (outcome) => {
-        if (!(outcome instanceof StoreError)) this.remove((outcome as Stored).seq).catch(asStoreError);
-        awaiting.answered(outcome instanceof StoreError && outcome.code === API_CODE.storeFailed ? {} : outcome);
-      },
-    };
+  /**
+   * The mark is for reference servers that follow the stream. A full stream refuses it only if nothing was retained, and
+   * in a full store the message is removed without one. `subject` undefined: a later write has replaced the mark.
+   */
+  #deleted(subject: string | undefined, outcome: object, awaiting: Awaiting): void {
+    if (!(outcome instanceof StoreError)) {
+      if (outcome !== STORED) this.remove((outcome as Stored).seq).catch(asStoreError);
+      awaiting.answered(outcome);
+    } else if (outcome.lacksRoom && subject !== undefined) {
+      void this.#removeWithoutMark(subject)
+        .catch(asStoreError)
+        .then((failure) => {
+          awaiting.answered(failure ?? STORED);
+        });
+    } else {
+      awaiting.answered(outcome.code === API_CODE.storeFailed ? STORED : outcome);
+    }
+  }
+
+  async #removeWithoutMark(subject: string): Promise<undefined> {
+    const stored = await this.#streams.get(RETAINED, { last_by_subj: RETAINED_PREFIX + subject });
+    if (stored !== undefined) await this.remove(stored.seq);
   }
 
   /** @throws {StoreError} */
@@ -111,15 +138,14 @@ export class RetainedMessages {
   }
 
   /** Reads the first of the messages in the range that match. @throws {StoreError} */
-  async page(
-    { subjects }: Pick<Filter, 'subjects'>,
-    { fromSeq, lastSeq }: SeqRange,
-  ): Promise<MessagePage<RetainedMessage>> {
+  async page(subjects: readonly string[], { fromSeq, lastSeq }: SeqRange): Promise<MessagePage<RetainedMessage>> {
     const stored = subjects.map((subject) => RETAINED_PREFIX + subject);
     const isInRange = ({ seq }: { readonly seq: number }): boolean => seq <= lastSeq;
-    if (!stored.some(hasWildcards))
-      return { messages: (await this.#get([{ last_by_subj: stored[0]! }])).filter(isInRange), nextSeq: undefined };
-    const { messages, nextSeq = Infinity } = await this.#streams.page(RETAINED, stored, fromSeq);
+    if (stored.length <= FEW_SUBJECTS && !stored.some(hasWildcards)) {
+      const found = await Promise.all(stored.map((subject) => this.#get([{ last_by_subj: subject }])));
+      return { messages: found.flat().filter(isInRange), nextSeq: undefined };
+    }
+    const { messages, nextSeq = Infinity } = await this.#streams.page(RETAINED, stored, { fromSeq });
     return {
       messages: messages.filter(isInRange).flatMap(retainedOf),
       nextSeq: nextSeq > lastSeq ? undefined : nextSeq,
@@ -130,7 +156,7 @@ export class RetainedMessages {
   async *all(): AsyncGenerator<readonly RetainedMessage[]> {
     const lastSeq = await this.lastSeq();
     for (let fromSeq: number | undefined = 1; fromSeq !== undefined;) {
-      const page = await this.page({ subjects: ['>'] }, { fromSeq, lastSeq });
+      const page = await this.page(['>'], { fromSeq, lastSeq });
       yield page.messages;
       fromSeq = page.nextSeq;
     }

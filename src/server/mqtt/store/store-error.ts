@@ -2,12 +2,14 @@
 
 /** The codes of the JetStream API that the broker tells apart. */
 export const API_CODE = {
+  accountFull: 10002,
   noPlacement: 10005,
   unavailable: 10008,
   consumerNotFound: 10014,
   noRoom: 10023,
   messageNotFound: 10037,
   sequenceNotFound: 10043,
+  messageTooLarge: 10054,
   deleteFailed: 10057,
   streamExists: 10058,
   streamNotFound: 10059,
@@ -25,6 +27,11 @@ export class StoreError extends Error {
     super(message);
     this.name = 'StoreError';
     this.code = code;
+  }
+
+  /** True if a disk, a storage limit or a node's memory is full, which may change. */
+  get lacksRoom(): boolean {
+    return this.code === API_CODE.noRoom || this.code === API_CODE.accountFull;
   }
 
   /** False if a stream has refused, so that trying again at once is of no use. */

@@ -51,6 +51,8 @@ export interface Request extends MessageParts {
   readonly isShared?: boolean;
   /** False: the request is not repeated after half of its time. */
   readonly mayRepeat?: boolean;
+  /** Is asked before each repetition. True: a later request has made this one needless, so it counts as stored. */
+  readonly isOutdated?: (() => boolean) | undefined;
   /** True: a plain acknowledgement is not parsed, and the outcome is `STORED`. */
   readonly isBulk?: boolean;
 }
@@ -249,7 +251,8 @@ export class StreamLink implements InPlaceReceiver, Flushable {
         continue;
       } else if (!pending.wasTaken || (!pending.wasRepeated && ageMs >= apiTimeoutMs / 2)) {
         pending.wasRepeated ||= pending.wasTaken;
-        this.#attempt(pending);
+        if (pending.request.isOutdated?.() === true) this.#settle(number, pending, STORED);
+        else this.#attempt(pending);
       }
     }
     this.#timer = this.#pending.isEmpty ? undefined : this.#context.runtime.after(CHECK_MS, this.#check);

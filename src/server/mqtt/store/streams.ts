@@ -1,5 +1,6 @@
 /** Owns the broker's five streams in one account: their names, their creation, and reading single messages. */
 import { fromByteString } from '../../../base/byte-string.ts';
+import { MQTT_SESSIONS_STREAM } from '../../../base/mqtt-session-api.ts';
 import { randomToken } from '../../../base/random-token.ts';
 import { parseDelivery } from '../../../mqtt/index.ts';
 import type { MessageInPlace } from '../../router/types.ts';
@@ -10,7 +11,7 @@ import { SharedRun } from './shared-run.ts';
 import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
 import type { StreamLink } from './stream-link.ts';
 
-export const SESSIONS = '$MQTT_sess';
+export const SESSIONS = MQTT_SESSIONS_STREAM;
 export const MESSAGES = '$MQTT_msgs';
 export const HELD = '$MQTT_qos2in';
 export const RELEASES = '$MQTT_out';
@@ -25,6 +26,7 @@ export const NS_PER_MS = 1e6;
 /** How long a message of QoS 2 is recognised when its release is repeated after a failure. */
 const DUPLICATE_WINDOW_MS = 120_000;
 const PAGES_AT_ONCE = 16;
+const PAGE_ATTEMPTS = 3;
 const PAGE_MESSAGES = 4096;
 const PAGE_HEARTBEAT_MS = 1000;
 
@@ -39,6 +41,12 @@ export interface StreamMessage {
 
 export type MessageSelector = { readonly seq: number } | { readonly last_by_subj: string };
 
+export interface PageTerms {
+  readonly fromSeq: number;
+  /** True: the header `Nats-Msg-Size` stands in for each payload. */
+  readonly headersOnly?: boolean;
+}
+
 export interface MessagePage<T> {
   readonly messages: readonly T[];
   /** Where the next page starts. Undefined: this is the last one. */
@@ -47,7 +55,12 @@ export interface MessagePage<T> {
 
 export interface StreamInfo {
   readonly config: { readonly subjects?: string[]; readonly allow_msg_ttl?: boolean; readonly num_replicas: number };
-  readonly state: { readonly messages: number; readonly last_seq: number; readonly consumer_count: number };
+  readonly state: {
+    readonly messages: number;
+    readonly bytes: number;
+    readonly last_seq: number;
+    readonly consumer_count: number;
+  };
   readonly cluster?: { readonly leader?: string };
 }
 
@@ -128,28 +141,39 @@ export class Streams {
   }
 
   /** Reads the messages that match, oldest first. Nothing is read while the caller works on a page. @throws {StoreError} */
-  async *read(stream: string, subjects: readonly string[], fromSeq = 1): AsyncGenerator<readonly StreamMessage[]> {
+  async *read(
+    stream: string,
+    subjects: readonly string[],
+    { fromSeq = 1, ...terms }: Partial<PageTerms> = {},
+  ): AsyncGenerator<readonly StreamMessage[]> {
     for (let seq: number | undefined = fromSeq; seq !== undefined;) {
-      const page: MessagePage<StreamMessage> = await this.page(stream, subjects, seq);
+      const page: MessagePage<StreamMessage> = await this.page(stream, subjects, { ...terms, fromSeq: seq });
       if (page.messages.length > 0) yield page.messages;
       seq = page.nextSeq;
     }
   }
 
-  /** Reads about a MiB of the messages that match. @throws {StoreError} */
-  async page(stream: string, subjects: readonly string[], fromSeq: number): Promise<MessagePage<StreamMessage>> {
-    const { messages, isLast } = await this.#pages.run(
-      () => this.#readPage(stream, subjects, fromSeq),
-      (page) => payloadBytes(page.messages),
-    );
-    return { messages, nextSeq: isLast ? undefined : messages.at(-1)!.seq + 1 };
+  /** Reads about a MiB of the messages that match. A change of leader ends a read, which is then repeated. @throws {StoreError} */
+  async page(stream: string, subjects: readonly string[], terms: PageTerms): Promise<MessagePage<StreamMessage>> {
+    for (let attempt = 1; attempt <= PAGE_ATTEMPTS; attempt++) {
+      const { messages, isLast } = await this.#pages.run(
+        () => this.#readPage(stream, subjects, terms),
+        (page) => payloadBytes(page.messages),
+      );
+      if (isLast || messages.length > 0) return { messages, nextSeq: isLast ? undefined : messages.at(-1)!.seq + 1 };
+    }
+    throw new StoreError(API_CODE.unavailable, `no message from ${stream} in time`);
   }
 
   /** A direct consumer exists only on the leader, and costs no write. Its flow control bounds the page. */
-  async #readPage(stream: string, subjects: readonly string[], fromSeq: number): Promise<Page> {
+  async #readPage(stream: string, subjects: readonly string[], { fromSeq, headersOnly }: PageTerms): Promise<Page> {
     const { runtime, router } = this.#context;
     const name = randomToken(runtime, 12);
-    const page = new Page();
+    // A consumer that has delivered nothing may be slow, or its messages may have been replaced since it was created.
+    const page = new Page(async () => {
+      const info = await this.link.call<Progress>(`CONSUMER.INFO.${stream}.${name}`).catch(asStoreError);
+      if (!(info instanceof StoreError) && hasNothing(info)) page.end(true);
+    });
     const unsubscribe = router.subscribeInPlace(this.link.account.name, DELIVER_PREFIX + name, page);
     const timeoutMs = this.#context.options().apiTimeoutMs;
     const config = {
@@ -160,17 +184,17 @@ export class Streams {
       opt_start_seq: fromSeq,
       ack_policy: 'none',
       direct: true,
+      headers_only: headersOnly,
       flow_control: true,
       idle_heartbeat: PAGE_HEARTBEAT_MS * NS_PER_MS,
       inactive_threshold: timeoutMs * NS_PER_MS,
     };
     try {
-      type Created = { num_pending: number; delivered: { consumer_seq: number } };
-      const created = await this.link.call<Created>(`CONSUMER.CREATE.${stream}.${name}`, {
+      const created = await this.link.call<Progress>(`CONSUMER.CREATE.${stream}.${name}`, {
         stream_name: stream,
         config,
       });
-      if (created.num_pending + created.delivered.consumer_seq === 0) page.end(true);
+      if (hasNothing(created)) page.end(true);
       const timer = runtime.after(timeoutMs, () => {
         page.end(false);
       });
@@ -180,8 +204,7 @@ export class Streams {
       unsubscribe();
       this.link.call(`CONSUMER.DELETE.${stream}.${name}`).catch(asStoreError);
     }
-    if (page.isLast || page.messages.length > 0) return page;
-    throw new StoreError(API_CODE.unavailable, `no message from ${stream} in time`);
+    return page;
   }
 
   async #infoFromLeader(stream: string): Promise<StreamInfo> {
@@ -244,6 +267,15 @@ export class Streams {
   }
 }
 
+interface Progress {
+  readonly num_pending: number;
+  readonly delivered: { readonly consumer_seq: number };
+}
+
+function hasNothing({ num_pending: waiting, delivered }: Progress): boolean {
+  return waiting + delivered.consumer_seq === 0;
+}
+
 /** Collects consecutive deliveries of a consumer without acks. */
 class Page {
   readonly pendingBytes = 0;
@@ -251,9 +283,12 @@ class Page {
   /** True if no further message matches. */
   isLast = false;
   readonly ended: Promise<void>;
+  readonly #idle: () => Promise<void>;
   #resolve: (() => void) | undefined;
 
-  constructor() {
+  /** `idle` is called after each heartbeat that comes before the first delivery. */
+  constructor(idle: () => Promise<void>) {
+    this.#idle = idle;
     this.ended = new Promise((resolve) => (this.#resolve = resolve));
   }
 
@@ -262,8 +297,10 @@ class Page {
     const { buffer, headersStart, payloadStart, payloadEnd } = message;
     const delivery = parseDelivery(message.replyBuffer.toString('latin1', message.replyStart, message.replyEnd));
     if (delivery?.consumerSeq !== this.messages.length + 1) {
-      // A request of flow control, a gap, or a heartbeat, which tells whether the consumer has delivered anything.
-      this.end(buffer.subarray(headersStart, payloadStart).includes('Nats-Last-Consumer: 0\r\n'));
+      // A request of flow control, a gap, or a heartbeat. A receiver must not publish, so `idle` is called later.
+      if (buffer.subarray(headersStart, payloadStart).includes('Nats-Last-Consumer: 0\r\n'))
+        void Promise.resolve().then(this.#idle);
+      else this.end(false);
       return;
     }
     const body = Buffer.from(buffer.subarray(headersStart, payloadEnd));

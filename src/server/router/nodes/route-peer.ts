@@ -8,7 +8,7 @@ import type { Message } from '../../../protocol/index.ts';
 import type { NodePeer, Sender } from '../subscription.ts';
 import type { Publisher } from '../types.ts';
 import type { MatchResult } from '../match/match-result.ts';
-import { FrameBuilder, slowReaderFrame, spokeKey } from './routed-frame.ts';
+import { CLIENT_KEY, FrameBuilder, slowReaderFrame, spokeKey } from './routed-frame.ts';
 import { SlowFilters, SlowReaderSearch } from './slow-readers.ts';
 import type { Flushable, TurnEnd } from '../turn-end.ts';
 
@@ -120,6 +120,7 @@ export class RoutePeer implements NodePeer, Flushable {
 
   #add(message: Message, source: Sender, groups: Buffer[], plain: boolean): void {
     const { spokeCluster: cluster, trace, receipts, stamp } = source;
+    if (message.isFromClient && message.headersEnd > message.headersStart) groups.push(CLIENT_KEY);
     if (cluster !== '') {
       if (cluster !== this.#spoke.cluster) this.#spoke = { cluster, key: spokeKey(cluster) };
       groups.push(this.#spoke.key);

@@ -12,7 +12,7 @@
  * A group that begins with a blank is not a queue group: it names the cluster of the server beyond a leaf link that the
  * message came from. Receivers deliver to their own subscribers only, and to servers beyond their leaf links: a message
  * only goes on to another node if no member of the queue group that it names takes it. If members have refused it, a
- * group `!` says so, and `!name` names each earlier node that has refused.
+ * group `!` says so, and `!name` names each earlier node that has refused. A group `?` marks the headers as a client's own.
  *
  * TRACED says that the message's sender has requested a trace of the message's path; nodes that don't know the flag
  * deliver the message like any other. Trace-only messages, which must not be delivered, travel in frames with a
@@ -46,6 +46,8 @@ const RECORD_FRAMING_BYTES = 1 + 6 * MAX_VARINT_BYTES + 4 * MAX_STAMP_NUMBER_BYT
 
 const BLANK = 0x20;
 const REFUSAL = 0x21;
+/** The entry in a record's groups that stands for `Message.isFromClient`. */
+export const CLIENT_KEY = Buffer.from('?');
 
 /** Returns the entry in a record's groups that names the cluster of a spoke. */
 export function spokeKey(cluster: string): Buffer {
@@ -224,6 +226,7 @@ export class RoutedFrameReader {
     message.setRoute(frame, this.subjectStart, wireBytes > 0 ? this.subjectEnd : this.subjectStart);
     message.setReply(frame, replyStart, replyEnd);
     message.setBody(frame, headersStart, payloadStart, end);
+    message.isFromClient = this.groupCount > 0 && this.#hasClientKey();
     return true;
   }
 
@@ -253,6 +256,14 @@ export class RoutedFrameReader {
     const last = this.groupCount - 1;
     if (last < 0 || this.#frame[this.groupStarts[last]!] !== BLANK) return '';
     return this.#frame.toString('utf8', this.groupStarts[last]! + 1, this.groupEnds[last]);
+  }
+
+  #hasClientKey(): boolean {
+    for (let i = 0; i < this.groupCount; i++) {
+      const start = this.groupStarts[i]!;
+      if (this.groupEnds[i] === start + 1 && this.#frame[start] === CLIENT_KEY[0]) return true;
+    }
+    return false;
   }
 
   #readGroupLengths(count: number): void {

@@ -24,6 +24,8 @@ export interface DeviceOptions {
   readonly version: 4 | 5;
   readonly filters?: readonly { readonly topic: string; readonly qos: 0 | 1 | 2 }[];
   readonly will?: ConnectTerms['will'];
+  /** True: it acknowledges no message. */
+  readonly isSilent?: boolean;
   readonly receive?: (packet: IPublishPacket) => void;
 }
 
@@ -65,6 +67,11 @@ export class Device {
     const open: Open = { packet, acknowledged, step: 'new' };
     this.#open.set(this.#lastId, open);
     if (this.isConnected) this.#send(open);
+  }
+
+  /** Publishes with QoS 0, if it is connected. */
+  tell(topic: string, payload: string): void {
+    if (this.isConnected) this.#wire!.send({ cmd: 'publish', topic, payload, qos: 0, dup: false, retain: false });
   }
 
   /** Drops the connection without DISCONNECT, and makes another after `pauseMs`. */
@@ -146,6 +153,7 @@ export class Device {
       this.isSubscribed = packet.granted.every((code) => typeof code === 'number' && code <= 2);
       if (!this.isSubscribed) this.reconnect();
     } else if (packet.cmd === 'publish') {
+      if (this.#options.isSilent === true) return;
       if (packet.qos < 2 || !this.#received.has(messageId)) this.#options.receive?.(packet);
       if (packet.qos === 2) this.#received.add(messageId);
       if (packet.qos > 0) wire.send({ cmd: packet.qos === 1 ? 'puback' : 'pubrec', messageId });

@@ -2,6 +2,9 @@
  * Owns the workload of MQTT: devices with persistent sessions publish and subscribe with QoS 1 and 2, and move between
  * the nodes. No acknowledged message is lost, none of QoS 2 arrives twice, and the messages of a topic first arrive in
  * their order. A shared subscription gets every message, a will outlives its node, and a clean session leaves nothing.
+ *
+ * Neither a silent member nor a stream's refusal holds the others up, no device stays connected after its will, and once
+ * the faults are over, QoS 0 doesn't overtake an acknowledged message.
  */
 import type { IPublishPacket } from 'mqtt-packet';
 import { Device } from '../clients/device.ts';
@@ -17,11 +20,15 @@ interface Series {
   published: number;
 }
 
+/** Its window, and what its node keeps for it. */
+const HELD_BY_SILENT = 13;
+
 export const devices: Workload = async (stage) => {
   const { world, history, random } = stage;
   // A clock may jump by more than the default duplicate window.
   await stage.addStream('$MQTT_msgs', { subjects: ['$MQTT.msgs.>'], retention: 'interest' });
   await stage.addStream('$MQTT_sess', { subjects: ['$MQTT.sess.>'], max_msgs_per_subject: 1 });
+  await stage.addStream('STRICT', { subjects: ['refused'], max_msgs: 1, discard: 'new' });
   const subscribers = ([4, 5] as const).map((version) => subscriber(stage, version));
   const shared = new Set<string>();
   const members = [1, 2].map(
@@ -32,7 +39,12 @@ export const devices: Workload = async (stage) => {
         receive: ({ topic, payload }) => shared.add(`${topic} ${payload.toString()}`),
       }),
   );
-  const receivers = [...subscribers.map(({ device }) => device), ...members];
+  const silent = new Device(world, 'silent', {
+    version: 5,
+    filters: [{ topic: '$share/group/data/#', qos: 1 }],
+    isSilent: true,
+  });
+  const receivers = [...subscribers.map(({ device }) => device), ...members, silent];
   await stage.eventually('the devices have subscribed', () => receivers.every(({ isSubscribed }) => isSubscribed));
   const series = ([4, 5] as const).flatMap((version): Series[] => {
     const device = new Device(world, `sensor${version}`, { version });
@@ -47,8 +59,10 @@ export const devices: Workload = async (stage) => {
       for (let burst = random.integer(1, 4); burst > 0 && one.device.hasRoom; burst--) {
         one.device.publish(one.topic, String(++one.published), one.qos, () => {
           history.count(`MQTT publishes of QoS ${one.qos}`);
+          if (random.chance(0.3)) one.device.tell('note', '');
         });
       }
+      if (one.device.hasRoom && random.chance(0.05)) one.device.publish('refused', '', 2, () => undefined);
       return Promise.resolve();
     }),
     stage.repeat('moving', 1500, () => {
@@ -60,6 +74,11 @@ export const devices: Workload = async (stage) => {
 
   return async () => {
     await Promise.all(loads.map((isOver) => isOver()));
+    for (const [name, wire] of visitors.wires)
+      await stage.eventually(
+        `${name} is closed after its will`,
+        () => !wire.isOpen || !subscribers[0]!.wills.has(name),
+      );
     visitors.leave();
     for (const { topic, device, published } of series) {
       await stage.eventually(`the publishes of ${device.name} are acknowledged`, () => device.openPublishes === 0);
@@ -68,9 +87,18 @@ export const devices: Workload = async (stage) => {
           `${receiver.name} has ${published} messages of ${topic}, not ${latest.get(topic) ?? 0}`;
         await stage.eventually(what, () => (latest.get(topic) ?? 0) === published);
       }
-      for (let number = 1; number <= published; number++)
-        await stage.eventually(`the group has ${topic} ${number}`, () => shared.has(`${topic} ${number}`));
     }
+    const total = series.reduce((sum, { published }) => sum + published, 0);
+    await stage.eventually(
+      'the silent member holds up no more than a few messages',
+      () => shared.size >= total - HELD_BY_SILENT,
+    );
+    silent.stop();
+    await stage.eventually(
+      () => `the group has ${total} messages, not ${shared.size}`,
+      () => shared.size === total,
+    );
+    await expectOneOrder(stage, series[0]!, subscribers);
     for (const name of visitors.accepted)
       await stage.eventually(`the will of ${name}`, () => subscribers[0]!.wills.has(name));
     await expectLeft(stage, '$MQTT_sess', all.length);
@@ -78,13 +106,36 @@ export const devices: Workload = async (stage) => {
   };
 };
 
+async function expectOneOrder(stage: Stage, one: Series, subscribers: ReturnType<typeof subscriber>[]): Promise<void> {
+  const { device, topic, qos } = one;
+  await stage.eventually('the subscribers get QoS 0', () => {
+    device.tell('note', '0');
+    return subscribers.every(({ notes }) => notes.length > 0);
+  });
+  const number = ++one.published;
+  device.publish(topic, String(number), qos, () => {
+    device.tell('note', String(number));
+  });
+  for (const { device: receiver, notes } of subscribers) {
+    const note = await stage.eventually('the last note', () => notes.find(({ after }) => after === number));
+    stage.history.check(note.had(topic) === number, () => `${receiver.name} got QoS 0 before an acknowledged message`);
+  }
+}
+
 function subscriber({ world, history }: Stage, version: 4 | 5) {
   const name = `subscriber${version}`;
   const latest = new Map<string, number>();
   const wills = new Set<string>();
+  /** The messages of QoS 0 that name a number, and what had arrived before each. */
+  const notes: { readonly after: number; readonly had: (topic: string) => number | undefined }[] = [];
   const receive = ({ topic, payload, qos }: IPublishPacket): void => {
     if (topic === 'gone') {
       wills.add(payload.toString());
+      return;
+    }
+    if (topic === 'note') {
+      const before = new Map(latest);
+      if (payload.length > 0) notes.push({ after: Number(payload.toString()), had: (each) => before.get(each) });
       return;
     }
     const [number, before] = [Number(payload.toString()), latest.get(topic) ?? 0];
@@ -95,15 +146,17 @@ function subscriber({ world, history }: Stage, version: 4 | 5) {
   const filters = [
     { topic: 'data/#', qos: 2 },
     { topic: 'gone', qos: 1 },
+    { topic: 'note', qos: 0 },
   ] as const;
-  return { device: new Device(world, name, { version, filters, receive }), latest, wills };
+  return { device: new Device(world, name, { version, filters, receive }), latest, wills, notes };
 }
 
 /** Clients with a clean session, a subscription and a will, which never say DISCONNECT. */
 class Visitors {
   readonly accepted: string[] = [];
+  /** By client id, oldest first. */
+  readonly wires = new Map<string, MqttWire>();
   readonly #stage: Stage;
-  readonly #wires: MqttWire[] = [];
 
   constructor(stage: Stage) {
     this.#stage = stage;
@@ -111,7 +164,7 @@ class Visitors {
 
   visit(): Promise<void> {
     const { world, random } = this.#stage;
-    const name = `visitor${this.#wires.length + 1}`;
+    const name = `visitor${this.wires.size + 1}`;
     const wire: MqttWire = new MqttWire(
       world,
       { node: random.pick(world.nodes), name, version: 4 },
@@ -122,15 +175,15 @@ class Visitors {
         ended: () => undefined,
       },
     );
-    this.#wires.at(-3)?.close();
-    this.#wires.push(wire);
+    this.wires.get(`visitor${this.wires.size - 2}`)?.close();
+    this.wires.set(name, wire);
     wire.send(wire.connectPacket({ clientId: name, will: { topic: 'gone', payload: Buffer.from(name), qos: 1 } }));
     wire.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 'data/sensor4/1', qos: 1 }] });
     return Promise.resolve();
   }
 
   leave(): void {
-    for (const wire of this.#wires) wire.close();
+    for (const wire of this.wires.values()) wire.close();
   }
 }
 
