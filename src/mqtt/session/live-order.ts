@@ -113,13 +113,26 @@ export class LiveOrder {
 
   /** Takes the live copy of a message that will come stored. `isShort`: the node has no memory for places. */
   announced(mark: number, nowMs: number, isShort: boolean): void {
-    const places = this.#places;
     this.#early.closeBefore(nowMs - EARLY_MS);
     if (this.#early.close(mark) !== undefined) return;
-    places.add({ mark, ticket: ++this.#ticket, atMs: nowMs, isOpen: true });
-    const most = isShort ? 0 : MAX_PLACES;
-    while (places.size > most && places.first!.ticket < (this.#waiting.first?.ticket ?? Infinity))
-      this.#behindAt = places.close(places.first!.mark)!.ticket;
+    this.#places.add({ mark, ticket: ++this.#ticket, atMs: nowMs, isOpen: true });
+    this.#forget(isShort ? 0 : MAX_PLACES, -Infinity);
+  }
+
+  /** Frees the places from before `staleMs`, which may never be filled. */
+  tick(staleMs: number): void {
+    this.#early.closeBefore(staleMs);
+    this.#forget(MAX_PLACES, staleMs);
+  }
+
+  /** A place after a waiting message stays, or its stored message would go first. */
+  #forget(most: number, staleMs: number): void {
+    const places = this.#places;
+    for (let first = places.first; first !== undefined; first = places.first) {
+      if ((places.size <= most && first.atMs >= staleMs) || first.ticket > (this.#waiting.first?.ticket ?? Infinity))
+        return;
+      this.#behindAt = places.close(first.mark)!.ticket;
+    }
   }
 
   /** Call it before a stored message goes to the outbox. `behind`: the number of messages after it in the consumer. */

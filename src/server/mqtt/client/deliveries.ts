@@ -279,7 +279,9 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
   tick(nowMs: number): boolean {
     if (this.#feed === 'paused') this.flush();
     if (this.#shared !== undefined) this.#keepShared(this.#shared, nowMs);
-    return this.#feed === 'paused' || (this.#shared?.size ?? 0) > 0;
+    this.#order?.tick(this.#staleMs(nowMs));
+    this.#chargeQueue();
+    return this.#feed === 'paused' || (this.#shared?.size ?? 0) + (this.#order?.bytes ?? 0) > 0;
   }
 
   /** Keeps the shared messages with this member, whose consumer would otherwise give them to another one. */
@@ -413,6 +415,7 @@ export class Deliveries implements Subscriber, OutboxEffects, ShareMember {
     const order = (this.#order ??= this.#newOrder(false));
     const mark = markOf(subjectBuffer, subjectStart, subjectEnd, message);
     order.announced(mark, runtime.monotonicMs(), memoryBudget.outputMustWait(order.bytes));
+    this.#device.transport.idleUntilMs = 0;
     this.#chargeQueue();
   }
 

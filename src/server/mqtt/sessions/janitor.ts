@@ -56,7 +56,7 @@ export class Janitor {
     this.#place = place;
     this.#queues = new QueueLimits(context, stores, sessions, place);
     stores.dispatch.onStored = (bytes) => {
-      if (this.#queues.mayOverflowWith(bytes)) void this.#sweep(false);
+      if (this.#queues.mayOverflowWith(bytes) && !this.#isSweeping) void this.#sweep(false);
     };
     sessions.onAbsent = (hash, record) => {
       this.#watchDeadline(hash, entryOf(0, record));

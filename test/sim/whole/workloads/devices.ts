@@ -74,11 +74,9 @@ export const devices: Workload = async (stage) => {
 
   return async () => {
     await Promise.all(loads.map((isOver) => isOver()));
-    for (const [name, wire] of visitors.wires)
-      await stage.eventually(
-        `${name} is closed after its will`,
-        () => !wire.isOpen || !subscribers[0]!.wills.has(name),
-      );
+    await stage.eventually('no visitor is served after its will', async () =>
+      (await visitors.served()).every((name) => !subscribers[0]!.wills.has(name)),
+    );
     visitors.leave();
     for (const { topic, device, published } of series) {
       await stage.eventually(`the publishes of ${device.name} are acknowledged`, () => device.openPublishes === 0);
@@ -155,8 +153,9 @@ function subscriber({ world, history }: Stage, version: 4 | 5) {
 class Visitors {
   readonly accepted: string[] = [];
   /** By client id, oldest first. */
-  readonly wires = new Map<string, MqttWire>();
+  readonly #wires = new Map<string, MqttWire>();
   readonly #stage: Stage;
+  readonly #answering: string[] = [];
 
   constructor(stage: Stage) {
     this.#stage = stage;
@@ -164,26 +163,34 @@ class Visitors {
 
   visit(): Promise<void> {
     const { world, random } = this.#stage;
-    const name = `visitor${this.wires.size + 1}`;
+    const name = `visitor${this.#wires.size + 1}`;
     const wire: MqttWire = new MqttWire(
       world,
       { node: random.pick(world.nodes), name, version: 4 },
       {
         packet: (packet) => {
           if (packet.cmd === 'connack' && packet.returnCode === 0) this.accepted.push(name);
+          if (packet.cmd === 'pingresp') this.#answering.push(name);
         },
         ended: () => undefined,
       },
     );
-    this.wires.get(`visitor${this.wires.size - 2}`)?.close();
-    this.wires.set(name, wire);
+    this.#wires.get(`visitor${this.#wires.size - 2}`)?.close();
+    this.#wires.set(name, wire);
     wire.send(wire.connectPacket({ clientId: name, will: { topic: 'gone', payload: Buffer.from(name), qos: 1 } }));
     wire.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 'data/sensor4/1', qos: 1 }] });
     return Promise.resolve();
   }
 
+  /** Returns the visitors whose ping is answered. A node that has lost power never closes their connections. */
+  async served(): Promise<string[]> {
+    for (const wire of this.#wires.values()) wire.send({ cmd: 'pingreq' });
+    await this.#stage.world.sleep(300);
+    return this.#answering.splice(0);
+  }
+
   leave(): void {
-    for (const wire of this.wires.values()) wire.close();
+    for (const wire of this.#wires.values()) wire.close();
   }
 }
 
