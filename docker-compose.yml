@@ -53,9 +53,10 @@ services:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
       - --storage.tsdb.retention.time=15d
+      - --web.user-assets=/srv/millrace # the runbooks, to which the alerts link
     restart: unless-stopped
     ports: ['127.0.0.1:9090:9090']
-    volumes: ['prometheus:/prometheus', './deploy/monitoring:/etc/prometheus:ro']
+    volumes: ['prometheus:/prometheus', './deploy/monitoring:/etc/prometheus:ro', './docs:/srv/millrace/docs:ro']
 
   grafana:
     image: grafana/grafana:12.1.0

@@ -21,6 +21,7 @@ const NEEDING_TOOLS = [
   'leafnode/transports',
   'migration/',
   'monitoring/console-browser',
+  'monitoring/incidents',
   'monitoring/metrics',
   'routing/topologies',
   'websocket/clients',

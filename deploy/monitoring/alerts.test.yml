@@ -13,7 +13,7 @@ tests:
           - exp_labels: { severity: critical, job: millrace, instance: n1 }
             exp_annotations:
               summary: "Prometheus can't reach n1"
-              runbook_url: docs/recovery.md#lost-node
+              runbook_url: http://localhost:9090/user/docs/recovery.md#lost-node
   - name: MillraceNoMetaLeader
     interval: 1m
     input_series:
@@ -25,7 +25,7 @@ tests:
           - exp_labels: { severity: critical, instance: n1 }
             exp_annotations:
               summary: "n1 reaches no meta leader: streams can't be created or changed"
-              runbook_url: docs/recovery.md#lost-quorum
+              runbook_url: http://localhost:9090/user/docs/recovery.md#lost-quorum
   - name: MillraceRescueNeeded
     interval: 1m
     input_series:
@@ -37,7 +37,7 @@ tests:
           - exp_labels: { severity: critical, instance: n1 }
             exp_annotations:
               summary: "n1 has groups that can't elect a leader: its /healthz says what to do"
-              runbook_url: docs/recovery.md#lost-quorum
+              runbook_url: http://localhost:9090/user/docs/recovery.md#lost-quorum
   - name: MillraceRescued
     interval: 1m
     input_series:
@@ -51,7 +51,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: The cluster was rescued, and streams may lack their last messages
-              runbook_url: docs/recovery.md#after-a-rescue
+              runbook_url: http://localhost:9090/user/docs/recovery.md#after-a-rescue
       - eval_time: 65m
         alertname: MillraceRescued
   - name: MillraceStreamsWithoutLeader
@@ -66,7 +66,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: '3 streams have no leader: they take and deliver no messages'
-              runbook_url: docs/operations.md#streams-without-a-leader
+              runbook_url: http://localhost:9090/user/docs/operations.md#streams-without-a-leader
   - name: MillraceStorageFull
     interval: 1m
     input_series:
@@ -78,7 +78,7 @@ tests:
           - exp_labels: { severity: critical, instance: n1, storage: file }
             exp_annotations:
               summary: 'n1 has no room for file streams and refuses publishes'
-              runbook_url: docs/operations.md#full-disk
+              runbook_url: http://localhost:9090/user/docs/operations.md#full-disk
   - name: MillraceDiskAlmostFull
     interval: 1m
     input_series:
@@ -91,7 +91,7 @@ tests:
           - exp_labels: { severity: critical, instance: n1 }
             exp_annotations:
               summary: '5% of the disk of n1 is free'
-              runbook_url: docs/operations.md#full-disk
+              runbook_url: http://localhost:9090/user/docs/operations.md#full-disk
   - name: MillraceConsumerStuck
     interval: 1m
     input_series:
@@ -106,7 +106,7 @@ tests:
           - exp_labels: { severity: critical, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'Consumer C of S has messages and makes no progress for 10m 0s'
-              runbook_url: docs/operations.md#a-consumer-is-stuck
+              runbook_url: http://localhost:9090/user/docs/operations.md#a-consumer-is-stuck
   - name: MillraceUnhealthy
     interval: 1m
     input_series:
@@ -118,7 +118,7 @@ tests:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
               summary: '/healthz of n1 does not answer 200'
-              runbook_url: docs/operations.md#a-server-is-unhealthy
+              runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unhealthy
   - name: MillraceMemberOffline
     interval: 1m
     input_series:
@@ -131,7 +131,7 @@ tests:
           - exp_labels: { severity: warning, node: n2 }
             exp_annotations:
               summary: "Other servers of the cluster can't reach n2"
-              runbook_url: docs/recovery.md#lost-node
+              runbook_url: http://localhost:9090/user/docs/recovery.md#lost-node
   - name: MillraceReplicasBehind
     interval: 1m
     input_series:
@@ -144,7 +144,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: '7 streams have a replica that is offline or behind'
-              runbook_url: docs/operations.md#replicas-behind-or-offline
+              runbook_url: http://localhost:9090/user/docs/operations.md#replicas-behind-or-offline
   - name: MillraceStorageAlmostFull
     interval: 1m
     input_series:
@@ -157,7 +157,7 @@ tests:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
               summary: 'File streams use 95% of what n1 may store'
-              runbook_url: docs/operations.md#full-disk
+              runbook_url: http://localhost:9090/user/docs/operations.md#full-disk
   - name: MillraceAccountAlmostFull
     interval: 1m
     input_series:
@@ -170,7 +170,7 @@ tests:
           - exp_labels: { severity: warning, account: A, storage: file }
             exp_annotations:
               summary: 'Account A uses 95% of its file storage'
-              runbook_url: docs/operations.md#an-account-or-stream-is-full
+              runbook_url: http://localhost:9090/user/docs/operations.md#an-account-or-stream-is-full
   - name: MillraceStreamAlmostFull
     interval: 1m
     input_series:
@@ -182,7 +182,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S }
             exp_annotations:
               summary: 'Stream S is 100% full, and refuses messages then'
-              runbook_url: docs/operations.md#an-account-or-stream-is-full
+              runbook_url: http://localhost:9090/user/docs/operations.md#an-account-or-stream-is-full
   - name: MillracePublishesRefused
     interval: 1m
     input_series:
@@ -195,12 +195,16 @@ tests:
           - exp_labels: { severity: warning, reason: permission }
             exp_annotations:
               summary: 'Messages of clients are refused: permission'
-              runbook_url: docs/operations.md#publishes-are-refused
+              runbook_url: http://localhost:9090/user/docs/operations.md#publishes-are-refused
   - name: MillraceConsumerRedelivers
     interval: 1m
     input_series:
       - {
           series: 'millrace_consumer_redelivered_messages{instance="n1", account="A", stream="S", consumer="C"}',
+          values: '50x20',
+        }
+      - {
+          series: 'millrace_consumer_ack_pending_messages{instance="n1", account="A", stream="S", consumer="C"}',
           values: '50x20',
         }
     alert_rule_test:
@@ -210,7 +214,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'Clients of consumer C of S get 50 messages again and again'
-              runbook_url: docs/operations.md#messages-are-redelivered
+              runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-redelivered
   - name: MillraceDeadLettersFailing
     interval: 1m
     input_series:
@@ -225,7 +229,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'No stream stores the dead letters of consumer C of S'
-              runbook_url: docs/operations.md#dead-letters-are-not-stored
+              runbook_url: http://localhost:9090/user/docs/operations.md#dead-letters-are-not-stored
   - name: MillraceOrderWindowAlmostFull
     interval: 1m
     input_series:
@@ -240,7 +244,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'The order window of consumer C of S is 95% full'
-              runbook_url: docs/operations.md#an-order-window-is-full
+              runbook_url: http://localhost:9090/user/docs/operations.md#an-order-window-is-full
   - name: MillraceMirrorStopped
     interval: 1m
     input_series:
@@ -256,7 +260,7 @@ tests:
           - exp_labels: { severity: critical, account: A, stream: S, origin: O }
             exp_annotations:
               summary: 'Mirror S has stopped, and may have the only copy of what O lost'
-              runbook_url: docs/operations.md#a-mirror-has-stopped
+              runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-has-stopped
   - name: MillraceMirrorFailing
     interval: 1m
     input_series:
@@ -271,7 +275,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, origin: O }
             exp_annotations:
               summary: 'Stream S gets nothing from O'
-              runbook_url: docs/operations.md#a-mirror-or-source-is-behind
+              runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-or-source-is-behind
   - name: MillraceMirrorBehind
     interval: 1m
     input_series:
@@ -286,7 +290,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, origin: O }
             exp_annotations:
               summary: 'Stream S is 20000 messages behind O'
-              runbook_url: docs/operations.md#a-mirror-or-source-is-behind
+              runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-or-source-is-behind
   - name: MillraceLoginsRefused
     interval: 1m
     input_series:
@@ -298,7 +302,7 @@ tests:
           - exp_labels: { severity: warning, reason: credentials }
             exp_annotations:
               summary: 'Clients are not let in: credentials'
-              runbook_url: docs/operations.md#logins-are-refused
+              runbook_url: http://localhost:9090/user/docs/operations.md#logins-are-refused
   - name: MillraceConnectionsAlmostAll
     interval: 1m
     input_series:
@@ -311,7 +315,7 @@ tests:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
               summary: 'n1 has 95% of the connections it may have'
-              runbook_url: docs/operations.md#logins-are-refused
+              runbook_url: http://localhost:9090/user/docs/operations.md#logins-are-refused
   - name: MillraceMqttMessagesDropped
     interval: 1m
     input_series:
@@ -324,7 +328,7 @@ tests:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
               summary: 'n1 drops the oldest messages of MQTT sessions whose queues are full'
-              runbook_url: docs/operations.md#mqtt-clients-are-refused-or-lose-messages
+              runbook_url: http://localhost:9090/user/docs/operations.md#mqtt-clients-are-refused-or-lose-messages
   - name: MillraceMqttUnavailable
     interval: 1m
     input_series:
@@ -338,7 +342,7 @@ tests:
           - exp_labels: { severity: critical, instance: n1, reason: unavailable }
             exp_annotations:
               summary: 'n1 refuses MQTT clients, because it cannot store their sessions'
-              runbook_url: docs/operations.md#mqtt-clients-are-refused-or-lose-messages
+              runbook_url: http://localhost:9090/user/docs/operations.md#mqtt-clients-are-refused-or-lose-messages
   - name: MillraceDiskDamaged
     interval: 1m
     input_series:
@@ -350,4 +354,4 @@ tests:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
               summary: 'n1 found damaged records on its disk and fetched them from other servers'
-              runbook_url: docs/recovery.md#damaged-disk
+              runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk

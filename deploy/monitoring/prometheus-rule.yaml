@@ -16,7 +16,23 @@ spec:
             severity: critical
           annotations:
             summary: Prometheus can't reach {{ $labels.instance }}
-            runbook_url: docs/recovery.md#lost-node
+            runbook_url: http://localhost:9090/user/docs/recovery.md#lost-node
+        - alert: MillraceVanished
+          expr: max by (job, namespace) (max_over_time(millrace_build_info[6h])) unless max by (job, namespace) (up)
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: Prometheus has lost all targets of {{ $labels.job }}, so no other alert can fire
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-target-has-vanished
+        - alert: MillraceTargetMissing
+          expr: max by (job, namespace) (count by (job, namespace, instance) (millrace_node_up)) - count by (job, namespace) (up) > 0
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $value }} servers of the cluster are no targets of Prometheus"
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-target-has-vanished
         - alert: MillraceNoMetaLeader
           expr: millrace_meta_leader_known == 0
           for: 1m
@@ -24,7 +40,7 @@ spec:
             severity: critical
           annotations:
             summary: "{{ $labels.instance }} reaches no meta leader: streams can't be created or changed"
-            runbook_url: docs/recovery.md#lost-quorum
+            runbook_url: http://localhost:9090/user/docs/recovery.md#lost-quorum
         - alert: MillraceRescueNeeded
           expr: millrace_rescue_needed == 1
           for: 1m
@@ -32,22 +48,22 @@ spec:
             severity: critical
           annotations:
             summary: "{{ $labels.instance }} has groups that can't elect a leader: its /healthz says what to do"
-            runbook_url: docs/recovery.md#lost-quorum
+            runbook_url: http://localhost:9090/user/docs/recovery.md#lost-quorum
         - alert: MillraceRescued
-          expr: min(millrace_rescue_age_seconds) < 3600
+          expr: min by (job, namespace) (millrace_rescue_age_seconds) < 3600
           labels:
             severity: warning
           annotations:
             summary: The cluster was rescued, and streams may lack their last messages
-            runbook_url: docs/recovery.md#after-a-rescue
+            runbook_url: http://localhost:9090/user/docs/recovery.md#after-a-rescue
         - alert: MillraceStreamsWithoutLeader
-          expr: max(millrace_streams_leaderless) > 0
+          expr: max by (job, namespace) (millrace_streams_leaderless) > 0
           for: 1m
           labels:
             severity: critical
           annotations:
             summary: "{{ $value }} streams have no leader: they take and deliver no messages"
-            runbook_url: docs/operations.md#streams-without-a-leader
+            runbook_url: http://localhost:9090/user/docs/operations.md#streams-without-a-leader
         - alert: MillraceStorageFull
           expr: millrace_storage_full == 1
           for: 1m
@@ -55,22 +71,38 @@ spec:
             severity: critical
           annotations:
             summary: "{{ $labels.instance }} has no room for {{ $labels.storage }} streams and refuses publishes"
-            runbook_url: docs/operations.md#full-disk
+            runbook_url: http://localhost:9090/user/docs/operations.md#full-disk
         - alert: MillraceDiskAlmostFull
-          expr: millrace_disk_free_bytes / millrace_disk_size_bytes < 0.1
+          expr: millrace_disk_free_bytes / millrace_disk_size_bytes < 0.1 or (millrace_disk_free_bytes / millrace_disk_size_bytes < 0.25 and millrace_disk_free_bytes < 500000000)
           for: 5m
           labels:
             severity: critical
           annotations:
             summary: "{{ $value | humanizePercentage }} of the disk of {{ $labels.instance }} is free"
-            runbook_url: docs/operations.md#full-disk
+            runbook_url: http://localhost:9090/user/docs/operations.md#full-disk
+        - alert: MillraceMemoryCritical
+          expr: millrace_memory_pressure == 2
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $labels.instance }} is almost out of memory, and refuses all growth"
+            runbook_url: http://localhost:9090/user/docs/operations.md#short-of-memory
+        - alert: MillraceMemoryHigh
+          expr: max_over_time(millrace_memory_pressure[2m]) > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.instance }} is short of memory, and refuses new subjects, consumers and streams"
+            runbook_url: http://localhost:9090/user/docs/operations.md#short-of-memory
         - alert: MillraceConsumerStuck
-          expr: max by (account, stream, consumer) (millrace_consumer_stuck_seconds) > 300
+          expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_stuck_seconds) > 300
           labels:
             severity: critical
           annotations:
             summary: Consumer {{ $labels.consumer }} of {{ $labels.stream }} has messages and makes no progress for {{ $value | humanizeDuration }}
-            runbook_url: docs/operations.md#a-consumer-is-stuck
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-consumer-is-stuck
         - alert: MillraceUnhealthy
           expr: millrace_healthy == 0
           for: 5m
@@ -78,23 +110,23 @@ spec:
             severity: warning
           annotations:
             summary: /healthz of {{ $labels.instance }} does not answer 200
-            runbook_url: docs/operations.md#a-server-is-unhealthy
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unhealthy
         - alert: MillraceMemberOffline
-          expr: min by (node) (millrace_node_up) == 0
+          expr: min by (job, namespace, node) (millrace_node_up) == 0
           for: 2m
           labels:
             severity: warning
           annotations:
             summary: Other servers of the cluster can't reach {{ $labels.node }}
-            runbook_url: docs/recovery.md#lost-node
+            runbook_url: http://localhost:9090/user/docs/recovery.md#lost-node
         - alert: MillraceReplicasBehind
-          expr: sum(millrace_streams_degraded) > 0
+          expr: sum by (job, namespace) (millrace_streams_degraded) > 0
           for: 10m
           labels:
             severity: warning
           annotations:
             summary: "{{ $value }} streams have a replica that is offline or behind"
-            runbook_url: docs/operations.md#replicas-behind-or-offline
+            runbook_url: http://localhost:9090/user/docs/operations.md#replicas-behind-or-offline
         - alert: MillraceStorageAlmostFull
           expr: millrace_storage_file_bytes / ignoring(storage) millrace_storage_limit_bytes{storage="file"} > 0.9
           for: 5m
@@ -102,86 +134,93 @@ spec:
             severity: warning
           annotations:
             summary: File streams use {{ $value | humanizePercentage }} of what {{ $labels.instance }} may store
-            runbook_url: docs/operations.md#full-disk
+            runbook_url: http://localhost:9090/user/docs/operations.md#full-disk
         - alert: MillraceAccountAlmostFull
-          expr: max by (account, storage) (millrace_account_storage_bytes / millrace_account_storage_limit_bytes) > 0.9
+          expr: max by (job, namespace, account, storage) (millrace_account_storage_bytes / millrace_account_storage_limit_bytes) > 0.9
           for: 5m
           labels:
             severity: warning
           annotations:
             summary: Account {{ $labels.account }} uses {{ $value | humanizePercentage }} of its {{ $labels.storage }} storage
-            runbook_url: docs/operations.md#an-account-or-stream-is-full
+            runbook_url: http://localhost:9090/user/docs/operations.md#an-account-or-stream-is-full
         - alert: MillraceStreamAlmostFull
-          expr: max by (account, stream) (millrace_stream_fullness_ratio) > 0.9
+          expr: max by (job, namespace, account, stream) (millrace_stream_fullness_ratio) > 0.9
           for: 5m
           labels:
             severity: warning
           annotations:
             summary: Stream {{ $labels.stream }} is {{ $value | humanizePercentage }} full, and refuses messages then
-            runbook_url: docs/operations.md#an-account-or-stream-is-full
+            runbook_url: http://localhost:9090/user/docs/operations.md#an-account-or-stream-is-full
         - alert: MillracePublishesRefused
-          expr: sum by (reason) (rate(millrace_refused_publishes_total{reason!="expectation"}[5m])) > 0
+          expr: sum by (job, namespace, reason) (rate(millrace_refused_publishes_total{reason!="expectation"}[5m])) > 0
           for: 5m
           labels:
             severity: warning
           annotations:
             summary: "Messages of clients are refused: {{ $labels.reason }}"
-            runbook_url: docs/operations.md#publishes-are-refused
+            runbook_url: http://localhost:9090/user/docs/operations.md#publishes-are-refused
         - alert: MillraceConsumerRedelivers
-          expr: max by (account, stream, consumer) (millrace_consumer_redelivered_messages) > 10
+          expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_redelivered_messages{stream!~"[$]MQTT_.*"} > 10 and millrace_consumer_ack_pending_messages > 10)
           for: 15m
           labels:
             severity: warning
           annotations:
             summary: Clients of consumer {{ $labels.consumer }} of {{ $labels.stream }} get {{ $value }} messages again and again
-            runbook_url: docs/operations.md#messages-are-redelivered
+            runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-redelivered
+        - alert: MillraceDeadLetters
+          expr: max by (job, namespace, account, stream, consumer) (increase(millrace_consumer_dead_letters_total[15m]) > 0 or (millrace_consumer_dead_letters_total > 0 unless millrace_consumer_dead_letters_total offset 15m))
+          labels:
+            severity: warning
+          annotations:
+            summary: Jobs of consumer {{ $labels.consumer }} of {{ $labels.stream }} have become dead letters
+            runbook_url: http://localhost:9090/user/docs/operations.md#jobs-become-dead-letters
         - alert: MillraceDeadLettersFailing
-          expr: max by (account, stream, consumer) (millrace_consumer_dead_letters_failing) == 1
+          expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_dead_letters_failing) == 1
           for: 5m
           labels:
             severity: warning
           annotations:
             summary: No stream stores the dead letters of consumer {{ $labels.consumer }} of {{ $labels.stream }}
-            runbook_url: docs/operations.md#dead-letters-are-not-stored
+            runbook_url: http://localhost:9090/user/docs/operations.md#dead-letters-are-not-stored
         - alert: MillraceOrderWindowAlmostFull
-          expr: max by (account, stream, consumer) (millrace_consumer_order_window_ratio) > 0.9
+          expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_order_window_ratio) > 0.9
           for: 5m
           labels:
             severity: warning
           annotations:
             summary: The order window of consumer {{ $labels.consumer }} of {{ $labels.stream }} is {{ $value | humanizePercentage }} full
-            runbook_url: docs/operations.md#an-order-window-is-full
+            runbook_url: http://localhost:9090/user/docs/operations.md#an-order-window-is-full
         - alert: MillraceMirrorStopped
-          expr: max by (account, stream, origin) (millrace_stream_origin_diverged) == 1
+          expr: max by (job, namespace, account, stream, origin) (millrace_stream_origin_diverged) == 1
           labels:
             severity: critical
           annotations:
             summary: Mirror {{ $labels.stream }} has stopped, and may have the only copy of what {{ $labels.origin }} lost
-            runbook_url: docs/operations.md#a-mirror-has-stopped
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-has-stopped
         - alert: MillraceMirrorFailing
-          expr: max by (account, stream, origin) (millrace_stream_origin_failing) == 1
+          expr: max by (job, namespace, account, stream, origin) (millrace_stream_origin_failing) == 1
           for: 5m
           labels:
             severity: warning
           annotations:
             summary: Stream {{ $labels.stream }} gets nothing from {{ $labels.origin }}
-            runbook_url: docs/operations.md#a-mirror-or-source-is-behind
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-or-source-is-behind
         - alert: MillraceMirrorBehind
-          expr: max by (account, stream, origin) (millrace_stream_origin_lag_messages) > 10000
+          expr: max by (job, namespace, account, stream, origin) (millrace_stream_origin_lag_messages) > 10000
           for: 10m
           labels:
             severity: warning
           annotations:
             summary: Stream {{ $labels.stream }} is {{ $value }} messages behind {{ $labels.origin }}
-            runbook_url: docs/operations.md#a-mirror-or-source-is-behind
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-or-source-is-behind
         - alert: MillraceLoginsRefused
-          expr: sum by (reason) (rate(millrace_refused_logins_total[5m])) > 0.2
+          expr: sum by (job, namespace, reason) (rate(millrace_refused_logins_total[5m])) > 0.2
           for: 5m
           labels:
             severity: warning
           annotations:
             summary: "Clients are not let in: {{ $labels.reason }}"
-            runbook_url: docs/operations.md#logins-are-refused
+            runbook_url: http://localhost:9090/user/docs/operations.md#logins-are-refused
         - alert: MillraceConnectionsAlmostAll
           expr: millrace_connections / millrace_connections_limit > 0.9
           for: 5m
@@ -189,14 +228,14 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the connections it may have"
-            runbook_url: docs/operations.md#logins-are-refused
+            runbook_url: http://localhost:9090/user/docs/operations.md#logins-are-refused
         - alert: MillraceMqttMessagesDropped
-          expr: sum by (instance) (increase(millrace_mqtt_dropped_messages_total{reason="queue_limit"}[10m])) > 0
+          expr: sum by (job, namespace, instance) (increase(millrace_mqtt_dropped_messages_total{reason="queue_limit"}[10m])) > 0
           labels:
             severity: warning
           annotations:
             summary: "{{ $labels.instance }} drops the oldest messages of MQTT sessions whose queues are full"
-            runbook_url: docs/operations.md#mqtt-clients-are-refused-or-lose-messages
+            runbook_url: http://localhost:9090/user/docs/operations.md#mqtt-clients-are-refused-or-lose-messages
         - alert: MillraceMqttUnavailable
           expr: rate(millrace_mqtt_refused_connects_total{reason="unavailable"}[2m]) > 0
           for: 5m
@@ -204,11 +243,34 @@ spec:
             severity: critical
           annotations:
             summary: "{{ $labels.instance }} refuses MQTT clients, because it cannot store their sessions"
-            runbook_url: docs/operations.md#mqtt-clients-are-refused-or-lose-messages
+            runbook_url: http://localhost:9090/user/docs/operations.md#mqtt-clients-are-refused-or-lose-messages
         - alert: MillraceDiskDamaged
-          expr: increase(millrace_storage_repaired_records_total[1h]) > 0
+          expr: millrace_storage_repaired_records_total > 0 unless millrace_storage_repaired_records_total == millrace_storage_repaired_records_total offset 1h
           labels:
             severity: warning
           annotations:
             summary: "{{ $labels.instance }} found damaged records on its disk and fetched them from other servers"
-            runbook_url: docs/recovery.md#damaged-disk
+            runbook_url: http://localhost:9090/user/docs/recovery.md#damaged-disk
+        - alert: MillraceReplicaDiffered
+          expr: millrace_raft_digest_mismatches_total > 0 unless millrace_raft_digest_mismatches_total == millrace_raft_digest_mismatches_total offset 1h
+          labels:
+            severity: warning
+          annotations:
+            summary: A replica on {{ $labels.instance }} differed from the others, and was rebuilt
+            runbook_url: http://localhost:9090/user/docs/operations.md#replicas-differ
+        - alert: MillraceCertificateExpiring
+          expr: millrace_certificate_remaining_seconds / 86400 < 14
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The {{ $labels.listener }} certificate of {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-certificate-expires
+        - alert: MillraceBackupFailing
+          expr: kube_cronjob_status_last_schedule_time{cronjob=~".*millrace.*backup"} unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
+          for: 2h
+          labels:
+            severity: warning
+          annotations:
+            summary: The last run of {{ $labels.cronjob }} has not succeeded
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-backup-fails

@@ -12,6 +12,7 @@ export interface LeaderFacts {
   readonly priorityGroup: ConsumerInfo['priorityGroup'];
   readonly deliveredUs: ConsumerInfo['delivered']['lastActiveUs'];
   readonly ackedUs: ConsumerInfo['ackFloor']['lastActiveUs'];
+  readonly workers: ConsumerInfo['workers'];
   /** Undefined without order by key. */
   readonly keyQueues: KeyQueuesSummary | undefined;
   readonly timedOutInBuffer: number;
@@ -23,6 +24,7 @@ const NO_LEADER: LeaderFacts = {
   priorityGroup: undefined,
   deliveredUs: undefined,
   ackedUs: undefined,
+  workers: undefined,
   keyQueues: undefined,
   timedOutInBuffer: 0,
 };
@@ -51,6 +53,7 @@ export function consumerInfo(state: ReplicatedConsumer, numAhead: number, facts 
     numPending: numAhead + state.numDeferred,
     pushBound: facts.pushBound,
     priorityGroup: facts.priorityGroup,
+    workers: facts.workers,
     ...(config.jobs && { jobs: jobsInfo(state, config.jobs, facts) }),
   };
 }

@@ -90,10 +90,21 @@ export interface ConsumerInfo {
   readonly numPending: number;
   readonly pushBound: boolean;
   readonly priorityGroup: PriorityGroupState | undefined;
+  /** Undefined unless this node leads the consumer. */
+  readonly workers?: WorkersInfo | undefined;
   /** Only for a consumer with job settings. */
   readonly jobs?: JobsInfo | undefined;
   /** Undefined unless the consumer has dead letters, and this node leads it. */
   readonly deadLetters?: DeadLetterCounts;
+}
+
+/** Tells workers that have failed from workers that take their time. */
+export interface WorkersInfo {
+  /** Messages whose next attempt is due. They are part of `numAckPending`. */
+  readonly numOverdue: number;
+  /** Times of the last `+WPI`, and of the last nak with a delay; 0 if there was none since this node leads. */
+  readonly inProgressUs: number;
+  readonly putOffUs: number;
 }
 
 export interface JobsInfo {

@@ -221,6 +221,11 @@ export class Server {
     return this.#routing.memoryBudget.held();
   }
 
+  /** The parts that a scrape reads. A simulated server has no monitoring port, and is scraped through these. */
+  get monitored(): { readonly sources: MonitoringSources; readonly metrics: ServerMetrics } {
+    return { sources: this.#sources, metrics: this.#metrics };
+  }
+
   get inLameDuck(): boolean {
     return this.#state.lameDuck;
   }

@@ -72,7 +72,12 @@ export class Authority {
    * Creates a certificate. `names`: alternative names in the format of openssl, for example
    * `DNS:localhost,IP:127.0.0.1`.
    */
-  issue({ subject = '/CN=localhost', names = 'DNS:localhost,IP:127.0.0.1', rsa = false } = {}): CertificateFiles {
+  issue({
+    subject = '/CN=localhost',
+    names = 'DNS:localhost,IP:127.0.0.1',
+    rsa = false,
+    days = 2,
+  } = {}): CertificateFiles {
     const file = (ending: string): string => join(this.directory, `${this.#issued}.${ending}`);
     this.#issued++;
     const [certFile, keyFile, request, extensions] = ['pem', 'key', 'csr', 'ext'].map(file) as [
@@ -84,7 +89,7 @@ export class Authority {
     const newKey = rsa ? RSA_KEY : EC_KEY;
     openssl('req', ...newKey, '-multivalue-rdn', '-utf8', '-keyout', keyFile, '-out', request, '-subj', subject);
     writeFileSync(extensions, names === '' ? '' : `subjectAltName=${names}`);
-    const by = [...this.#signing(), '-sha256', '-days', '2', '-extfile', extensions];
+    const by = [...this.#signing(), '-sha256', '-days', String(days), '-extfile', extensions];
     openssl('x509', '-req', '-in', request, '-out', certFile, ...by);
     return { certFile, keyFile, certificate: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
   }

@@ -19,6 +19,18 @@ const DISK_BYTES = 200 * 1024 * 1024;
 /** Values of this size are stored in the log and not in its index, so damage to them is found when they are read. */
 const LARGE_BYTES = 64 * 1024;
 
+/** Their faults take hours, a broken machine, or a Prometheus. See incidents.test.ts. */
+const ONLY_SIMULATED = [
+  'MillraceVanished',
+  'MillraceTargetMissing',
+  'MillraceMemoryCritical',
+  'MillraceMemoryHigh',
+  'MillraceDeadLetters',
+  'MillraceReplicaDiffered',
+  'MillraceCertificateExpiring',
+  'MillraceBackupFailing',
+];
+
 /** Alerts whose fault has been caused. In the end all must be here. */
 const caused = new Set<string>();
 
@@ -262,8 +274,8 @@ test('alerts of the MQTT broker: a full queue, and an account that can store no 
   }
 });
 
-test('no alert was left out', () => {
-  const left = ALERTS.map(({ name }) => name).filter((name) => !caused.has(name));
+test('no alert was left out, except those that only simulated incidents cause', () => {
+  const left = ALERTS.map(({ name }) => name).filter((name) => !caused.has(name) && !ONLY_SIMULATED.includes(name));
   const needDisk = ['MillraceStorageFull', 'MillraceDiskAlmostFull'];
   assert.deepEqual(
     left.filter((name) => !needDisk.includes(name)),

@@ -7,6 +7,7 @@ import { Surveyor } from '../../src/server/monitoring/prometheus/survey.ts';
 import { RefusalCounts } from '../../src/server/client/refusal-counts.ts';
 import { readExposition, type Exposed } from './exposition-rules.ts';
 import { consumerLoad, loads, readiness, replicaLoad, sources, streamLoad, withMonitoring } from './fixture.ts';
+import { needsPromtool } from './promtool.ts';
 
 const AWKWARD = 'a "b"\\\nc€';
 
@@ -105,7 +106,7 @@ test('every metric has help, a type, a conventional name and the labels it says 
   }
 });
 
-test('promtool has no complaints', { skip: !hasPromtool() && 'needs promtool' }, async () => {
+test('promtool has no complaints', { skip: needsPromtool }, async () => {
   const { text } = await scrape(everything);
   assert.equal(execFileSync('promtool', ['check', 'metrics'], { input: text, encoding: 'utf8' }), '');
 });
@@ -186,7 +187,9 @@ test('passing over a message is no progress of a consumer, and delivering it lat
   const surveyor = new Surveyor();
   const stuckSeconds = async (atSeconds: number, deliveredSeq: number, passedOver: number): Promise<number> => {
     const jobs = { ...JOBS, order: { ...JOBS.order, passedOver } };
-    const replica = replicaLoad({ consumers: () => [consumerLoad('C', { pending: passedOver, deliveredSeq, jobs })] });
+    const replica = replicaLoad({
+      consumers: () => [consumerLoad('C', { pending: passedOver + 1, deliveredSeq, jobs })],
+    });
     const from = loads({ streams: () => [streamLoad('S', { id: 1, replica })] });
     return (await surveyor.survey(from, atSeconds * 1000)).consumers[0]!.stuckSeconds;
   };
@@ -249,12 +252,3 @@ test('long names do not make a scrape large', async () => {
   assert.ok(Buffer.byteLength(text) < 1024 * 1024, `${Buffer.byteLength(text)} bytes`);
   assert.deepEqual(problems, []);
 });
-
-function hasPromtool(): boolean {
-  try {
-    execFileSync('promtool', ['--version'], { stdio: 'ignore' });
-    return true;
-  } catch {
-    return false;
-  }
-}

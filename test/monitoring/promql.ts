@@ -14,6 +14,8 @@ export type Expression =
       readonly matchers: readonly { readonly label: string; readonly op: string; readonly value: string }[];
       /** The range as written. Undefined: the latest value. */
       readonly range: string | undefined;
+      /** True if it looks back further than any test runs. */
+      readonly hasOffset: boolean;
     }
   | { readonly kind: 'call'; readonly name: string; readonly args: readonly Expression[] }
   | {
@@ -31,7 +33,7 @@ export type Expression =
     };
 
 const AGGREGATES = new Set(['sum', 'max', 'min', 'count', 'avg', 'topk']);
-const FUNCTIONS = new Set(['rate', 'increase', 'histogram_quantile', 'time']);
+const FUNCTIONS = new Set(['rate', 'increase', 'max_over_time', 'histogram_quantile', 'time']);
 /** Operators by precedence, those that bind least first. */
 const PRECEDENCE = [['or'], ['and', 'unless'], ['==', '!=', '<=', '>=', '<', '>'], ['+', '-'], ['*', '/']];
 const TOKEN =
@@ -126,7 +128,10 @@ class Parser {
       range = '';
       while (!this.#take(']')) range += this.#next();
     }
-    return { kind: 'selector', metric, matchers, range };
+    const hasOffset = this.#take('offset');
+    // The number and its unit.
+    if (hasOffset) this.#at += 2;
+    return { kind: 'selector', metric, matchers, range, hasOffset };
   }
 
   #args(): Expression[] {
@@ -191,7 +196,7 @@ export function evaluate(expression: Expression, snapshots: readonly Snapshot[])
     case 'number':
       return expression.value;
     case 'selector':
-      return select(expression, snapshots.at(-1)!);
+      return expression.hasOffset ? [] : select(expression, snapshots.at(-1)!);
     case 'call':
       return callFunction(expression, snapshots);
     case 'aggregate':
@@ -218,6 +223,10 @@ function select(
 
 function callFunction({ name, args }: Extract<Expression, { kind: 'call' }>, snapshots: readonly Snapshot[]): Value {
   const [range] = args;
+  if (name === 'max_over_time' && range?.kind === 'selector') {
+    const points = snapshots.flatMap((snapshot) => select(range, snapshot));
+    return aggregate({ name: 'max', by: points.flatMap(({ labels }) => Object.keys(labels)) }, points);
+  }
   if ((name !== 'rate' && name !== 'increase') || range?.kind !== 'selector')
     throw new Error(`${name} is not evaluated`);
   const [first, last] = [snapshots[0]!, snapshots.at(-1)!];
@@ -229,7 +238,10 @@ function callFunction({ name, args }: Extract<Expression, { kind: 'call' }>, sna
   });
 }
 
-function aggregate({ name, by }: Extract<Expression, { kind: 'aggregate' }>, points: readonly Point[]): Point[] {
+function aggregate(
+  { name, by }: { readonly name: string; readonly by: readonly string[] },
+  points: readonly Point[],
+): Point[] {
   const groups = new Map<string, { labels: Labels; values: number[] }>();
   for (const { labels, value } of points) {
     const kept = Object.fromEntries(by.flatMap((label) => (label in labels ? [[label, labels[label]!]] : [])));
@@ -244,6 +256,8 @@ function aggregateValues(name: string, values: readonly number[]): number {
   switch (name) {
     case 'sum':
       return values.reduce((sum, value) => sum + value, 0);
+    case 'count':
+      return values.length;
     case 'max':
       return Math.max(...values);
     case 'min':
@@ -260,6 +274,9 @@ function combine(
 ): readonly Point[] {
   const others =
     typeof right === 'number' ? undefined : new Map(right.map((point) => [keyOf(point.labels, ignoring), point.value]));
+  const isMatched = ({ labels }: Point): boolean => others?.has(keyOf(labels, ignoring)) === true;
+  if (op === 'and' || op === 'unless') return vector(left).filter((point) => isMatched(point) === (op === 'and'));
+  if (op === 'or') return [...vector(left).filter((point) => !isMatched(point)), ...vector(right)];
   return vector(left).flatMap(({ labels, value }) => {
     const other = typeof right === 'number' ? right : others?.get(keyOf(labels, ignoring));
     if (other === undefined) return [];

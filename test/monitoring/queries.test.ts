@@ -12,8 +12,12 @@ import { evaluate, parseQuery, usedMetrics } from './promql.ts';
 const root = join(import.meta.dirname, '..', '..');
 const dashboards = join(root, 'deploy', 'monitoring', 'dashboards');
 /** Labels that Prometheus adds to every metric. */
-const ADDED = ['instance', 'job'];
-const known = new Map<string, Set<string>>([['up', new Set(ADDED)]]);
+const ADDED = ['instance', 'job', 'namespace'];
+const known = new Map<string, Set<string>>([
+  ['up', new Set(ADDED)],
+  ['kube_cronjob_status_last_schedule_time', new Set([...ADDED, 'cronjob'])],
+  ['kube_cronjob_status_last_successful_time', new Set([...ADDED, 'cronjob'])],
+]);
 
 before(async () => {
   const know = (name: string, labels: readonly string[]): void => {
@@ -64,11 +68,16 @@ test('every alert names metrics and labels that there are', () => {
   for (const { name, expr } of ALERTS) check(expr, name);
 });
 
+test('no alert mixes the series of two installations', () => {
+  for (const { name, expr } of ALERTS)
+    assert.doesNotMatch(expr, /\b(?:sum|max|min|count|avg)\b(?! by \(job, namespace\b)/, name);
+});
+
 test('every alert leads to a section of the manual', () => {
   const sections = ['docs/operations.md', 'docs/recovery.md'].flatMap((page) =>
     Array.from(readFileSync(join(root, page), 'utf8').matchAll(/^#+ (.+)$/gm), ([, title]) => {
       const anchor = title!.toLowerCase().replace(/[^\w\- ]/g, '');
-      return `${page}#${anchor.replaceAll(' ', '-')}`;
+      return `http://localhost:9090/user/${page}#${anchor.replaceAll(' ', '-')}`;
     }),
   );
   for (const { name, runbook } of ALERTS) assert.ok(sections.includes(runbook), `${name}: there is no ${runbook}`);

@@ -32,6 +32,9 @@ export class Acks {
   readonly answers: WorkerAnswers;
   /** Wall time of the last message that was acked. */
   lastUs: TimestampUs | undefined;
+  /** Wall times of the last `+WPI`, and of the last nak with a delay; 0 if there was none. */
+  inProgressUs = 0;
+  putOffUs = 0;
   /** Undefined without `release_after_disconnect`. */
   workers: WorkerWatch | undefined;
   /** Undefined on a single server. */
@@ -144,6 +147,7 @@ export class Acks {
     // The timer of a worker may send one more `+WPI` after its nak. In a job queue, that doesn't end the delay.
     if (ledger.state.config.jobs !== undefined && ledger.state.isGivenBack(seq)) return;
     ledger.touch(seq, this.#environment.nowMs());
+    this.inProgressUs = this.#environment.runtime.wallUs();
     // A worker that no claim has named is behind a leaf link, or on a node of version 0.2.
     this.workers?.claimed(tokens, UNKNOWN_WORKER);
   }
@@ -182,6 +186,7 @@ export class Acks {
       ledger.giveUp(seq, attempts);
     } else if (delayMs > 0) {
       ledger.delay(seq, Math.ceil(this.#environment.nowMs() + delayMs));
+      this.putOffUs = this.#environment.runtime.wallUs();
     } else {
       ledger.giveBack(seq, this.#environment.nowMs());
       redelivery.push(seq);

@@ -402,6 +402,11 @@ export class ConsumerCore {
       priorityGroup: this.#priority.state,
       deliveredUs: this.dispatcher.lastUs,
       ackedUs: this.#acks.lastUs,
+      workers: {
+        numOverdue: this.ledger.redelivery.size,
+        inProgressUs: this.#acks.inProgressUs,
+        putOffUs: this.#acks.putOffUs,
+      },
       keyQueues: this.dispatcher.order?.summary(),
       timedOutInBuffer: this.#acks.answers.timedOutInBuffer,
     });

@@ -23,6 +23,8 @@ export interface LoadSources {
   memory(): MemoryLoad | undefined;
   /** The bytes in each share of the memory budget. */
   heldMemory(): Record<string, number>;
+  /** For each listener with TLS, the time in microseconds at which the first of its certificates expires. */
+  certificateExpiries(): Readonly<Record<string, number>>;
   /** Undefined: the server has no MQTT broker. */
   mqtt(): MqttLoad | undefined;
   /** Usage of the accounts that have a storage limit. */
@@ -134,17 +136,25 @@ export interface ConsumerLoad {
   readonly isPush: boolean;
   /** Whether a client subscribes to the deliveries of a push consumer. */
   readonly isBound: boolean;
+  /** Whether it keeps the messages of an MQTT session or shared subscription that has no connection. */
+  readonly isAbsentDevice: boolean;
+  /** Whether a client asks for messages, and a rate or the pace of a replay may hold them back. */
+  readonly isPaced: boolean;
   /** Whether `maxAckPending` allows no further delivery. */
   readonly isAtAckLimit: boolean;
   /** All deliveries so far, including repeated ones. */
   readonly deliveries: number;
-  /** Times of the latest delivery and ack. Before the first one: the time of the consumer's creation. */
+  /** Times of the latest delivery, and of the latest ack or `+WPI`. Before the first one: the time of the consumer's creation. */
   readonly deliveredUs: number;
   readonly ackedUs: number;
+  /** Time of the latest nak with a delay; 0 if there was none. */
+  readonly putOffUs: number;
   /** Messages not delivered yet. */
   readonly pending: number;
   /** Messages delivered but not acknowledged. */
   readonly ackPending: number;
+  /** The part of `ackPending` whose next attempt is due. */
+  readonly overdue: number;
   readonly redelivered: number;
   /** Pull requests that wait for messages. */
   readonly waiting: number;

@@ -5,8 +5,10 @@ import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import type { ConsumerInfo } from '../../consumer/index.ts';
 import type { GroupId, GroupStatus, Role } from '../../raft/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
+import { configuredListeners } from '../config/index.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
 import { summaryOf } from '../jetstream/stream-summary.ts';
+import { expiryOf } from '../tls/index.ts';
 import { contactProblem, replicaProblem } from './group-contact.ts';
 import { jobLoad } from './job-load.ts';
 import type {
@@ -29,6 +31,7 @@ const ROLES: Readonly<Record<Role, ReplicaRole>> = {
   learner: 'follower',
 };
 
+const MQTT_STREAM_PREFIX = '$MQTT_';
 const NO_ORIGINS: readonly OriginLoad[] = [];
 const NO_FOLLOWERS: readonly FollowerLoad[] = [];
 /** Most streams have no consumers, and there may be thousands of them. */
@@ -63,6 +66,12 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       return guard && { used: guard.used(), limits: guard.limits };
     },
     heldMemory: () => parts.frontEnd.memoryBudget.held(),
+    certificateExpiries: () =>
+      Object.fromEntries(
+        configuredListeners(parts.options()).flatMap(({ name, tls }) =>
+          tls === undefined || tls.pairs.length === 0 ? [] : [[name, expiryOf(tls).getTime() * 1000]],
+        ),
+      ),
     mqtt: parts.mqtt,
     accountQuotas: () => [...(running()?.service.holder.quotas.usage() ?? [])],
     nodes: () => {
@@ -155,7 +164,7 @@ function streamLoad(
 }
 
 function replicaLoad({ cluster, nowUs }: Dependencies, local: LocalStream, status: GroupStatus): ReplicaLoad {
-  const { instance, consumers } = local;
+  const { instance } = local;
   const { leads, messages, bytes, firstSeq, lastSeq, consumerCount, maxBytes } = summaryOf(local);
   const { maxMsgs, discard } = instance.config;
   return {
@@ -171,12 +180,13 @@ function replicaLoad({ cluster, nowUs }: Dependencies, local: LocalStream, statu
     refusesWhenFull: discard === 'new',
     followers: leads && status.peers.length > 0 ? followerLoads(cluster, status) : NO_FOLLOWERS,
     origins: leads ? originLoads(local) : NO_ORIGINS,
-    consumers: consumerCount === 0 ? noConsumers : () => consumerLoads(consumers, nowUs()),
+    consumers: consumerCount === 0 ? noConsumers : () => consumerLoads(local, nowUs()),
   };
 }
 
-function* consumerLoads(consumers: LocalStream['consumers'], nowUs: number): Iterable<ConsumerLoad> {
-  for (const info of consumers.led()) yield consumerLoad(info, nowUs);
+function* consumerLoads({ assignment, consumers }: LocalStream, nowUs: number): Iterable<ConsumerLoad> {
+  const isOfBroker = assignment.name.startsWith(MQTT_STREAM_PREFIX);
+  for (const info of consumers.led()) yield consumerLoad(info, isOfBroker, nowUs);
 }
 
 function followerLoads(cluster: ClusterNode, { peers }: GroupStatus): FollowerLoad[] {
@@ -196,20 +206,26 @@ function originLoads({ instance, sourcing }: LocalStream): readonly OriginLoad[]
   }));
 }
 
-function consumerLoad(info: ConsumerInfo, nowUs: number): ConsumerLoad {
-  const { config } = info;
+function consumerLoad(info: ConsumerInfo, isOfBroker: boolean, nowUs: number): ConsumerLoad {
+  const { config, workers } = info;
+  const isPush = config.deliverSubject !== '';
+  const hasPace = config.jobs?.rate !== undefined || config.replayPolicy === 'original';
   const exempt = Math.min(info.jobs?.numDelayed ?? 0, config.jobs?.maxDelayed ?? 0);
   return {
     name: info.name,
     isPaused: (config.pauseUntilUs ?? 0) > nowUs,
-    isPush: config.deliverSubject !== '',
+    isPush,
     isBound: info.pushBound,
+    isAbsentDevice: isOfBroker && isPush && !info.pushBound,
+    isPaced: hasPace && (info.pushBound || info.numWaiting > 0),
     isAtAckLimit: config.maxAckPending > 0 && info.numAckPending - exempt >= config.maxAckPending,
     deliveries: info.delivered.consumerSeq,
     deliveredUs: info.delivered.lastActiveUs ?? info.createdUs,
-    ackedUs: info.ackFloor.lastActiveUs ?? info.createdUs,
+    ackedUs: Math.max(info.ackFloor.lastActiveUs ?? info.createdUs, workers?.inProgressUs ?? 0),
+    putOffUs: workers?.putOffUs ?? 0,
     pending: info.numPending,
     ackPending: info.numAckPending,
+    overdue: workers?.numOverdue ?? 0,
     redelivered: info.numRedelivered,
     waiting: info.numWaiting,
     maxAckPending: config.maxAckPending,

@@ -2,6 +2,7 @@
  * Owns comparing streams and consumers with their last examination: how busy they are, and since when they make no
  * progress.
  */
+import { hasDueWork, isRetrying } from './due-work.ts';
 import type { ConsumerLoad } from './loads.ts';
 
 /** Shortest interval for which a new rate is computed. */
@@ -44,15 +45,13 @@ export class Watch {
     return this.#seen(stream.consumers, name, deliveredSeq);
   }
 
-  /**
-   * Returns for how long messages have waited while the consumer neither delivered a new one nor got a new
-   * acknowledgement.
-   */
+  /** Returns for how long work has been due while the consumer neither delivered a new message nor got an ack. */
   stuckSeconds(track: Track, load: ConsumerLoad): number {
-    const { pending, isPaused, deliveredSeq, ackFloorSeq, ackPending, jobs } = load;
+    const { deliveredSeq, ackFloorSeq, ackPending, ackedUs, jobs } = load;
     // Grows with each new delivery and with each new acknowledgement. Passing over a message is neither.
-    const progress = 2 * (deliveredSeq - (jobs?.order?.passedOver ?? 0)) + ackFloorSeq - ackPending;
-    if (pending === 0 || isPaused) track.stuckSinceMs = undefined;
+    const position = 2 * (deliveredSeq - (jobs?.order?.passedOver ?? 0)) + ackFloorSeq - ackPending;
+    const progress = isRetrying(load) ? ackedUs : ackedUs + position;
+    if (!hasDueWork(load)) track.stuckSinceMs = undefined;
     else if (track.stuckSinceMs === undefined || track.progress !== progress) track.stuckSinceMs = this.#nowMs;
     track.progress = progress;
     return track.stuckSinceMs === undefined ? 0 : (this.#nowMs - track.stuckSinceMs) / 1000;

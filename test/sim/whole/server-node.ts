@@ -6,6 +6,7 @@ import { errorWithClass } from '../../../src/base/error-text.ts';
 import { StorageError } from '../../../src/base/errors.ts';
 import { emptyOverrides, type LoadedOptions, loadOptions } from '../../../src/server/config/index.ts';
 import type { ServerLog, ServerLogger } from '../../../src/server/logging/log.ts';
+import { OwnMetrics } from '../../../src/server/monitoring/prometheus/index.ts';
 import { Server } from '../../../src/server/server.ts';
 import { exceptionsInFields } from '../../harness/logged-exceptions.ts';
 import type { Random } from '../random.ts';
@@ -34,6 +35,10 @@ export class ServerNode {
   readonly host: string;
   volume = new Volume();
   isShortOfMemory = false;
+  /** The size of the process while it is short of memory, of a limit of 1024. */
+  shortageMiB = 880;
+  /** True if the script has damaged the node's data, so that the log may say so. */
+  isDamaged = false;
   /** The events that its processes have logged. */
   readonly logged = new Set<string>();
   /** Called with each line of the log. */
@@ -44,6 +49,7 @@ export class ServerNode {
   readonly #random: Random;
   #config: string;
   #running: { readonly process: Process; readonly server: Server; readonly started: Promise<void> } | undefined;
+  readonly #metrics = new WeakMap<Server, OwnMetrics>();
   #wallOffsetUs = 0;
 
   constructor(place: { name: string; host: string; config: string }, around: NodeSurroundings, random: Random) {
@@ -56,6 +62,14 @@ export class ServerNode {
 
   get isRunning(): boolean {
     return this.#running !== undefined;
+  }
+
+  /** The server's own part of `/metrics`. Undefined: no process runs. Never resolves if the process ends meanwhile. */
+  scrape(): Promise<string> | undefined {
+    if (this.#running === undefined) return undefined;
+    const { server, process } = this.#running;
+    if (!this.#metrics.has(server)) this.#metrics.set(server, new OwnMetrics(server.monitored, process));
+    return this.#metrics.get(server)!.text();
   }
 
   /** The bytes that each share of the memory budget holds. */
@@ -86,7 +100,7 @@ export class ServerNode {
         network,
         volume: this.volume,
         writesCanSync: random.chance(0.8),
-        isShortOfMemory: () => this.isShortOfMemory,
+        processMiB: () => (this.isShortOfMemory ? this.shortageMiB : 64),
       }),
       readOptions: this.#readOptions.bind(this),
       drained: this.#exit.bind(this, process),
@@ -183,7 +197,7 @@ export class ServerNode {
         history.note(this.name, event, { ...bound, ...fields });
         for (const bug of exceptionsInFields(fields)) history.violation(`${this.name} logged ${event}: ${bug}`);
         // A replica that has given up its history finds its log without a beginning.
-        const isExpected = event === 'group.damaged' && this.logged.has('group.discarded');
+        const isExpected = this.isDamaged || (event === 'group.damaged' && this.logged.has('group.discarded'));
         if (DAMAGE.test(event) && !isExpected) history.violation(`${this.name} logged ${event}`);
         this.onLog?.(event, { ...bound, ...fields });
       };

@@ -17,7 +17,7 @@ export const MQTT_PORT = 1883;
 export const WEBSOCKET_PORT = 8080;
 const CLUSTER_PORT = 6222;
 const CLIENTS_HOST = '192.0.2.100';
-/** No script may take longer, in virtual time. */
+/** A script may take this long in virtual time, unless it asks for more. */
 const MAX_RUN_MS = 600_000;
 /** Far more than the load of any run causes. */
 const SPIN = { events: 40_000, withinMs: 200 };
@@ -99,7 +99,7 @@ export class World {
   }
 
   /** Runs `script` on the virtual clock, until it ends or a promise is broken. Any exception counts as a violation. */
-  async run(script: () => Promise<void>): Promise<void> {
+  async run(script: () => Promise<void>, limitMs = MAX_RUN_MS): Promise<void> {
     // Virtual time doesn't wait for the module loader.
     await Promise.all([loadClusteredCode(), loadMqtt(), loadLeafNodes(), loadWebSockets()]);
     const { history } = this;
@@ -118,7 +118,7 @@ export class World {
     try {
       await nextTurn();
       const isDone = (): boolean => isOver || history.violations.length > 0;
-      const hasEnded = await this.time.runUntil(isDone, MAX_RUN_MS, watchForSpin);
+      const hasEnded = await this.time.runUntil(isDone, limitMs, watchForSpin);
       history.check(hasEnded, () => 'the run does not end');
       await nextTurn();
     } catch (error) {

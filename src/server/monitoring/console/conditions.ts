@@ -2,6 +2,7 @@
  * Owns judging whether a stream or consumer is in trouble, and saying why. It needs only the present figures, so the
  * first view after a start is sorted as well as any later one.
  */
+import { hasDueWork, isRetrying, STUCK_AFTER_S } from '../due-work.ts';
 import type { ConsumerLoad, StreamLoad } from '../loads.ts';
 import type { Condition, RowState, Severity } from '../../../console/shapes.ts';
 
@@ -15,7 +16,6 @@ export function stateOf({ rank }: { readonly rank?: unknown }): RowState {
 
 /** Busy workers leave shorter gaps between their requests and acks. */
 const SLOW_AFTER_S = 10;
-const STUCK_AFTER_S = 60;
 const NEARLY_FULL = 0.9;
 
 /** Returns at least one condition. */
@@ -39,11 +39,13 @@ export function streamConditions({ leader, replica }: StreamLoad): Condition[] {
   return conditions.length > 0 ? conditions : [{ severity: 'good', label: 'healthy' }];
 }
 
-/** Returns for how long a consumer with work has made no progress. While messages are redelivered, only acks count. */
+/** Returns for how long a consumer with work has made no progress. */
 export function secondsWithoutProgress(load: ConsumerLoad, nowUs: number): number {
-  const { isPaused, pending, ackPending, redelivered, ackedUs, deliveredUs } = load;
-  if (isPaused || pending + ackPending === 0) return 0;
-  const sinceUs = redelivered > 0 && ackPending > 0 ? ackedUs : Math.max(ackedUs, deliveredUs);
+  const { ackPending, ackedUs, deliveredUs, putOffUs } = load;
+  // Unlike an alert, the console also points at a worker that takes long for its first attempt.
+  const awaitsAck = ackPending > 0 && deliveredUs > putOffUs && !load.isPaused && !load.isAbsentDevice;
+  if (!hasDueWork(load) && !awaitsAck) return 0;
+  const sinceUs = isRetrying(load) ? ackedUs : Math.max(ackedUs, deliveredUs);
   return Math.max(0, (nowUs - sinceUs) / 1e6);
 }
 
@@ -52,17 +54,17 @@ export function consumerCondition(load: ConsumerLoad, stuckSeconds: number): Con
   const { pending, ackPending, jobs } = load;
   const isSlow = stuckSeconds >= SLOW_AFTER_S;
   const isStuck = stuckSeconds >= STUCK_AFTER_S;
-  const isRetrying = load.redelivered > 0 && ackPending > 0;
-  const severity = isStuck && pending > 0 ? 'bad' : 'warn';
-  const hasWorker = load.isPush ? load.isBound : load.waiting > 0 || (ackPending > 0 && !isStuck);
+  const severity = isStuck && pending + load.overdue > 0 ? 'bad' : 'warn';
+  const hasWorker = load.isPush ? load.isBound : load.waiting > 0 || (ackPending > load.overdue && !isStuck);
   if (load.isPaused) return { severity: 'warn', ...PAUSED };
+  if (load.isAbsentDevice) return { severity: 'good', label: 'device away' };
   if (jobs?.deadLetters?.isFailing === true) return { severity: 'bad', ...DEAD_LETTERS_FAIL };
   if ((jobs?.order?.windowShare ?? 0) >= 1) return { severity: 'bad', ...WINDOW_FULL };
   if (load.redelivered > 0 && (jobs?.timedOutInBuffer ?? 0) > 0) return { severity, ...BUFFERED };
   if (load.isAtAckLimit && pending > 0) return { severity: isSlow ? 'bad' : 'warn', ...ACK_LIMIT };
   if (!hasWorker && pending + ackPending > 0 && (isSlow || load.deliveries === 0)) return { severity, ...NO_WORKER };
-  if ((jobs?.order?.blockedKeys ?? 0) > 0 && (isRetrying || isSlow)) return { severity, ...KEYS_BLOCKED };
-  if (isRetrying) return { severity, ...REDELIVERING };
+  if ((jobs?.order?.blockedKeys ?? 0) > 0 && (isRetrying(load) || isSlow)) return { severity, ...KEYS_BLOCKED };
+  if (isRetrying(load)) return { severity, ...REDELIVERING };
   if (isStuck && ackPending > 0) return { severity, ...NO_ACKS };
   return { severity: 'good', label: pending + ackPending > 0 ? 'working' : 'up to date' };
 }

@@ -24,7 +24,7 @@ export const CONSUMER_FAMILIES: readonly Family[] = [
   single(
     'gauge',
     'millrace_consumers_stuck',
-    'Consumers with unprocessed messages that have made no progress for a minute.',
+    'Consumers with due messages that have made no progress for a minute.',
     ({ survey }) => survey.totals.stuckConsumers,
   ),
   perConsumer('millrace_consumer_pending_messages', 'Messages not delivered yet.', ({ load }) => load.pending),
@@ -41,7 +41,7 @@ export const CONSUMER_FAMILIES: readonly Family[] = [
   perConsumer('millrace_consumer_waiting_pulls', 'Pull requests that wait for messages.', ({ load }) => load.waiting),
   perConsumer(
     'millrace_consumer_stuck_seconds',
-    'How long messages have waited while none was delivered or acknowledged; 0 if the consumer is paused.',
+    'How long messages have been due while workers made no progress; 0 while they wait on purpose.',
     ({ stuckSeconds }) => stuckSeconds,
   ),
   single(

@@ -1,10 +1,12 @@
 /** Owns a scrape: collects all values once and writes them as text. Between scrapes nothing is updated. */
 import { collectDefaultMetrics, Registry } from 'prom-client';
+import { SystemRuntime, type Runtime } from '../../../base/runtime.ts';
 import type { ServerMetrics } from '../metrics.ts';
 import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { CONTENT_TYPE, Exposition } from './exposition.ts';
 import { FAMILIES } from './families.ts';
+import type { Scrape } from './family.ts';
 import { Surveyor } from './survey.ts';
 
 /** prom-client writes `Nan` where Prometheus expects `NaN`. */
@@ -17,15 +19,12 @@ const MISNAMED_GAUGE = /^(# TYPE \S+_total) gauge$/gm;
 
 export class PrometheusExporter {
   readonly contentType = CONTENT_TYPE;
-  readonly #sources: MonitoringSources;
-  readonly #metrics: ServerMetrics;
+  readonly #own: OwnMetrics;
   readonly #process = new ProcessMetrics();
-  readonly #surveyor = new Surveyor();
   #scrape: Promise<string> | undefined;
 
   constructor(sources: MonitoringSources, metrics: ServerMetrics) {
-    this.#sources = sources;
-    this.#metrics = metrics;
+    this.#own = new OwnMetrics({ sources, metrics }, new SystemRuntime());
   }
 
   /** Returns the metrics. Requests during a scrape get the result of that scrape. */
@@ -37,11 +36,29 @@ export class PrometheusExporter {
   }
 
   async #write(): Promise<string> {
-    const [sources, metrics] = [this.#sources, this.#metrics];
+    return (await this.#own.text()) + (await this.#process.text());
+  }
+}
+
+/** The metrics of the server, without those of its process. */
+export class OwnMetrics {
+  readonly #server: Pick<Scrape, 'sources' | 'metrics'>;
+  readonly #runtime: Runtime;
+  readonly #surveyor: Surveyor;
+
+  constructor(server: Pick<Scrape, 'sources' | 'metrics'>, runtime: Runtime) {
+    this.#server = server;
+    this.#runtime = runtime;
+    this.#surveyor = new Surveyor(runtime);
+  }
+
+  /** Calls must not overlap. */
+  async text(): Promise<string> {
+    const { sources, metrics } = this.#server;
     // Before the first scrape, the modules for it were loaded in this turn.
-    const slice = new Slice();
+    const slice = new Slice(this.#runtime);
     await slice.next();
-    const survey = await this.#surveyor.survey(sources.loads, performance.now());
+    const survey = await this.#surveyor.survey(sources.loads, this.#runtime.monotonicMs());
     const scrape = { sources, metrics, traffic: sources.traffic(), survey };
     const exposition = new Exposition();
     for (const family of FAMILIES) {
@@ -50,7 +67,7 @@ export class PrometheusExporter {
       family.write(scrape, exposition);
     }
     await slice.next();
-    return exposition.text() + (await this.#process.text());
+    return exposition.text();
   }
 }
 

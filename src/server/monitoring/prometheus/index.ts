@@ -1,5 +1,5 @@
 /**
  * Public interface of prometheus/: `/metrics`. The first scrape loads it, because its library would delay every start.
  */
-export { PrometheusExporter } from './exporter.ts';
+export { OwnMetrics, PrometheusExporter } from './exporter.ts';
 export { FAMILIES } from './families.ts';

@@ -52,6 +52,14 @@ export const SERVER_FAMILIES: readonly Family[] = [
     label: 'of',
     values: ({ sources }) => sources.loads.memory()?.limits ?? {},
   }),
+  byWord('gauge', 'millrace_certificate_remaining_seconds', {
+    help: 'Time until the first certificate of the listener expires; only for listeners with TLS.',
+    label: 'listener',
+    values: ({ sources }) =>
+      Object.fromEntries(
+        Object.entries(sources.loads.certificateExpiries()).map(([name, us]) => [name, (us - sources.nowUs()) / 1e6]),
+      ),
+  }),
   single('gauge', 'millrace_connections', 'Open client connections.', ({ sources }) => sources.loads.connectionCount()),
   single('gauge', 'millrace_connections_limit', 'Client connections that may be open at once.', ({ sources }) => {
     const { maxConnections } = sources.options();

@@ -2,7 +2,9 @@
  * Owns examining all streams and consumers for a scrape. It computes sums over all of them, and chooses a limited
  * number that get their own series: first those with problems, then the busiest. It yields to other work in between.
  */
+import type { Runtime } from '../../../base/runtime.ts';
 import { WITHHELD } from '../../../base/withheld.ts';
+import { STUCK_AFTER_S } from '../due-work.ts';
 import type { ConsumerLoad, LoadSources, OriginLoad, ReplicaLoad, ReplicaRole, StreamLoad } from '../loads.ts';
 import { Slice } from '../slice.ts';
 import { Watch, type Track } from '../watch.ts';
@@ -31,8 +33,6 @@ const MAX_ORIGINS = 20;
 const ORIGIN_BYTES = 3 * (SERIES_BYTES + 40);
 /** A stream that is this full gets a series before it refuses messages. */
 const HIGH_FULLNESS = 0.8;
-/** A consumer that makes no progress for a shorter time may only have no client that fetches messages at the moment. */
-export const STUCK_AFTER_S = 60;
 /**
  * Streams and consumers that had series in the last scrape are preferred by this factor, because each change creates
  * new series in Prometheus.
@@ -97,6 +97,11 @@ type HostedStream = StreamLoad & { readonly replica: ReplicaLoad };
 
 export class Surveyor {
   readonly #watch = new Watch();
+  readonly #runtime: Runtime | undefined;
+
+  constructor(runtime?: Runtime) {
+    this.#runtime = runtime;
+  }
 
   async survey(loads: LoadSources, nowMs: number): Promise<Survey> {
     const totals = noTotals();
@@ -104,7 +109,7 @@ export class Surveyor {
     const streams: Candidate<number>[] = [];
     const consumers: Candidate<ConsumerItem>[] = [];
     const leaderless: string[] = [];
-    const slice = new Slice();
+    const slice = new Slice(this.#runtime);
     this.#watch.begin(nowMs);
     for (const stream of loads.streams()) {
       if (slice.isOver()) await slice.next();

@@ -20,10 +20,10 @@ export interface MachineParts {
   readonly volume: Volume;
   /** See `FileSystem.writesCanSync`. */
   readonly writesCanSync: boolean;
-  readonly isShortOfMemory: () => boolean;
+  readonly processMiB: () => number;
 }
 
-export function simulatedMachine({ process, network, volume, writesCanSync, isShortOfMemory }: MachineParts): Machine {
+export function simulatedMachine({ process, network, volume, writesCanSync, processMiB }: MachineParts): Machine {
   const files = new SimulatedFiles(volume, process, writesCanSync);
   return {
     runtime: process,
@@ -36,16 +36,16 @@ export function simulatedMachine({ process, network, volume, writesCanSync, isSh
     createMqttDoor: (accept) => simulatedDoor(network, process, accept),
     createWebSocketDoor: (accept) => simulatedDoor(network, process, accept),
     leafLinks: { createDoor: (admit) => simulatedDoor(network, process, admit), dial: simulatedDial(network, process) },
-    memory: memoryMeter(isShortOfMemory),
+    memory: memoryMeter(processMiB),
     createIdentity: () => identityOf(process),
   };
 }
 
-/** The real process holds all nodes, so its size says nothing about one of them. A shortage makes the pressure high. */
-function memoryMeter(isShort: () => boolean): MemoryMeter {
+/** The real process holds all nodes, so its size says nothing about one of them. */
+function memoryMeter(processMiB: () => number): MemoryMeter {
   return {
     limits: { process: 1024 * MIB, heap: 512 * MIB },
-    read: () => ({ process: isShort() ? 880 * MIB : 64 * MIB, heap: 32 * MIB }),
+    read: () => ({ process: processMiB() * MIB, heap: 32 * MIB }),
     collect: () => Promise.resolve(),
     compact: () => Promise.resolve(),
   };

@@ -1,0 +1,22 @@
+/** Owns the judgement whether a consumer has work that its clients should be doing, for the metrics and the console. */
+import type { ConsumerLoad } from './loads.ts';
+
+/** A consumer that makes no progress for a shorter time may only have no client that fetches messages at the moment. */
+export const STUCK_AFTER_S = 60;
+
+/**
+ * False if all messages wait on purpose: for the end of a pause or a delay, behind a job with their key, for an MQTT
+ * device that sleeps, or for a worker that still has time for its first attempt.
+ */
+export function hasDueWork(load: ConsumerLoad): boolean {
+  if (load.isPaused || load.isAbsentDevice) return false;
+  const deliverable = load.pending - (load.jobs?.order?.passedOver ?? 0) + load.overdue;
+  if (deliverable > 0 && !(load.isPaced && load.ackPending === 0)) return true;
+  // A worker that hangs may still fetch, so that its messages are never overdue for long.
+  return isRetrying(load) && load.deliveredUs > load.putOffUs;
+}
+
+/** While this is true, a delivery is no sign of progress: only an ack is. */
+export function isRetrying({ redelivered, ackPending }: ConsumerLoad): boolean {
+  return redelivered > 0 && ackPending > 0;
+}

@@ -1,0 +1,73 @@
+/**
+ * Plays each incident on simulated servers, and lets promtool evaluate the real rules on what was scraped. Exactly the
+ * expected alerts must fire, with the labels of their installation, and all must end. `INCIDENT=text` plays only those
+ * whose title contains the text.
+ */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test as plainTest } from 'node:test';
+import { test } from '../harness/computing-test.ts';
+import { assertNoViolation } from '../sim/whole/scenario.ts';
+import { Stage } from '../sim/whole/stage.ts';
+import { World } from '../sim/whole/world.ts';
+import { ALERTS } from './alert-rules.ts';
+import { type Incident, INCIDENTS, Scene } from './incidents.ts';
+import { needsPromtool, testRules, testRulesIn } from './promtool.ts';
+import { INSTALLATION, labelText, Recording, SCRAPE_INTERVAL_S } from './recording.ts';
+
+const DEPLOYED = join(import.meta.dirname, '..', '..', 'deploy', 'monitoring');
+const MAX_RUN_MS = 3 * 3_600_000;
+const FIRING = 'ALERTS{alertstate="firing"}';
+
+async function record({ world: options, play }: Incident): Promise<Recording> {
+  const world = new World({ nodes: 1, ...options, seed: Number(process.env['SIM_SEED'] ?? 1) });
+  const recording = new Recording(world);
+  await world.run(async () => {
+    const stage = new Stage(world);
+    for (const node of world.nodes) node.start();
+    await stage.healthy();
+    await recording.minutes(1);
+    await play(new Scene(stage, recording));
+    await recording.minutes(1);
+  }, MAX_RUN_MS);
+  assertNoViolation(world.history);
+  return recording;
+}
+
+function judge(recording: Recording, { fires }: Incident): void {
+  const eval_time = `${recording.endS}s`;
+  const interval = `${SCRAPE_INTERVAL_S}s`;
+  const fired = fires.map((name) => ({
+    labels: labelText({ alertname: `Millrace${name}`, ...INSTALLATION }),
+    value: 1,
+  }));
+  const everFired = `group by (alertname, job, namespace) (max_over_time(${FIRING}[1d]))`;
+  const promql_expr_test = [
+    { expr: everFired, eval_time, exp_samples: fired },
+    { expr: FIRING, eval_time, exp_samples: [] },
+  ];
+  const input_series = recording.seriesFor(ALERTS.map(({ expr }) => expr).join(' '));
+  testRules({
+    rule_files: [join(DEPLOYED, 'alerts.yml')],
+    evaluation_interval: interval,
+    tests: [{ interval, input_series, promql_expr_test }],
+  });
+}
+
+test('every alert has an incident', () => {
+  const caused = new Set(INCIDENTS.flatMap(({ fires }) => fires.map((name) => `Millrace${name}`)));
+  assert.deepEqual([...caused].sort(), ALERTS.map(({ name }) => name).sort());
+});
+
+if (needsPromtool === false) {
+  test('the summaries of the alerts read as intended', () => {
+    testRulesIn(join(DEPLOYED, 'alerts.test.yml'));
+  });
+  for (const incident of INCIDENTS.filter(({ title }) => title.includes(process.env['INCIDENT'] ?? ''))) {
+    test(`${incident.title}: ${incident.fires.join(', ') || 'no alert'}`, async () => {
+      judge(await record(incident), incident);
+    });
+  }
+} else {
+  plainTest('each incident raises its alerts', { skip: needsPromtool });
+}

@@ -1,0 +1,71 @@
+/** Owns scraping simulated servers as Prometheus would, and the series that result, in the notation of promtool. */
+import type { ServerNode } from '../sim/whole/server-node.ts';
+import type { World } from '../sim/whole/world.ts';
+import { readExposition, type Sample } from './exposition-rules.ts';
+
+export const SCRAPE_INTERVAL_S = 30;
+const SCRAPE_TIMEOUT_MS = 10_000;
+/** The labels of all targets. */
+export const INSTALLATION = { job: 'millrace', namespace: 'shop' };
+
+export class Recording {
+  /** The nodes that service discovery lists. */
+  readonly targets: Set<ServerNode>;
+  /** The samples of other exporters. */
+  foreign: readonly Sample[] = [];
+  readonly #world: World;
+  /** By series, its value in each scrape. A hole: the scrape lacked the series. */
+  readonly #values = new Map<string, (number | undefined)[]>();
+  #scrapes = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.targets = new Set(world.nodes);
+  }
+
+  /** The time of the last scrape, as promtool counts it. */
+  get endS(): number {
+    return (this.#scrapes - 1) * SCRAPE_INTERVAL_S;
+  }
+
+  /** Lets so many minutes pass, with their scrapes. Before each of them, `meanwhile` runs. */
+  async minutes(count: number, meanwhile?: () => unknown): Promise<void> {
+    const world = this.#world;
+    for (let left = count * 60; left > 0; left -= SCRAPE_INTERVAL_S) {
+      await Promise.all([meanwhile?.(), world.sleep(SCRAPE_INTERVAL_S * 1000)]);
+      for (const node of this.targets) {
+        const text = await Promise.race([node.scrape(), world.sleep(SCRAPE_TIMEOUT_MS).then(() => undefined)]);
+        const up = { name: 'up', labels: {}, value: text === undefined ? 0 : 1 };
+        this.#add([up, ...readExposition(text ?? '\n').samples], node.name);
+      }
+      this.#add(this.foreign, 'exporter');
+      this.#scrapes++;
+    }
+  }
+
+  /** The series of the metrics that `queries` mention. */
+  seriesFor(queries: string): { readonly series: string; readonly values: string }[] {
+    const words = new Set(queries.match(/\w+/g));
+    const wanted = [...this.#values].filter(([series]) => words.has(series.slice(0, series.indexOf('{'))));
+    return wanted.map(([series, values]) => {
+      const texts = Array.from({ length: this.#scrapes }, (_, at) => {
+        return values[at] ?? (values[at - 1] === undefined ? '_' : 'stale');
+      });
+      return { series, values: texts.join(' ').replaceAll('Infinity', 'Inf') };
+    });
+  }
+
+  #add(samples: readonly Sample[], instance: string): void {
+    for (const { name, labels, value } of samples) {
+      const series = name + labelText({ ...labels, ...INSTALLATION, instance });
+      const values = this.#values.get(series) ?? [];
+      values[this.#scrapes] = value;
+      this.#values.set(series, values);
+    }
+  }
+}
+
+export function labelText(labels: Readonly<Record<string, string>>): string {
+  const pairs = Object.entries(labels).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
+  return `{${pairs.join(',')}}`;
+}
