@@ -47,7 +47,7 @@ test('messages, replies and headers pass a link in both directions, once per sub
     assert.deepEqual([traffic.inMessages, traffic.outMessages], [2, 2]);
     leaf!.leafNodes.close();
     await linked(hub!, 0);
-    assert.equal(hub!.leafNodes.traffic().inMessages, 2, 'the totals include closed links');
+    assert.equal(hub!.leafNodes.traffic.total().inMessages, 2, 'the totals include closed links');
   }));
 
 test('the answer to a request over a link reaches its inbox, and a request without a responder is refused immediately', () =>

@@ -3,6 +3,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { emptyOverrides, loadOptions } from '../../src/server/config/index.ts';
 import { ServerMetrics } from '../../src/server/monitoring/metrics.ts';
+import { noTraffic } from '../../src/server/client/connection-report.ts';
 import { RefusalCounts } from '../../src/server/client/refusal-counts.ts';
 import { MonitoringServer } from '../../src/server/monitoring/http.ts';
 import type { ConsumerLoad, LoadSources, ReplicaLoad, StreamLoad } from '../../src/server/monitoring/loads.ts';
@@ -141,6 +142,8 @@ export function sources(more: Partial<MonitoringSources> = {}): MonitoringSource
       totalConnections: 9,
       slowConsumers: 10,
       staleConnections: 11,
+      slowLeafLinks: 0,
+      staleLeafLinks: 0,
       stalledClients: 12,
       unpinnedLogins: 0,
     }),
@@ -173,10 +176,11 @@ export function sources(more: Partial<MonitoringSources> = {}): MonitoringSource
         connections: 3,
         leafNodes: 0,
         subscriptions: 3,
-        sentMsgs: 1,
-        sentBytes: 2,
-        receivedMsgs: 3,
-        receivedBytes: 4,
+        traffic: {
+          clients: { outMessages: 1, outBytes: 2, inMessages: 3, inBytes: 4 },
+          routes: noTraffic(),
+          leafs: noTraffic(),
+        },
         slowConsumers: 0,
         updatedUs: START_US,
       },

@@ -196,7 +196,7 @@ test('what a connection did is counted, and remembered once it is closed', async
     ],
   );
   assert.deepEqual(server.frontEnd.history.subscriptionsOf(report), [], 'its subscriptions are forgotten with it');
-  assert.equal(server.frontEnd.traffic().outBytes, 28);
+  assert.equal(server.frontEnd.traffic.total().outBytes, 28);
   assert.equal(server.frontEnd.router.account('$G').subscriptions, 0);
 });
 

@@ -9,6 +9,7 @@ import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ConnectionType } from '../config/index.ts';
+import { AccountTraffic } from './account-traffic.ts';
 import { AccountClients } from './account-clients.ts';
 import type { Client, ForeignClient } from './client.ts';
 import { ClientListener } from './client-listener.ts';
@@ -23,13 +24,7 @@ import {
 import { ConnectionHistory, MAX_REMEMBERED_SUBSCRIPTIONS } from './connection-history.ts';
 import { ClientMemory } from './memory/client-memory.ts';
 import { PlannedClose } from './planned-close.ts';
-import {
-  addTraffic,
-  type ConnectionReport,
-  failedHandshake,
-  noTraffic,
-  type TrafficCounters,
-} from './connection-report.ts';
+import { type ConnectionReport, failedHandshake } from './connection-report.ts';
 import { ClientConnection, type ConnectionOrigin, HANDOVER_MS, MAX_TICK_MS } from './connection.ts';
 import { NO_PROTOCOL_LOG, type ProtocolLog } from '../logging/protocol-log.ts';
 import { createRouting, type Routing, type RoutingOptions } from './routing.ts';
@@ -120,8 +115,7 @@ export class FrontEnd {
   readonly #entranceLimits: { readonly inForce: ConnectionLimits; readonly own: Partial<ConnectionLimits> }[] = [];
   readonly #connections = new Map<number, ClientConnection | ForeignClient>();
   readonly #leafLinks = new Map<number, RightsHolder>();
-  /** Traffic of closed connections, by account. */
-  readonly #past = new Map<string, TrafficCounters>();
+  readonly traffic = new AccountTraffic(() => this.#connections.values());
   #watcher: ConnectionWatcher | undefined;
   #lastConnectionId = 0;
   #tickTimer: Timer | undefined;
@@ -258,30 +252,6 @@ export class FrontEnd {
     return this.#connections.size;
   }
 
-  /** Returns the traffic of clients since the start, for one account or for all. */
-  traffic(account?: string): TrafficCounters {
-    const sum = noTraffic();
-    for (const [name, past] of this.#past) if (account === undefined || name === account) addTraffic(sum, past);
-    for (const connection of this.#connections.values()) {
-      if (account !== undefined && connection.account !== account) continue;
-      addTraffic(sum, connection.traffic);
-    }
-    return sum;
-  }
-
-  /** Like `traffic` for each account, but reads the connections only once. */
-  trafficByAccount(): (account: string) => TrafficCounters {
-    const sums = new Map<string | undefined, TrafficCounters>(
-      Array.from(this.#past, ([name, past]) => [name, { ...past }]),
-    );
-    for (const { account, traffic } of this.#connections.values()) {
-      const sum = sums.get(account) ?? noTraffic();
-      sums.set(account, sum);
-      addTraffic(sum, traffic);
-    }
-    return (account) => sums.get(account) ?? noTraffic();
-  }
-
   /** Returns a number for a new connection of any kind, including internal ones. */
   nextConnectionId(): number {
     return ++this.#lastConnectionId;
@@ -411,9 +381,7 @@ export class FrontEnd {
     this.#connections.delete(id);
     const report = connection.report();
     this.refusals.connectionClosed(report.reason);
-    const past = this.#past.get(report.account) ?? noTraffic();
-    this.#past.set(report.account, past);
-    addTraffic(past, report);
+    this.traffic.closed({ account: report.account, traffic: report }, report.reason);
     this.history.add(
       report,
       report.subscriptionCount > MAX_REMEMBERED_SUBSCRIPTIONS ? [] : connection.subscriptionReports(),

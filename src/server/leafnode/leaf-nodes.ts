@@ -7,7 +7,7 @@ import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
 import type { FrontEnd } from '../client/front-end.ts';
-import { addTraffic, noTraffic, type TrafficCounters } from '../client/connection-report.ts';
+import { AccountTraffic } from '../client/account-traffic.ts';
 import { clientUrls } from '../client/client-urls.ts';
 import type { AdmitLeaf } from '../client/websocket/index.ts';
 import { closeSurplus } from '../client/login-review.ts';
@@ -100,7 +100,7 @@ export class LeafNodes {
   readonly #connections = new Set<LinkConnection>();
   readonly #links = new Set<OpenLink>();
   readonly #spares: SpareLinks;
-  readonly #pastTraffic = noTraffic();
+  readonly traffic = new AccountTraffic(() => this.#links);
   #tickTimer: Timer | undefined;
   #closed = false;
   #toldUrls = '';
@@ -167,13 +167,6 @@ export class LeafNodes {
 
   links(): Iterable<OpenLink> {
     return this.#links;
-  }
-
-  /** Returns the traffic of all links since the start, closed ones included. */
-  traffic(): TrafficCounters {
-    const sum = { ...this.#pastTraffic };
-    for (const { traffic } of this.#links) addTraffic(sum, traffic);
-    return sum;
   }
 
   hasHub(account: string): boolean {
@@ -367,7 +360,7 @@ export class LeafNodes {
     const unlink = isHub ? shared.delegates.linked(link.leaf.cluster) : undefined;
     connection.onClosed((reason) => {
       this.#links.delete(link);
-      addTraffic(this.#pastTraffic, link.traffic);
+      this.traffic.closed(link, reason);
       if (!this.#closed) this.#spares.remove(link);
       unwatch();
       unlink?.();

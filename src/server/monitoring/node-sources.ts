@@ -6,8 +6,8 @@ import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP, type GroupStatus } from '../../raft/index.ts';
 import { consumerGroupName, peerId } from '../../api/index.ts';
 import { type ClusterOptions, type ServerOptions, configuredListeners } from '../config/index.ts';
-import { GLOBAL_ACCOUNT } from '../config/index.ts';
-import { addTraffic, noTraffic } from '../client/connection-report.ts';
+import { noTotals } from '../client/account-traffic.ts';
+import { addTraffic } from '../client/connection-report.ts';
 import type { FrontEnd } from '../client/front-end.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
 import { summaryOf, sumByStorage } from '../jetstream/stream-summary.ts';
@@ -90,8 +90,8 @@ export function connectUrls(
 
 function traffic(parts: MonitoredParts) {
   const { frontEnd } = parts;
-  const { inMessages, inBytes, outMessages, outBytes } = frontEnd.traffic();
-  const routed = parts.leafNodes()?.traffic() ?? noTraffic();
+  const { inMessages, inBytes, outMessages, outBytes } = frontEnd.traffic.total();
+  const routed = parts.leafNodes()?.traffic.total() ?? noTotals();
   for (const { statistics } of frontEnd.router.peers()) addTraffic(routed, statistics);
   const { total, slowConsumers, staleConnections, stalledClients } = frontEnd.statistics;
   return {
@@ -106,6 +106,8 @@ function traffic(parts: MonitoredParts) {
     totalConnections: total,
     slowConsumers,
     staleConnections,
+    slowLeafLinks: routed.slowConsumers,
+    staleLeafLinks: routed.staleConnections,
     stalledClients,
     unpinnedLogins: parts.unpinnedLogins(),
   };
@@ -205,15 +207,16 @@ function* listSubscriptions(frontEnd: FrontEnd): Iterable<SubscriptionFacts> {
 }
 
 function accounts(parts: MonitoredParts) {
-  const { frontEnd, identity } = parts;
+  const { frontEnd } = parts;
   const { systemAccount } = parts.options().security;
   const running = parts.options().jetStream !== undefined;
   const clients = countByAccount(frontEnd.connections());
   const links = countByAccount(parts.leafNodes()?.links() ?? []);
-  const trafficOf = frontEnd.trafficByAccount();
+  const ofClients = frontEnd.traffic.byAccount();
+  const ofLeafs = parts.leafNodes()?.traffic.byAccount() ?? noTotals;
   return parts.accounts().map(({ name, jetStream }) => {
-    const { inMessages, inBytes, outMessages, outBytes } = trafficOf(name);
-    const { subscriptions, farSubscriptions } = frontEnd.router.account(name);
+    const traffic = { clients: ofClients(name), leafs: ofLeafs(name) };
+    const { subscriptions, farSubscriptions, routed } = frontEnd.router.account(name);
     return {
       name,
       isSystem: name === systemAccount,
@@ -221,12 +224,9 @@ function accounts(parts: MonitoredParts) {
       connections: clients.get(name) ?? 0,
       leafNodes: links.get(name) ?? 0,
       subscriptions: subscriptions + farSubscriptions,
-      sentMsgs: outMessages,
-      sentBytes: outBytes,
-      receivedMsgs: inMessages,
-      receivedBytes: inBytes,
-      slowConsumers: name === GLOBAL_ACCOUNT ? frontEnd.statistics.slowConsumers : 0,
-      updatedUs: identity.startedUs,
+      traffic: { ...traffic, routes: routed },
+      slowConsumers: traffic.clients.slowConsumers + traffic.leafs.slowConsumers,
+      updatedUs: parts.configLoadedUs(),
     };
   });
 }

@@ -2,6 +2,7 @@
  * Owns the interface through which monitoring reads the state of the server. Everything is read on request, so it costs
  * nothing between requests.
  */
+import type { TrafficCounters } from '../client/connection-report.ts';
 import type { AccountOptions, ServerOptions, ListenerName } from '../config/index.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Rescue } from '../../cluster/index.ts';
@@ -78,6 +79,9 @@ export interface TrafficTotals {
   readonly totalConnections: number;
   readonly slowConsumers: number;
   readonly staleConnections: number;
+  /** The same two counts for leaf links. */
+  readonly slowLeafLinks: number;
+  readonly staleLeafLinks: number;
   readonly stalledClients: number;
   /** Logins that were refused because of `resolver_pinned_accounts`. */
   readonly unpinnedLogins: number;
@@ -149,12 +153,9 @@ export interface AccountFacts {
   readonly connections: number;
   readonly leafNodes: number;
   readonly subscriptions: number;
-  readonly sentMsgs: number;
-  readonly sentBytes: number;
-  readonly receivedMsgs: number;
-  readonly receivedBytes: number;
+  readonly traffic: Readonly<Record<'clients' | 'routes' | 'leafs', Readonly<TrafficCounters>>>;
   readonly slowConsumers: number;
-  /** When the account's current configuration was applied. */
+  /** When the server's configuration was last loaded. */
   readonly updatedUs: number;
 }
 

@@ -42,6 +42,8 @@ export class AccountSubjects implements Flushable {
   /** Publisher of the messages that the server itself creates. It has no connection, and is never paused. */
   readonly ownPublisher: Publisher;
   readonly statistics: MatchStatistics = { inserts: 0, removes: 0, matches: 0, computed: 0 };
+  /** The messages of this account that went to other nodes, and came from them. */
+  readonly routed = { inMessages: 0, inBytes: 0, outMessages: 0, outBytes: 0 };
   readonly #announce: Announce;
   readonly #turnEnd: TurnEnd;
   readonly #trie = new SubjectTrie<Interest>();

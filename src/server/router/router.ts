@@ -405,6 +405,7 @@ export class SubjectRouter implements Router {
     }
     const { statistics } = peer;
     const source = new Source(this.#lateReplies ? 'nodeWhileStopping' : 'node', this.account(frames.account));
+    const { routed } = source.account;
     source.choice = frames;
     frames.sender = node;
     const responders = this.#serviceImports.respondersIn(source.account);
@@ -412,6 +413,8 @@ export class SubjectRouter implements Router {
     while (frames.next(message)) {
       statistics.inMessages++;
       statistics.inBytes += message.bodyBytes;
+      routed.inMessages++;
+      routed.inBytes += message.bodyBytes;
       if (frames.stamp !== undefined && source.match(this.path.map(source, message, false)).empty) {
         this.#workers.unheard(this.#ownSource(frames.account), message);
         continue;

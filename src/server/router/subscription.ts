@@ -125,7 +125,12 @@ export interface Hop {
 
 /** Where the current message comes from, as receivers see it: see `Source`. */
 export interface Sender {
-  readonly account: { readonly name: string; readonly ownPublisher: Publisher; flushChanges(): void };
+  readonly account: {
+    readonly name: string;
+    readonly ownPublisher: Publisher;
+    readonly routed: { outMessages: number; outBytes: number };
+    flushChanges(): void;
+  };
   readonly publisher: Publisher | undefined;
   readonly origin: Origin;
   readonly spokeCluster: string;

@@ -27,8 +27,8 @@ export function statsz(sources: MonitoringSources, cpu: CpuMeter): object {
     sent_to_clients: { msgs: traffic.outClientMsgs, bytes: traffic.outClientBytes },
     received: { msgs: traffic.inMsgs, bytes: traffic.inBytes },
     received_from_clients: { msgs: traffic.inClientMsgs, bytes: traffic.inClientBytes },
-    slow_consumers: traffic.slowConsumers,
-    ...unlessEmpty('stale_connections', traffic.staleConnections),
+    slow_consumers: traffic.slowConsumers + traffic.slowLeafLinks,
+    ...unlessEmpty('stale_connections', traffic.staleConnections + traffic.staleLeafLinks),
     ...unlessEmpty('stalled_clients', traffic.stalledClients),
     ...unlessEmpty(
       'routes',

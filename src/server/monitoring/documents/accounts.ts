@@ -28,6 +28,7 @@ function detail(sources: MonitoringSources, account: AccountFacts) {
     account_name: account.name,
     update_time: formatTime(account.updatedUs),
     ...unlessEmpty('is_system', account.isSystem),
+    // Only signed accounts expire, and their settings replace this.
     expired: false,
     complete: true,
     jetstream_enabled: account.jetStream,
@@ -54,7 +55,6 @@ export function accstatz(sources: MonitoringSources, query: Query) {
 
 /** An account's clients and traffic, as in `accstatz` and in connection events. */
 export function accountStatistics(sources: MonitoringSources, account: AccountFacts) {
-  const others = { gateways: NONE, routes: NONE, leafs: NONE };
   return {
     acc: account.name,
     name: accountTitle(sources, account.name),
@@ -62,8 +62,15 @@ export function accountStatistics(sources: MonitoringSources, account: AccountFa
     leafnodes: account.leafNodes,
     total_conns: account.connections + account.leafNodes,
     num_subscriptions: account.subscriptions,
-    sent: { msgs: account.sentMsgs, bytes: account.sentBytes, ...others },
-    received: { msgs: account.receivedMsgs, bytes: account.receivedBytes, ...others },
+    sent: flow(account, ({ outMessages, outBytes }) => ({ msgs: outMessages, bytes: outBytes })),
+    received: flow(account, ({ inMessages, inBytes }) => ({ msgs: inMessages, bytes: inBytes })),
     slow_consumers: account.slowConsumers,
   };
+}
+
+/** The traffic in one direction: its sum, and the parts that did not involve a client of this server. */
+function flow({ traffic }: AccountFacts, direction: (counters: AccountFacts['traffic']['clients']) => typeof NONE) {
+  const [clients, routes, leafs] = [direction(traffic.clients), direction(traffic.routes), direction(traffic.leafs)];
+  const sum = (of: 'msgs' | 'bytes'): number => clients[of] + routes[of] + leafs[of];
+  return { msgs: sum('msgs'), bytes: sum('bytes'), gateways: NONE, routes, leafs };
 }

@@ -232,11 +232,16 @@ function trafficFields(sources: MonitoringSources) {
     out_bytes: traffic.outBytes,
     out_client_msgs: traffic.outClientMsgs,
     out_client_bytes: traffic.outClientBytes,
-    slow_consumers: traffic.slowConsumers,
-    stale_connections: traffic.staleConnections,
+    slow_consumers: traffic.slowConsumers + traffic.slowLeafLinks,
+    stale_connections: traffic.staleConnections + traffic.staleLeafLinks,
     stalled_clients: traffic.stalledClients,
     subscriptions: sources.subscriptions().count,
-    slow_consumer_stats: { clients: traffic.slowConsumers, routes: 0, gateways: 0, leafs: 0 },
-    stale_connection_stats: { clients: traffic.staleConnections, routes: 0, gateways: 0, leafs: 0 },
+    slow_consumer_stats: { clients: traffic.slowConsumers, routes: 0, gateways: 0, leafs: traffic.slowLeafLinks },
+    stale_connection_stats: {
+      clients: traffic.staleConnections,
+      routes: 0,
+      gateways: 0,
+      leafs: traffic.staleLeafLinks,
+    },
   };
 }

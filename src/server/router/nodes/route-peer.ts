@@ -95,6 +95,8 @@ export class RoutePeer implements NodePeer, Flushable {
     this.#gathered++;
     this.statistics.outMessages++;
     this.statistics.outBytes += message.bodyBytes;
+    account.routed.outMessages++;
+    account.routed.outBytes += message.bodyBytes;
     if (publisher === undefined) return true;
     if (this.pendingBytes > this.#congestedBytes) this.#hold(publisher);
     else if (this.slowFilters.covers(account.name, message)) publisher.stall?.();
