@@ -110,6 +110,16 @@ test('a single server keeps its stream, and nodes that formed an empty cluster b
     await scaleToAll(cluster);
   }));
 
+test('new nodes that name a single server in their routes wait for it, and join it when it returns', () =>
+  RealCluster.run(3, async (cluster) => {
+    await fillSingle(cluster);
+    const added = await Promise.all([start(cluster, 2), start(cluster, 3)]);
+    await until('they may count as ready', () => added.every((node) => node.awaitsFounders()));
+    assert.ok(added.every((node) => node.metaStatus() === undefined));
+    await start(cluster, 1);
+    await scaleToAll(cluster);
+  }));
+
 test('a single server without a name takes one, although it crashes at each step', () =>
   RealCluster.run(3, async (cluster) => {
     await fillSingle(cluster, UNNAMED_NODE);

@@ -51,10 +51,15 @@ export class DutyOperator {
     return health && (health.error ?? health.status);
   }
 
+  /** Sends one of Millrace's own system requests to the node. Undefined: it does not answer. */
+  async ask<T>(node: ServerNode, request: string, body: object): Promise<Answer<T> | undefined> {
+    const id = (await this.#askHealth(node, {}))?.server.id;
+    return id === undefined ? undefined : this.#send(node, `${id}.MILLRACE.${request}`, body, RESCUE_MS);
+  }
+
   /** Sends the request of `server rescue`, without `confirm` that of its dry run. A text is the reason of a failure. */
   async request(node: ServerNode, confirm?: readonly string[]): Promise<RescueReport | string> {
-    const id = (await this.#askHealth(node, {}))?.server.id;
-    const answer = id && (await this.#ask<RescueReport>(node, `${id}.MILLRACE.RESCUE`, { confirm }, RESCUE_MS));
+    const answer = await this.ask<RescueReport>(node, 'RESCUE', { confirm });
     return answer ? (answer.data ?? answer.error!.description) : 'no answer';
   }
 
@@ -115,10 +120,10 @@ export class DutyOperator {
   }
 
   #askHealth(node: ServerNode, query: object): Promise<Answer<{ status: string; error?: string }> | undefined> {
-    return this.#ask(node, 'PING.HEALTHZ', { ...query, server_name: node.name, exact_match: true }, ATTEMPT_MS / 4);
+    return this.#send(node, 'PING.HEALTHZ', { ...query, server_name: node.name, exact_match: true }, ATTEMPT_MS / 4);
   }
 
-  async #ask<T>(node: ServerNode, request: string, body: object, timeoutMs: number): Promise<Answer<T> | undefined> {
+  async #send<T>(node: ServerNode, request: string, body: object, timeoutMs: number): Promise<Answer<T> | undefined> {
     const { world } = this.#stage;
     const client = this.#clients.get(node)!;
     if (!client.isConnected) return undefined;

@@ -526,6 +526,51 @@ day('a stream whose only disk is emptied starts again under a new identity', {},
   assert.equal((await day.ledger.lineageOf(day.client, 'ONE', identity)).sharedSeq, 0);
 });
 
+for (const [setting, jetstream, config] of [
+  ['relaxed syncs', 'sync_interval: "2m"', {}],
+  ['an asynchronous stream', '', { persist_mode: 'async' }],
+] as const) {
+  day(
+    `a single server with ${setting} takes a new identity after a crash, and only then`,
+    { nodes: 1, jetstream },
+    async (day) => {
+      const {
+        stage,
+        ledger,
+        client,
+        nodes: [only],
+      } = day;
+      await createStream(stage, 'S', config);
+      await day.fill('S', 5);
+      const { identity } = await ledger.lineageOf(client, 'S');
+      only.beginStop('stop');
+      await stage.eventually('it has stopped', () => !only.isRunning);
+      only.start();
+      assert.equal((await ledger.lineageOf(client, 'S', identity)).identity, identity);
+      only.kill();
+      only.start();
+      const now = await ledger.lineageOf(client, 'S', identity);
+      assert.deepEqual([now.identity === identity, now.sharedSeq], [false, 5]);
+    },
+  );
+}
+
+day(
+  'a disk may not go while the other replicas of its stream are empty, although their nodes are up',
+  { nodes: 5 },
+  async (day) => {
+    const [last, ...others] = await day.create('S', 5, { num_replicas: 5 });
+    const dispensable = async (): Promise<unknown> =>
+      (await day.operator.ask<{ dispensable: number }>(last!, 'UNSETTLED', { node: last!.name }))?.data?.dispensable;
+    assert.equal(await dispensable(), 1);
+    day.cutPower(others);
+    day.empty(others);
+    day.start(others);
+    await day.healthSays(last!, /empty store on/);
+    assert.equal(await dispensable(), 0);
+  },
+);
+
 day('a node that a stream has left keeps its copy while the new members have none', { nodes: 5 }, async (day) => {
   const [former] = (await day.create('ONE', 5, { num_replicas: 1 })) as [ServerNode];
   const disk = former.volume.copy();
