@@ -257,8 +257,9 @@ test('a stream that is restored from increments takes nothing twice from its sou
   await holds('3:c');
 });
 
-test('an edit asks before it lets interest retention remove messages', async () => {
+test('an edit warns that interest retention removes messages, but does not stop a script', async () => {
   await stage.add('S', 'a');
-  await assert.rejects(stage.output('stream edit S --retention interest'), /not done without --force/);
-  assert.equal(await stage.content('S'), '1:a');
+  const { code, stderr } = await stage.run('stream edit S --retention interest');
+  assert.equal(code, 0);
+  assert.match(stderr, /Messages that no consumer needs are removed/);
 });

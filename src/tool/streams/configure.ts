@@ -103,8 +103,9 @@ export async function editStream(
     if (context.output.json) await context.output.document(after, String);
     return;
   }
-  if (tightens(before, after))
-    await context.confirm('Messages that the new configuration does not keep are removed. Continue?', force);
+  if (tightens(before, after)) await context.confirm('Messages beyond the new limits are removed. Continue?', force);
+  if (after.retention === 'interest' && before.retention !== 'interest')
+    await context.caution('Messages that no consumer needs are removed.', force);
   const info = await update(context, after, pedantic);
   await context.output.document(info, () => text(info));
 }

@@ -132,10 +132,9 @@ function settingsOf({ reads, acceptDeadLetters, followNewOrigin }: StreamConfigI
 
 const LIMITS = ['max_msgs', 'max_bytes', 'max_age', 'max_msgs_per_subject'] as const;
 
-/** Returns true if the change may remove messages: a limit is new or lower, or only needed ones are to be kept. */
+/** Returns true if a limit is new or lower, so that the change may remove messages. */
 export function tightens(before: StreamDocument, after: StreamDocument): boolean {
-  const keepsLess = after.retention === 'interest' && before.retention !== 'interest';
-  return keepsLess || LIMITS.some((limit) => effective(after[limit]) < effective(before[limit]));
+  return LIMITS.some((limit) => effective(after[limit]) < effective(before[limit]));
 }
 
 function effective(limit: number | undefined): number {
