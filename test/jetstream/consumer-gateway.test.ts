@@ -82,7 +82,8 @@ class Bench {
       onStall: () => undefined,
       catalogueIsCurrent: () => (isCatalogueLost ? new Promise(() => undefined) : Promise.resolve()),
       onInterestLost: (listener: (node: NodeId) => void) => (this.#linkBroke = listener),
-      send: (to: NodeId, kind: TrafficKind) => this.seen.push(`to ${to} as ${kind}`) > 0,
+      isUp: (node: NodeId) => !this.down.has(node),
+      send: (to: NodeId, kind: TrafficKind) => !this.down.has(to) && this.seen.push(`to ${to} as ${kind}`) > 0,
       onTraffic: (kind: TrafficKind, listener: (from: NodeId, frame: Buffer) => void) =>
         this.#listeners.set(kind, listener),
       onLeaderChange: (listener: (group: GroupId) => void) => this.#leaderListeners.push(listener),
@@ -227,6 +228,18 @@ test('acks for a silent leader are repeated when another node leads', async () =
   await bench.leads(SELF);
   bench.runtime.advance(100);
   assert.deepEqual(bench.seen, [`to n2 as ${TRAFFIC.acks}`, 'ack']);
+});
+
+test('an ack is repeated if the link to its leader breaks in the turn in which it arrives', async () => {
+  const bench = new Bench();
+  bench.leader = OTHER;
+  bench.publish('$JS.ACK.S.C.1.1.1.0.0', '', '+ACK');
+  bench.breaks(OTHER);
+  await bench.turn();
+  bench.runtime.advance(LONG_MS);
+  bench.down.clear();
+  await bench.leads(OTHER);
+  assert.deepEqual(bench.seen, [`to n2 as ${TRAFFIC.relayedAcks}`]);
 });
 
 test('acks wait for as long as there is no leader, pull requests for an election, answers to flow control never', async () => {

@@ -318,8 +318,10 @@ export class ConsumerGateway implements ServiceHandler, Flushable {
     for (const [node, writer] of writers) {
       if (writer.bytes === 0) continue;
       const frame = writer.take();
-      this.#cluster.send(node, kind, frame);
+      const isSent = this.#cluster.send(node, kind, frame);
       this.#sent.note(node, frame);
+      // The link broke earlier in this turn. If the node has left as planned, no further loss will be reported.
+      if (!isSent && !this.#cluster.isUp(node)) this.#repeatSent(node);
     }
   }
 
