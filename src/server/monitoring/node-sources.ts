@@ -435,15 +435,16 @@ function assetReadiness(
     for (const assignment of cluster.catalogue.streams(account)) {
       // A node that the stream is leaving may be the only one that can say why it has stopped.
       const advice = cluster.rescue?.advice(assignment.group);
-      if (!assignment.members.includes(cluster.node) && advice === undefined) continue;
       const local = service.streams.get(assignment.group);
+      const isMember = assignment.members.includes(cluster.node);
+      if (!isMember && (advice === undefined || local === undefined)) continue;
       const status = local?.instance.status;
       const problem = status === undefined ? 'still recovering' : replicaProblem(cluster, status);
       assets.push({
         account,
         stream: assignment.name,
         problem: problem && withAdvice(problem, advice),
-        isDownEverywhere: status !== undefined && isDownEverywhere(assignment, status),
+        isDownEverywhere: !isMember || (status !== undefined && isDownEverywhere(assignment, status)),
         consumers: local?.consumers.names().map((name) => ({ name, problem: undefined })) ?? [],
       });
     }

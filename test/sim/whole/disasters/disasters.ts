@@ -119,6 +119,7 @@ class Disaster {
     const { stage, operator, ledger } = this.#cast;
     const { world, history } = stage;
     for (const [name, replicas] of Object.entries(STREAMS)) await this.#create(name, replicas);
+    const hadNewDisk = world.nodes.some(({ logged }) => logged.has('meta.joined'));
     const load = [this.#publish(), this.#publish(), this.#reshape()];
     const snapshots = await this.#takeSnapshots();
     for (const node of world.nodes) node.cutPower();
@@ -138,7 +139,9 @@ class Disaster {
     for (const node of world.nodes) node.onLog = undefined;
     history.count(operator.rescues > rescues ? 'commands' : this.#rescued.size > 0 ? 'automatic rescues' : 'no rescue');
     const needsNobody = this.#round.fates.every((fate) => fate !== 'emptied' && fate !== 'gone');
-    const isExcused = operator.givenUp.size > 0 || !needsNobody;
+    // A disk that is younger than a stream looks emptied, even if the stream was only about to move there.
+    const looksEmptied = operator.cause.includes('empty store') && hadNewDisk;
+    const isExcused = operator.givenUp.size > 0 || !needsNobody || looksEmptied;
     history.check(operator.rescues === rescues || isExcused, () => 'all disks are there, but an operator was needed');
     await this.#judge(before, held);
     operator.givenUp.clear();

@@ -28,6 +28,8 @@ export class DutyOperator {
   rescues = 0;
   /** True if a colleague runs each rescue at the same time, on any node. */
   hasColleague = false;
+  /** The last answer of `/healthz` that led to a rescue. */
+  cause = '';
   /** What the last round of questions found wrong. */
   problem = '';
   readonly #stage: Stage;
@@ -89,6 +91,7 @@ export class DutyOperator {
       if (!health.includes('run "millrace server rescue"')) continue;
       // The nodes that it is told to start are on their way, unless they are gone.
       if (health.includes('; start ') && this.gone.size === 0) continue;
+      this.cause = health;
       if (this.misplaced.size > 0) for (const each of this.misplaced.keys()) this.#mountRightDisk(each);
       else
         await Promise.all(

@@ -571,6 +571,21 @@ day(
   },
 );
 
+day('a stream that has stopped elsewhere does not keep a node from being ready', { nodes: 5 }, async (day) => {
+  const [kept, ...lost] = await day.create('S', 1);
+  // Every node gets a stream of its own.
+  for (const { name } of day.nodes) await day.create(name, 1, { num_replicas: 1 });
+  day.cutPower(lost);
+  await day.healthSays(kept!, /stream 'APP > S' .*no answer from/);
+  for (const node of day.nodes.filter((each) => !lost.includes(each))) {
+    await day.stage.world.within(
+      40_000,
+      `${node.name} is ready`,
+      async () => (await day.operator.health(node, { ready: true })) === 'ok',
+    );
+  }
+});
+
 day('a node that a stream has left keeps its copy while the new members have none', { nodes: 5 }, async (day) => {
   const [former] = (await day.create('ONE', 5, { num_replicas: 1 })) as [ServerNode];
   const disk = former.volume.copy();
