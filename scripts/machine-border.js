@@ -17,7 +17,7 @@ export const BEYOND_BORDER = [
   'server/{main,run,signals,young-generation}.ts',
   'server/cli/**',
   'server/config/**',
-  'server/logging/{log,log-file,syslog}.ts',
+  'server/logging/{line-queue,log,log-file,log-pipe,sinks,syslog}.ts',
   'server/monitoring/**',
   'server/system/statsz.ts',
   // Transports and logins that the simulator does not have.

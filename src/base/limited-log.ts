@@ -34,8 +34,8 @@ export class LimitedLog {
     this.#logger = logger;
   }
 
-  /** `line` is called only if it is written. Its field `othersSince` counts the lines of its kind that were not. */
-  write(level: 'warn' | 'error', { kind, source }: LineCause, line: () => string, fields: object = {}): void {
+  /** `fields` is called only if the line is written. The field `othersSince` counts the lines of its kind that were not. */
+  write(level: 'warn' | 'error', { kind, source }: LineCause, event: string, fields: () => object): void {
     const period = this.#period(kind);
     const ofSource = period.linesBySource.get(source) ?? 0;
     if (period.lines >= MAX_LINES_PER_KIND || ofSource >= MAX_LINES_PER_SOURCE) {
@@ -44,7 +44,7 @@ export class LimitedLog {
     }
     period.lines++;
     period.linesBySource.set(source, ofSource + 1);
-    this.#logger[level]({ ...fields, ...(period.leftOut > 0 && { othersSince: period.leftOut }) }, line());
+    this.#logger[level]({ ...fields(), ...(period.leftOut > 0 && { othersSince: period.leftOut }) }, event);
     period.leftOut = 0;
   }
 

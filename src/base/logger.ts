@@ -11,6 +11,14 @@ export interface Logger {
   child(fields: Fields): Logger;
 }
 
+/**
+ * Returns the fields for a line that the text log words as a sentence, mostly the reference server's. Text shows the
+ * sentence instead of the event. `told`: the facts in the sentence, which only JSON repeats as fields.
+ */
+export function worded(sentence: string, told: Fields = {}): Fields {
+  return { msg: sentence, told };
+}
+
 const nothing = (): void => undefined;
 
 /** A logger that writes nothing, for tests and tools. */

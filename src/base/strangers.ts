@@ -135,10 +135,10 @@ export class Strangers {
     this.release(socket);
     socket.destroy();
     evicted?.();
-    this.#log.write('warn', { kind: reason, source: host }, () => 'connection.evicted', {
+    this.#log.write('warn', { kind: reason, source: host }, 'connection.evicted', () => ({
       listener: this.#listener,
       address: host,
       reason,
-    });
+    }));
   }
 }

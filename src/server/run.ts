@@ -1,5 +1,6 @@
 /** Owns starting a server in this process, and connecting it with the process's signals. */
 import { errorText } from '../base/error-text.ts';
+import { worded } from '../base/logger.ts';
 import { SystemRuntime } from '../base/runtime.ts';
 import { writePidFile, type ServerCommand } from './cli/index.ts';
 import { createLogger } from './logging/log.ts';
@@ -12,7 +13,7 @@ export async function run(command: ServerCommand & { readonly kind: 'run' }): Pr
   const log = createLogger(options.log, program);
   exitOnUncaught(log.logger);
   sizeYoungGenerationByLoad(new SystemRuntime());
-  for (const warning of warnings) log.logger.warn({}, warning);
+  for (const warning of warnings) log.logger.warn(worded(warning), 'config.warning');
   const exit = (code: number): never => {
     log.close();
     process.exit(code);
@@ -50,7 +51,7 @@ export async function run(command: ServerCommand & { readonly kind: 'run' }): Pr
     if (options.pidFile !== undefined) writePidFile(options.pidFile);
     await server.start();
   } catch (error) {
-    log.logger.fatal({}, errorText(error));
+    log.logger.fatal(worded(errorText(error)), 'server.startFailed');
     exit(1);
   }
 }

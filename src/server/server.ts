@@ -2,6 +2,7 @@
  * Owns one server from start to stop. Its parts are created in the order of their dependencies, started in the order in
  * which others may use them, and stopped in reverse order (assembly/planned-stop.ts).
  */
+import { worded } from '../base/logger.ts';
 import { MemoryBudget } from '../base/memory-budget.ts';
 import { wallUsAt, type Runtime } from '../base/runtime.ts';
 import type { ClusterNode } from '../cluster/index.ts';
@@ -180,10 +181,17 @@ export class Server {
   /** Resolves when all listeners are open. If one fails, everything is closed again and the promise rejects. */
   async start(): Promise<void> {
     const { options } = this.#state;
-    this.#logger.info({}, `Starting ${this.#parts.program} ${ownVersion()}`);
-    this.#logger.info({}, `  Version:  ${ownVersion()} (compatible with nats-server ${COMPATIBLE_VERSION})`);
-    this.#logger.info({}, `  Name:     ${this.#introduction.serverName}`);
-    this.#logger.info({}, `  ID:       ${this.#serverId}`);
+    const [version, name, id] = [ownVersion(), this.#introduction.serverName, this.#serverId];
+    this.#logger.info(worded(`Starting ${this.#parts.program} ${version}`, { version }), 'server.starting');
+    this.#logger.info(
+      worded(`  Version:  ${version} (compatible with nats-server ${COMPATIBLE_VERSION})`, {
+        version,
+        compatible: COMPATIBLE_VERSION,
+      }),
+      'server.version',
+    );
+    this.#logger.info(worded(`  Name:     ${name}`, { name }), 'server.name');
+    this.#logger.info(worded(`  ID:       ${id}`, { id }), 'server.id');
     const problem = mqttStartProblem(options);
     if (problem !== undefined) throw new Error(problem);
     await this.#logins.operator?.loadAccounts();
@@ -330,7 +338,11 @@ export class Server {
     await this.#monitoring.listen(monitoring);
     const { port } = this.#monitoring;
     this.#listeners.opened('monitoring', { port });
-    this.#logger.info({}, `Starting ${secure ? 'https' : 'http'} monitor on ${host}:${port}`);
+    const told = { listener: 'monitoring', host, port };
+    this.#logger.info(
+      worded(`Starting ${secure ? 'https' : 'http'} monitor on ${host}:${port}`, told),
+      'listener.opened',
+    );
     if (monitoring.console.messages && !secure) {
       this.#logger.warn({}, 'Passwords and messages on the console are not encrypted, unless a proxy does it');
     }
@@ -494,8 +506,15 @@ export class Server {
     const { tls, allowNonTls, host } = this.#state.options;
     this.#state.listening = true;
     if (tls !== undefined)
-      this.#logger.info({}, `TLS ${allowNonTls ? 'available' : 'required'} for client connections`);
-    this.#logger.info({}, `Listening for client connections on ${host}:${this.#frontEnd.port}`);
+      this.#logger.info(
+        worded(`TLS ${allowNonTls ? 'available' : 'required'} for client connections`, { allowNonTls }),
+        'listener.tls',
+      );
+    const told = { listener: 'client', host, port: this.#frontEnd.port };
+    this.#logger.info(
+      worded(`Listening for client connections on ${host}:${this.#frontEnd.port}`, told),
+      'listener.opened',
+    );
   }
 
   #writePortsFile(): void {

@@ -1,4 +1,5 @@
 /** Owns handling the process's signals, and logging uncaught errors before the process ends. */
+import { worded } from '../base/logger.ts';
 import { sourceStack } from '../base/platform/source-stack.ts';
 import type { ServerLogger } from './logging/log.ts';
 
@@ -44,7 +45,7 @@ export function installSignalHandlers(actions: SignalActions, logger: ServerLogg
     },
   };
   const trap = (signal: NodeJS.Signals): void => {
-    logger.info({}, `Trapped "${DESCRIPTIONS[signal as Handled]}" signal`);
+    logger.info(worded(`Trapped "${DESCRIPTIONS[signal as Handled]}" signal`, { signal }), 'signal.trapped');
     handlers[signal as Handled]();
   };
   const names = Object.keys(handlers) as Handled[];

@@ -65,7 +65,7 @@ test('a flood of log lines is bounded, hides no other source or kind, and is cou
   const logger: Logger = { ...silentLogger, warn: (fields, event) => lines.push(event + JSON.stringify(fields)) };
   const log = new LimitedLog(runtime, logger);
   const write = (kind: string, source: string | number): void => {
-    log.write('warn', { kind, source }, () => `${kind} ${source}`);
+    log.write('warn', { kind, source }, `${kind} ${source}`, () => ({}));
   };
   for (let i = 0; i < 1000; i++) write('publish', 'noisy');
   write('publish', 'quiet');

@@ -152,7 +152,7 @@ test('nodes whose own cluster has a stream stay there until it is deleted', () =
   RealCluster.run(3, async (cluster) => {
     await fillSingle(cluster);
     const errors: string[] = [];
-    await formWithoutFirst(cluster, { logger: { ...silentLogger, error: (_fields, text) => errors.push(text) } });
+    await formWithoutFirst(cluster, { logger: { ...silentLogger, error: ({ msg }) => errors.push(String(msg)) } });
     const leader = await cluster.untilLeader();
     await createStream(leader);
     await until('both know the stream', () => [...cluster.nodes.values()].every((n) => n.catalogue.stream('A', 'S')));

@@ -91,6 +91,7 @@ test('every flag of a JetStream cluster node is supported', () => {
     ...['--cluster_name', 'c', '--cluster_listen', 'nats://u:p@0.0.0.0:0', '--routes', 'nats://h:1', '--no_advertise'],
     ...['--cluster_advertise', 'a:1', '--client_advertise', 'b:2', '-l', '/l', '-T=false', '--logtime_utc', '-DV'],
     ...['--connect_retries', '3', '--profile', '6060', '--max_traced_msg_len', '5', '--log_size_limit', '9'],
+    ...['--log_format', 'json'],
   );
   assert.deepEqual([options.host, options.port, options.serverName], ['127.0.0.1', -1, 'n1']);
   assert.deepEqual([options.monitoring?.port, options.monitoring?.host], [8222, '127.0.0.1']);
@@ -99,6 +100,7 @@ test('every flag of a JetStream cluster node is supported', () => {
     file: '/l',
     remoteSyslog: undefined,
     syslog: false,
+    format: 'json',
     sizeLimitBytes: 9,
     maxFiles: 0,
     time: false,

@@ -7,18 +7,18 @@ import { type AddressInfo, createServer, type ListenOptions, type Socket } from 
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { EVENT_KEY, LEVEL_KEY } from '../../src/server/logging/log-line.ts';
 import { createLogger, type ServerLog } from '../../src/server/logging/log.ts';
 import { localSyslog } from '../../src/server/logging/syslog.ts';
 import { load, problemsOf } from '../config/fixture.ts';
+import { RecordingSink } from '../harness/recording-sink.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 
 const TAG = `millrace[${process.pid}]`;
 const HAS_LOGGER = String(spawnSync('logger', ['--version']).stdout).includes('util-linux');
 
-function logTo(t: TestContext, address: string): ServerLog {
-  const log = createLogger(load(`remote_syslog: "${address}", debug: true`).options.log);
+function logTo(t: TestContext, address: string, stderr = new RecordingSink()): ServerLog {
+  const log = createLogger(load(`remote_syslog: "${address}", debug: true`).options.log, 'millrace', () => stderr);
   t.after(() => {
     log.close();
   });
@@ -51,6 +51,7 @@ test('over UDP, each line is a datagram with its severity, the time, the host an
   logger.info({ stream: 'S' }, 'b');
   logger.warn({}, 'c\n<0>forged');
   logger.error({}, 'd');
+  await waitFor('four lines', () => lines.length === 4);
   logger.fatal({}, 'e'.repeat(100_000));
   await waitFor('five lines', () => lines.length === 5);
   assert.deepEqual(
@@ -67,18 +68,35 @@ test('over UDP, each line is a datagram with its severity, the time, the host an
 
 test('lines go to stderr while a daemon is away, and to the daemon again afterwards', async (t) => {
   const daemon = await streamDaemon(t, { host: '127.0.0.1', port: 0 });
-  let stderr = '';
-  t.mock.method(process.stderr, 'write', (line: string) => (stderr += line));
-  const { logger } = logTo(t, `tcp://127.0.0.1:${daemon.port}`);
+  const stderr = new RecordingSink();
+  const { logger } = logTo(t, `tcp://127.0.0.1:${daemon.port}`, stderr);
   logger.info({}, 'first');
   await waitFor('the first line', () => daemon.text.endsWith(': first\n'));
   daemon.sockets[0]!.destroy();
-  await waitFor('the notice', () => stderr.startsWith('syslog: '));
+  await waitFor('the notice', () => /^.*\[WRN\] syslog: /.test(stderr.text));
   await waitFor('a line at the daemon', () => {
     logger.info({}, 'again');
     return daemon.text.endsWith(': again\n');
   });
-  assert.match(stderr, /\[INF\] again\n/);
+  assert.match(stderr.text, /\[INF\] again\n/);
+});
+
+test('every line for an absent UDP daemon goes to stderr once, also around the next attempts', async (t) => {
+  const gone = createSocket('udp4');
+  await once(gone.bind(0, '127.0.0.1'), 'listening');
+  const { port } = gone.address();
+  await once(gone.close(), 'close');
+  const stderr = new RecordingSink();
+  const { logger } = logTo(t, `udp://127.0.0.1:${port}`, stderr);
+  const sent: string[] = [];
+  const untilMs = performance.now() + 1_200;
+  await waitFor('the second attempt', () => {
+    for (let burst = 0; burst < 3; burst++) logger.info({}, `line-${sent.push(`line-${sent.length + 1}`)}`);
+    return performance.now() > untilMs;
+  });
+  await waitFor('the last line', () => stderr.text.includes(`${sent.at(-1)!}\n`));
+  assert.deepEqual(stderr.text.match(/line-\d+/g), sent);
+  assert.equal(stderr.text.match(/syslog: .*ECONNREFUSED/g)?.length, 1);
 });
 
 test('a reload moves the log to another daemon, and a log file comes before any daemon', async (t) => {
@@ -103,13 +121,14 @@ test(
   { skip: !HAS_LOGGER && 'needs logger from util-linux' },
   async (t) => {
     const path = join(temporaryDirectory('syslog'), 'log');
-    assert.throws(() => localSyslog('millrace', [path]), /error connecting to syslog: there is no socket at/);
+    const fallback = { stderr: new RecordingSink(), warn: () => undefined };
+    assert.throws(() => localSyslog('millrace', fallback, [path]), /error connecting to syslog: there is no socket at/);
     const daemon = await streamDaemon(t, { path });
-    const sink = localSyslog('millrace', [path]);
+    const sink = localSyslog('millrace', fallback, [path]);
     t.after(() => {
       sink.close();
     });
-    sink.write({ [LEVEL_KEY]: 'warn', [EVENT_KEY]: 'careful' }, { pid: 1, time: false, timeUtc: false });
+    sink.write({ level: 'warn', prefix: '', body: 'careful' });
     await waitFor('the line', () => daemon.text.startsWith('<28>') && daemon.text.includes(`${TAG}: careful`));
   },
 );

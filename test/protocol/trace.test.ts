@@ -23,8 +23,8 @@ class Lines implements ProtocolLog {
     this.lines.push(`[TRC] ${line}`);
   }
 
-  refusal(level: string, _cause: unknown, line: () => string): void {
-    this.lines.push(`[${level === 'warn' ? 'WRN' : 'ERR'}] ${line()}`);
+  refusal(level: string, _cause: unknown, _event: string, fields: () => object): void {
+    this.lines.push(`[${level === 'warn' ? 'WRN' : 'ERR'}] ${(fields() as { msg: string }).msg}`);
   }
 
   /** Returns the lines without the client's address. */

@@ -46,7 +46,7 @@ async function listening(
   const handshakes = new TlsHandshakes({ options, runtime, logger: silentLogger, ...(maxOpen && { maxOpen }) });
   const streams: TLSSocket[] = [];
   const sockets = new Set<Socket>();
-  const server = createServer((socket) => {
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
     sockets.add(socket);
     socket.on('error', () => socket.destroy());
     handshakes.begin(socket, (stream) => {
@@ -84,6 +84,16 @@ test('a client gets the certificate for the name that it requested', { skip }, a
       assert.equal(socket.getPeerCertificate().subject.CN, shown);
       socket.destroy();
     }
+  });
+});
+
+test('a probe that ends its side is closed at once, and a real client may stay half open', { skip }, async () => {
+  await listening(optionsOf([authority!.issue()], { timeoutMs: 3_600_000 }), async ({ port, handshakes, streams }) => {
+    const probe = connectTcp(port, '127.0.0.1').resume().end();
+    await waitFor('the end of the probe', () => probe.closed && handshakes.openCount === 0);
+    const client = await greeting(port);
+    assert.equal(streams[0]!.allowHalfOpen, true);
+    client.destroy();
   });
 });
 

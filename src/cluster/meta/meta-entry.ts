@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { StorageError } from '../../base/errors.ts';
-import type { Logger } from '../../base/logger.ts';
+import { type Logger, worded } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import { GROWN } from '../cluster-identity.ts';
@@ -161,7 +161,7 @@ export class MetaEntry {
     const text =
       'A route leads to a cluster that grew from a single server, but the cluster of this node has streams of its ' +
       'own; back them up and delete them, and this node joins the other cluster';
-    this.#options.logger.error({}, text);
+    this.#options.logger.error(worded(text), 'cluster.conflict');
   }
 
   async #leave(): Promise<void> {

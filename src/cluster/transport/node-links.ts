@@ -195,7 +195,7 @@ export class NodeLinks implements Links {
     if (this.#stopped) throw new Refusal('refused');
     const refusal = (reason: string, told = reason): Refusal => {
       const fields = { address: remoteHost, node: hello.from.node, reason };
-      this.#refusalLog.write('warn', { kind: 'peer', source: remoteHost }, () => 'peer.refused', fields);
+      this.#refusalLog.write('warn', { kind: 'peer', source: remoteHost }, 'peer.refused', () => fields);
       return new Refusal(told);
     };
     if (!timingSafeEqual(digest(hello.secret), this.#secretDigest))

@@ -3,7 +3,7 @@
  * server with JetStream is a cluster of one node. A server without JetStream stores nothing.
  */
 import { join } from 'node:path';
-import type { Logger } from '../../base/logger.ts';
+import { type Logger, worded } from '../../base/logger.ts';
 import type { MemoryBudget } from '../../base/memory-budget.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -86,7 +86,7 @@ function openLinks(options: ServerOptions, named: Named, { machine, memoryBudget
   const cluster = options.cluster!;
   if (isOpenToStrangers(cluster)) {
     const text = 'Anybody who reaches the cluster port can join the cluster; set cluster.tls or cluster.authorization';
-    named.logger.warn({ host: cluster.host }, text);
+    named.logger.warn({ ...worded(text), host: cluster.host }, 'cluster.unprotected');
   }
   const listen = { host: cluster.host, port: Math.max(0, cluster.port) };
   const { tls, loginTimeoutMs } = LISTENERS.cluster.terms(options)!;
@@ -116,7 +116,7 @@ async function openStorage(jetStream: JetStreamOptions, named: Named, machine: M
   });
   if (jetStream.storeDirIsTemporary) {
     const text = 'Streams are stored in a temporary directory, which a reboot may empty; set store_dir';
-    named.logger.warn({ directory }, text);
+    named.logger.warn({ ...worded(text), directory }, 'store.temporary');
   }
   if (syncInterval !== 'always') {
     named.logger.warn({ intervalMs: syncInterval }, 'Acknowledged messages may be lost on power failure');

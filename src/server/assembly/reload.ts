@@ -1,4 +1,5 @@
 /** Owns applying changed options while the server runs: all of them or none. */
+import { worded } from '../../base/logger.ts';
 import type { NodeLinks } from '../../cluster/index.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { writePidFile } from '../cli/index.ts';
@@ -47,13 +48,17 @@ export function reload(parts: ReloadedParts, read: () => LoadedOptions): string 
     if (plan.kind === 'refuse') throw new Error(plan.reason);
     apply(parts, options);
     for (const { option, value } of plan.changes) {
-      logger.info({}, `Reloaded: ${option}${value === undefined ? '' : ` = ${value}`}`);
+      logger.info(
+        worded(`Reloaded: ${option}${value === undefined ? '' : ` = ${value}`}`, { option, value }),
+        'config.changed',
+      );
     }
-    logger.info({}, `Reloaded server configuration (${options.configDigest})`);
+    const digest = options.configDigest;
+    logger.info(worded(`Reloaded server configuration (${digest})`, { digest }), 'config.reloaded');
     return undefined;
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    logger.error({}, `Failed to reload server configuration: ${reason}`);
+    logger.error(worded(`Failed to reload server configuration: ${reason}`, { reason }), 'config.reloadFailed');
     return reason;
   }
 }

@@ -4,6 +4,7 @@
  * ends the flags.
  */
 import {
+  LOG_FORMATS,
   syslogAddressProblem,
   emptyOverrides,
   parseAddress,
@@ -57,6 +58,13 @@ function remoteSyslog(target: Target, value: string): void {
   else target.problems.push(problem);
 }
 
+function logFormat(target: Target, value: string): void {
+  const format = LOG_FORMATS.find((known) => known === value.toLowerCase());
+  if (format === undefined)
+    target.problems.push(`log_format: expected one of ${LOG_FORMATS.join(', ')}, got "${value}"`);
+  else target.overrides.log.format = format;
+}
+
 const ignored = (kind: 'text' | 'integer'): Flag => ({ kind, apply: () => undefined });
 
 const ROWS: readonly (readonly [names: string, flag: Flag])[] = [
@@ -84,6 +92,7 @@ const ROWS: readonly (readonly [names: string, flag: Flag])[] = [
 
   ['l log', text((target, value) => (target.overrides.log.file = value))],
   ['log_size_limit', integer((target, value) => (target.overrides.log.sizeLimitBytes = value))],
+  ['log_format', text(logFormat)],
   ['T logtime', on((target, value) => (target.overrides.log.time = value))],
   ['logtime_utc', on((target, value) => (target.overrides.log.timeUtc = value))],
   ['D debug', on((target, value) => (target.overrides.log.debug = value))],

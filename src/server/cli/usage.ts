@@ -26,6 +26,7 @@ Logging Options:
     -l, --log <file>                 Log to this file instead of stderr
     -s, --syslog                     Log to this machine's syslog
     -r, --remote_syslog <address>    Log to this syslog daemon (udp://localhost:514)
+        --log_format <format>        Write lines as text or json (default: text)
     -T, --logtime                    Start log lines with the time (default: true)
         --logtime_utc                Log times in UTC (default: local time)
         --log_size_limit <bytes>     Set the log file aside when it gets bigger (default: never)

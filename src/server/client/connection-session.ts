@@ -69,6 +69,8 @@ export interface SessionConnection extends Subscriber, Publisher, Applicant {
   readonly account: string;
   /** Name of the client in the log. */
   readonly label: string;
+  /** Returns the fields of a log line that says `text` about this client. */
+  worded(text: string, told: object): object;
   readonly description: Publisher['description'];
   readonly host: string;
   readonly nonce: string | undefined;
@@ -418,8 +420,9 @@ export class ClientSession implements OperationHandler {
   #refuse(kind: string, subject: string, error: string): void {
     const connection = this.#connection;
     connection.sendError(error);
-    this.#context.protocolLog.refusal('error', { kind, source: connection.connectionId }, () => {
-      return `${connection.label} - ${kind} - Subject ${quotedBytes(Buffer.from(subject, 'latin1'))}`;
+    this.#context.protocolLog.refusal('error', { kind, source: connection.connectionId }, 'client.refused', () => {
+      const bytes = Buffer.from(subject, 'latin1');
+      return connection.worded(`${kind} - Subject ${quotedBytes(bytes)}`, { reason: kind, subject: bytes.toString() });
     });
   }
 

@@ -6,6 +6,7 @@
  */
 import type { Duplex } from 'node:stream';
 import type { TimestampUs } from '../../base/brand.ts';
+import { worded } from '../../base/logger.ts';
 import { wallUsAt } from '../../base/runtime.ts';
 import type { StrangerPlace } from '../../base/strangers.ts';
 import type { Client } from './client.ts';
@@ -189,6 +190,11 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     const { connectionType } = this.#context;
     const address = { host: this.host, port: this.#port, connectionId: this.connectionId, connectionType };
     return clientLabel({ ...address, forwardedFor: this.#forwardedFor }, this.#session);
+  }
+
+  worded(text: string, told: object): object {
+    const client = { host: this.host, port: this.#port, cid: this.connectionId, user: this.#session.user || undefined };
+    return worded(`${this.label} - ${text}`, { ...client, ...told });
   }
 
   /** Sends INFO and starts reading. */
@@ -610,10 +616,8 @@ export class ClientConnection implements Client, SessionConnection, Flushable {
     const { router, runtime, protocolLog } = this.#context;
     if (why !== undefined || !ORDINARY_ENDS.has(reason)) {
       const source = `${this.host} ${this.#session.user}`;
-      protocolLog.refusal(
-        why === undefined ? 'warn' : 'error',
-        { kind: reason, source },
-        () => `${this.label} - ${why ?? `connection closed: ${reason}`}`,
+      protocolLog.refusal(why === undefined ? 'warn' : 'error', { kind: reason, source }, 'client.closed', () =>
+        this.worded(why ?? `connection closed: ${reason}`, { reason }),
       );
     }
     this.#closeReason = reason;

@@ -30,6 +30,7 @@ export type {
   LeafRemoteOptions,
   LeafUrl,
 } from './leafnodes.ts';
+export { LOG_FORMATS } from './server-options.ts';
 export type { ConsoleOptions, ClusterOptions, JetStreamOptions, LogOptions, ServerOptions } from './server-options.ts';
 export { responseOptions, withResponses } from './permissions.ts';
 export { ConfigError, Problems } from './problems.ts';

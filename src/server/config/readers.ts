@@ -59,6 +59,18 @@ export const text: Reader<string> = (reading) => {
   return undefined;
 };
 
+/** One of `words`, in any case. */
+export function oneOf<Word extends string>(words: readonly Word[]): Reader<Word> {
+  return (reading) => {
+    const given = text(reading);
+    const word = words.find((known) => known === given?.toLowerCase());
+    if (given !== undefined && word === undefined) {
+      reading.problems.error(reading.position, `${reading.name}: expected one of ${words.join(', ')}, got "${given}"`);
+    }
+    return word;
+  };
+}
+
 /** A name used in subjects and URLs, which must not contain blanks. */
 export function nameText(what: string): Reader<string> {
   return (reading) => {

@@ -15,7 +15,7 @@ import { leafNodes } from './leafnodes.ts';
 import { mappings } from './mappings.ts';
 import { mqtt } from './mqtt.ts';
 import { operatorRows } from './operator.ts';
-import { address, flag, nameText, port, text, type Reading } from './readers.ts';
+import { address, flag, nameText, oneOf, port, text, type Reading } from './readers.ts';
 import {
   inert,
   nested,
@@ -116,14 +116,9 @@ function https(draft: OptionsDraft, reading: Reading): void {
 
 /** Reads the level of the web console. `true` and `false` mean `view` and `off`. */
 function consoleLevel(reading: Reading): ConsoleLevel | undefined {
-  const { value, name, position, problems } = reading;
+  const { value } = reading;
   if (value.kind === 'boolean') return value.value ? 'view' : 'off';
-  const given = text(reading);
-  const level = CONSOLE_LEVELS.find((known) => known === given?.toLowerCase());
-  if (given !== undefined && level === undefined) {
-    problems.error(position, `${name}: expected one of ${CONSOLE_LEVELS.join(', ')}, got "${given}"`);
-  }
-  return level;
+  return oneOf(CONSOLE_LEVELS)(reading);
 }
 
 export const topLevel = section<OptionsDraft>([

@@ -14,6 +14,7 @@ import {
   flag,
   integer,
   nameText,
+  oneOf,
   port,
   routes,
   storageSize,
@@ -101,6 +102,8 @@ export const LIMITS = {
   }),
 };
 
+export const LOG_FORMATS = ['text', 'json'] as const;
+
 /** A reload checks and logs these options in this order. */
 export const LOG = {
   /** When the log file exceeds this size, it is renamed and a new one begins. 0: never. */
@@ -120,6 +123,7 @@ export const LOG = {
   file: optional('log_file logfile', text, { settle: unlessEmpty }),
   remoteSyslog: optional('remote_syslog', syslogAddress, { settle: unlessEmpty }),
   syslog: option('syslog', flag, false),
+  format: option('log_format', oneOf(LOG_FORMATS), 'text'),
   time: option('logtime', flag, true),
   timeUtc: option('logtime_utc', flag, false),
 };

@@ -2,7 +2,7 @@
 import type { Duplex } from 'node:stream';
 import { textIn } from '../../base/json-fields.ts';
 import { LimitedLog } from '../../base/limited-log.ts';
-import type { Logger } from '../../base/logger.ts';
+import { type Logger, worded } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
@@ -178,7 +178,11 @@ export class LeafNodes {
     const { listener } = this.#options;
     await this.#listener?.listen();
     if (listener !== undefined) {
-      this.#parts.logger.info({}, `Listening for leafnode connections on ${listener.host}:${this.port}`);
+      const told = { listener: 'leafnode', host: listener.host, port: this.port };
+      this.#parts.logger.info(
+        worded(`Listening for leafnode connections on ${listener.host}:${this.port}`, told),
+        'listener.opened',
+      );
     }
     const { cluster } = this.#parts;
     if (cluster !== undefined && listener !== undefined) {
@@ -365,12 +369,18 @@ export class LeafNodes {
       unwatch();
       unlink?.();
       logger.info(
-        { account, user: terms.identity?.user || undefined, server: far.name, reason },
-        `${connection.label} - Leafnode connection closed`,
+        {
+          ...connection.worded('Leafnode connection closed'),
+          account,
+          user: terms.identity?.user || undefined,
+          server: far.name,
+          reason,
+        },
+        'leaf.closed',
       );
       watcher?.unlinked(link, reason);
     });
-    logger.info({ account, server: far.name }, `${connection.label} - Leafnode connection created`);
+    logger.info({ ...connection.worded('Leafnode connection created'), account, server: far.name }, 'leaf.created');
     if (hasSameDomain)
       logger.warn({ account, server: far.name }, isExtension ? EXTENSION_WARNING : SAME_DOMAIN_WARNING);
     link.begin();

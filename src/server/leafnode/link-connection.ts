@@ -5,7 +5,7 @@
 import type { Duplex } from 'node:stream';
 import type { TimestampUs } from '../../base/brand.ts';
 import type { LimitedLog } from '../../base/limited-log.ts';
-import type { Logger } from '../../base/logger.ts';
+import { type Logger, worded } from '../../base/logger.ts';
 import { type Runtime, wallUsAt } from '../../base/runtime.ts';
 import type { ConnectionLimits } from '../client/connection-context.ts';
 import { ConnectionLiveness } from '../client/connection-liveness.ts';
@@ -181,14 +181,20 @@ export class LinkConnection implements Flushable {
     const { runtime, logger } = this.context;
     if (runtime.monotonicMs() - this.#oversizedLoggedMs < LOG_INTERVAL_MS) return;
     this.#oversizedLoggedMs = runtime.monotonicMs();
-    const text = `${this.label} - messages above the max_payload of ${limitOf} are dropped`;
-    logger.warn({ subject: printable(subject), bytes }, text);
+    const text = `messages above the max_payload of ${limitOf} are dropped`;
+    logger.warn({ ...this.worded(text), subject: printable(subject), bytes }, 'leaf.oversized');
+  }
+
+  /** Returns the fields of a log line that says `text` about this link. */
+  worded(text: string, told: object = {}): Record<string, unknown> {
+    const { host, port, connectionId: lid } = this.address;
+    return worded(`${this.label} - ${text}`, { host, port, lid, ...told });
   }
 
   /** Logs something that was refused to the other server. `kind` is a fixed text, and the line unless `text` is given. */
   logRefusal(level: 'warn' | 'error', kind: string, fields: object = {}, text = kind): void {
     const cause = { kind, source: this.#open ? this.address.connectionId : this.address.host };
-    this.context.refusalLog.write(level, cause, () => `${this.label} - ${text}`, fields);
+    this.context.refusalLog.write(level, cause, 'leaf.refused', () => ({ ...this.worded(text, { kind }), ...fields }));
   }
 
   /** Calls `listener` once with the reason when the connection closes, or immediately if it is closed already. */

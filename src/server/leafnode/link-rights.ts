@@ -121,7 +121,7 @@ export class LinkRights implements RightsHolder {
   }
 
   #warn(fields: Readonly<Record<string, number>>, text: string): void {
-    this.#connection.context.logger.warn(fields, `${this.#connection.label} - ${text}`);
+    this.#connection.context.logger.warn({ ...this.#connection.worded(text), ...fields }, 'leaf.subscriptionRefused');
   }
 }
 

@@ -226,7 +226,7 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
     const hasBacklog = pending > BACKLOG_BYTES;
     if (pending > maxPending || (hasBacklog && share.isUsedUp)) {
       if (traffic.dropped++ === 0) {
-        context.logger.warn({}, `${connection.label} - leaf link is too slow, messages to it are dropped`);
+        context.logger.warn(connection.worded('leaf link is too slow, messages to it are dropped'), 'leaf.slow');
       }
       return false;
     }
@@ -298,12 +298,18 @@ export class OpenLink extends LinkStage implements Publisher, LeafPort, Choice {
 
   /** A repeated CONNECT changes nothing. */
   override onConnect(): void {
-    this.connection.context.logger.debug({}, `${this.connection.label} - a leaf link said CONNECT twice`);
+    this.connection.context.logger.debug(
+      this.connection.worded('a leaf link said CONNECT twice'),
+      'leaf.connectRepeated',
+    );
   }
 
   override onError(text: string): void {
     this.connection.complaint = text;
-    this.connection.context.logger.error({ error: text }, `${this.connection.label} - leaf link was refused something`);
+    this.connection.context.logger.error(
+      { ...this.connection.worded('leaf link was refused something'), error: text },
+      'leaf.errorReceived',
+    );
   }
 
   /** Returns false if the message is not traced, and is still to be published. */

@@ -1,7 +1,7 @@
 /** Owns logging when the system clock was changed, or the machine was suspended. */
 import { ClockWatch } from '../../base/time/clock-watch.ts';
 import { goDurationText } from '../../base/time/go-duration.ts';
-import type { Logger } from '../../base/logger.ts';
+import { type Logger, worded } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 
 const POLL_MS = 1000;
@@ -28,15 +28,19 @@ export class ClockReport {
       const stepMs = Math.round(this.#watch.takeStepMs());
       if (stepMs > 0) {
         this.#logger.warn(
-          {},
-          `The system's clock went forward by ${goDurationText(stepMs)}: new messages get the new time`,
+          worded(`The system's clock went forward by ${goDurationText(stepMs)}: new messages get the new time`, {
+            stepMs,
+          }),
+          'clock.stepped',
         );
       } else if (stepMs < 0) {
         const by = goDurationText(-stepMs);
         const rest = 'times of messages never go back, and stay ahead of the clock until it has caught up';
         this.#logger.warn(
-          {},
-          `The system's clock was set back by ${by}: ${rest}, after about ${goDurationText(-stepMs * 10)}`,
+          worded(`The system's clock was set back by ${by}: ${rest}, after about ${goDurationText(-stepMs * 10)}`, {
+            stepMs,
+          }),
+          'clock.stepped',
         );
       }
       this.#timer = this.#lookLater();

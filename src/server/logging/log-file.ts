@@ -1,87 +1,146 @@
 /**
- * Owns writing log lines to stderr, or to a file. The file can be reopened after it was moved, and is rotated by size.
+ * Owns writing log lines to a file, on a thread of the pool, so that a stalled disk stalls only the log. The file can be
+ * reopened after it was moved, and is rotated by size.
  */
-import { closeSync, fstatSync, openSync, readdirSync, renameSync, rmSync, writeSync } from 'node:fs';
+import { close, fstat, fstatSync, open, writeFile, writeFileSync } from 'node:fs';
+import { readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { formatLine, type LineFormat, type LogRecord } from './log-line.ts';
+import { promisify } from 'node:util';
+import { blockUntil, LineQueue } from './line-queue.ts';
+import type { LogLine, LogSink, SinkFallback } from './log-line.ts';
 
-export interface LogSink {
-  /** Doesn't wait for a later turn, so that lines logged just before a crash are not lost. */
-  write(record: LogRecord, format: LineFormat): void;
-  /** Returns true if there was a file to reopen. */
-  reopen(): boolean;
-  close(): void;
-}
-
-const ignore = (): void => undefined;
-
-export function stderrSink(): LogSink {
-  // The reader of stderr may have ended. The server continues without it.
-  process.stderr.off('error', ignore).on('error', ignore);
-  return {
-    write: (record, format) => {
-      process.stderr.write(formatLine(record, format, { colored: process.stderr.isTTY }));
-    },
-    reopen: () => false,
-    close: ignore,
-  };
+export interface OpenFile {
+  readonly descriptor: number;
+  /** Undefined for stderr, which is never reopened, rotated or closed. */
+  readonly path?: string;
+  /** 0: no limit, as for the next member. */
+  readonly sizeLimitBytes: number;
+  readonly maxFiles: number;
 }
 
 export class LogFile implements LogSink {
-  readonly #path: string;
-  readonly #sizeLimitBytes: number;
-  readonly #maxFiles: number;
+  readonly #file: OpenFile;
+  readonly #queue: LineQueue;
+  readonly #fallback: SinkFallback;
   #descriptor: number;
-  #sizeBytes: number;
+  /** The last of the operations on the file, which run one at a time. Never rejects. */
+  #lastStep: Promise<unknown> = Promise.resolve();
+  #isWriteDue = false;
+  /** The write that a thread of the pool has been given. */
+  #inFlight: { readonly lines: readonly LogLine[]; readonly sizeBefore: number } | undefined;
+  #isFailing = false;
+  #isClosed = false;
 
-  /** A limit of 0 means no limit. @throws errors of the file system */
-  constructor(path: string, limits: { readonly sizeLimitBytes: number; readonly maxFiles: number }) {
-    this.#path = path;
-    this.#sizeLimitBytes = limits.sizeLimitBytes;
-    this.#maxFiles = limits.maxFiles;
-    this.#descriptor = openSync(path, 'a');
-    this.#sizeBytes = fstatSync(this.#descriptor).size;
+  constructor(file: OpenFile, fallback: SinkFallback) {
+    this.#file = file;
+    this.#descriptor = file.descriptor;
+    this.#queue = new LineQueue(fallback.warn);
+    this.#fallback = fallback;
   }
 
-  write(record: LogRecord, format: LineFormat): void {
-    const line = formatLine(record, format);
-    try {
-      this.#sizeBytes += writeSync(this.#descriptor, line);
-      if (this.#sizeLimitBytes > 0 && this.#sizeBytes > this.#sizeLimitBytes) this.#setAside();
-    } catch (error) {
-      // A full disk must not stop the server through its log.
-      process.stderr.write(`log file ${this.#path}: ${(error as Error).message}\n${line}`);
+  write(line: LogLine): void {
+    if (this.#isClosed || !this.#queue.add(line) || this.#isWriteDue) return;
+    this.#isWriteDue = true;
+    void this.#inTurn(() => this.#writeQueued());
+  }
+
+  reopen(): Promise<void> {
+    return this.#inTurn(() => this.#openAgain());
+  }
+
+  flush(): void {
+    // The event loop no longer runs, so only the size of the file tells that the write in flight has happened.
+    const inFlight = this.#inFlight;
+    const isStalled = inFlight && !blockUntil(() => fstatSync(this.#descriptor).size !== inFlight.sizeBefore);
+    if (isStalled) this.#divert(inFlight.lines);
+    while (!this.#queue.isEmpty) {
+      const lines = this.#queue.take();
+      try {
+        if (isStalled) this.#divert(lines);
+        else writeFileSync(this.#descriptor, textOf(lines));
+      } catch (error) {
+        this.#failed(error, lines);
+      }
+      this.#queue.reportDropped();
     }
-  }
-
-  reopen(): boolean {
-    const reopened = openSync(this.#path, 'a');
-    closeSync(this.#descriptor);
-    this.#descriptor = reopened;
-    this.#sizeBytes = fstatSync(reopened).size;
-    return true;
   }
 
   close(): void {
-    closeSync(this.#descriptor);
+    if (this.#isClosed || this.#file.path === undefined) return;
+    this.#isClosed = true;
+    void this.#inTurn(() => promisify(close)(this.#descriptor));
   }
 
-  #setAside(): void {
-    renameSync(this.#path, `${this.#path}.${stamp(new Date())}`);
-    this.reopen();
-    if (this.#maxFiles > 0) this.#removeOldest();
+  /** Runs `step` after the earlier ones. Callers may ignore its failure. */
+  #inTurn(step: () => Promise<void>): Promise<void> {
+    const result = this.#lastStep.then(step);
+    this.#lastStep = result.catch(() => undefined);
+    return result;
   }
 
-  /** Keeps `maxFiles` files, including the current one. Names sort by time. */
-  #removeOldest(): void {
-    const directory = dirname(this.#path);
-    const prefix = `${basename(this.#path)}.`;
-    const old = readdirSync(directory)
-      .filter((name) => name.startsWith(prefix) && STAMP.test(name.slice(prefix.length)))
-      .sort();
-    for (const name of old.slice(0, Math.max(0, old.length - this.#maxFiles + 1))) {
-      rmSync(join(directory, name), { force: true });
-    }
+  /** Writes the lines that are queued now. Later ones get a step of their own, so that a reopen has its turn. */
+  async #writeQueued(): Promise<void> {
+    const limitBytes = this.#file.sizeLimitBytes || Infinity;
+    let roomBytes: number;
+    do {
+      try {
+        const { size } = await promisify(fstat)(this.#descriptor);
+        this.#isWriteDue = false;
+        this.#inFlight = { lines: this.#queue.take(Math.max(0, limitBytes - size)), sizeBefore: size };
+        const text = textOf(this.#inFlight.lines);
+        if (text !== '') await promisify(writeFile)(this.#descriptor, text);
+        this.#inFlight = undefined;
+        roomBytes = limitBytes - size - Buffer.byteLength(text);
+        if (roomBytes < 0) await this.#setAside();
+        this.#isFailing = false;
+      } catch (error) {
+        this.#isWriteDue = false;
+        this.#failed(error, [...(this.#inFlight?.lines ?? []), ...this.#queue.take()]);
+        this.#inFlight = undefined;
+        break;
+      }
+    } while (roomBytes < 0 && !this.#queue.isEmpty);
+    this.#queue.reportDropped();
+  }
+
+  /** A full disk must not stop the server through its log. */
+  #failed(error: unknown, lines: readonly LogLine[]): void {
+    this.#divert(lines);
+    if (this.#isFailing) return;
+    this.#isFailing = true;
+    this.#fallback.warn({ file: this.#file.path, error }, 'log.writeFailed');
+  }
+
+  #divert(lines: readonly LogLine[]): void {
+    if (this.#file.path !== undefined) for (const line of lines) this.#fallback.stderr.write(line);
+  }
+
+  async #openAgain(): Promise<void> {
+    const old = this.#descriptor;
+    this.#descriptor = await promisify(open)(this.#file.path!, 'a');
+    await promisify(close)(old);
+  }
+
+  async #setAside(): Promise<void> {
+    const path = this.#file.path!;
+    await rename(path, `${path}.${stamp(new Date())}`);
+    await this.#openAgain();
+    if (this.#file.maxFiles > 0) await removeOldest(path, this.#file.maxFiles);
+  }
+}
+
+function textOf(lines: readonly LogLine[]): string {
+  return lines.map(({ prefix, body }) => `${prefix}${body}\n`).join('');
+}
+
+/** Keeps `maxFiles` files, including the current one. Names sort by time. */
+async function removeOldest(path: string, maxFiles: number): Promise<void> {
+  const directory = dirname(path);
+  const prefix = `${basename(path)}.`;
+  const names = await readdir(directory);
+  const old = names.filter((name) => name.startsWith(prefix) && STAMP.test(name.slice(prefix.length))).sort();
+  for (const name of old.slice(0, Math.max(0, old.length - maxFiles + 1))) {
+    await rm(join(directory, name), { force: true });
   }
 }
 

@@ -1,20 +1,36 @@
-/** Owns formatting log lines as in the reference server: `[pid] 2026/11/23 10:43:26.602757 [INF] text key=value`. */
-
-/** Keys of the members that pino adds to the caller's fields. */
-export const LEVEL_KEY = '@level';
-export const TIME_KEY = '@time';
-export const EVENT_KEY = '@event';
-
-export interface LineFormat {
-  readonly pid: number;
-  readonly time: boolean;
-  readonly timeUtc: boolean;
-}
-
-/** Pino's output, parsed. */
-export type LogRecord = Readonly<Record<string, unknown>>;
+/**
+ * Owns the two forms of a log line: pino's JSON, and text as in the reference server, such as
+ * `[pid] 2026/11/23 10:43:26.602757 [INF] text key=value`.
+ */
+import { inspect } from 'node:util';
 
 export type LevelName = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal';
+
+/** A formatted line. Both texts are without a line end. */
+export interface LogLine {
+  readonly level: LevelName;
+  /** Process, time and level, which syslog has its own way to say. Empty for JSON. */
+  readonly prefix: string;
+  readonly body: string;
+}
+
+/** Where lines go. Only `flush` may block the event loop. */
+export interface LogSink {
+  write(line: LogLine): void;
+  /** Opens the file again after it was moved. Rejects if that fails, and the old file stays open. */
+  reopen?(): Promise<void>;
+  /** Writes the waiting lines before it returns, because the process is about to end. Gives up on a stalled reader. */
+  flush(): void;
+  /** Releases the destination once the waiting lines are written. */
+  close(): void;
+}
+
+/** What a sink uses when its destination fails. */
+export interface SinkFallback {
+  readonly stderr: LogSink;
+  /** Logs a warning about the log itself. */
+  readonly warn: (fields: Record<string, unknown>, event: string) => void;
+}
 
 const LABELS: Readonly<Record<LevelName, string>> = {
   trace: 'TRC',
@@ -28,36 +44,47 @@ const LABELS: Readonly<Record<LevelName, string>> = {
 /** ANSI colour codes by level. */
 const COLORS: Readonly<Record<LevelName, number>> = { trace: 33, debug: 36, info: 32, warn: 33, error: 31, fatal: 31 };
 
-export function levelOf(record: LogRecord): LevelName {
-  return record[LEVEL_KEY] as LevelName;
+/** `time`: undefined leaves it out. */
+export function textPrefix(level: LevelName, pid: number, time: string | undefined): string {
+  return `[${pid}]${time === undefined ? '' : ` ${time}`} [${LABELS[level]}] `;
 }
 
-export function formatLine(record: LogRecord, format: LineFormat, { colored = false } = {}): string {
-  const level = levelOf(record);
-  const label = colored ? `\u001b[${COLORS[level]}m${LABELS[level]}\u001b[0m` : LABELS[level];
-  const time = format.time ? ` ${formatTime(record[TIME_KEY] as number, format.timeUtc)}` : '';
-  return `[${format.pid}]${time} [${label}] ${formatText(record)}\n`;
+/** Returns the line for a terminal. */
+export function colored({ level, prefix, body }: LogLine): string {
+  return prefix.replace(LABELS[level], `\u001b[${COLORS[level]}m$&\u001b[0m`) + body;
 }
 
-/** Returns the event, followed by its fields in the order in which they were given. */
-export function formatText(record: LogRecord): string {
-  let text = record[EVENT_KEY] as string;
-  for (const [key, value] of Object.entries(record)) {
-    if (key !== LEVEL_KEY && key !== TIME_KEY && key !== EVENT_KEY) text += ` ${key}=${formatValue(value)}`;
+/** Returns the event or its wording, followed by the other fields in the order in which they were given. */
+export function textBody(event: string, { msg, ...fields }: Readonly<Record<string, unknown>>): string {
+  let text = typeof msg === 'string' ? msg : event;
+  for (const [key, value] of Object.entries(fields)) {
+    if (key !== 'told' && value !== undefined) text += ` ${key}=${formatValue(value)}`;
   }
   return text;
 }
 
 /** Quotes values where necessary, so that no value can break the line. */
 function formatValue(value: unknown): string {
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
-  return typeof value === 'string' && !/^[^\s"=\p{Cc}]+$/u.test(text) ? JSON.stringify(text) : text;
+  if (typeof value === 'string' && /^[^\s"=\p{Cc}]+$/u.test(value)) return value;
+  try {
+    return JSON.stringify(value);
+  } catch {
+    // JSON has no form for a BigInt or a cycle.
+    return inspect(value, { breakLength: Infinity, compact: true });
+  }
 }
 
-function formatTime(microseconds: number, utc: boolean): string {
-  const date = new Date(microseconds / 1000);
-  const shifted = utc ? date : new Date(date.getTime() - date.getTimezoneOffset() * 60_000);
-  const [day = '', clock = ''] = shifted.toISOString().split('T');
+/** Formats `2026-11-23T10:43:26.602757Z`. */
+export function jsonTime(microseconds: number): string {
   const fraction = String(Math.floor(microseconds % 1_000_000)).padStart(6, '0');
-  return `${day.replaceAll('-', '/')} ${clock.slice(0, 8)}.${fraction}`;
+  return `${new Date(microseconds / 1000).toISOString().slice(0, 19)}.${fraction}Z`;
+}
+
+/** Formats `2026/11/23 10:43:26.602757`. */
+export function textTime(microseconds: number, utc: boolean): string {
+  const offsetUs = utc ? 0 : new Date(microseconds / 1000).getTimezoneOffset() * 60_000_000;
+  return jsonTime(microseconds - offsetUs)
+    .slice(0, -1)
+    .replaceAll('-', '/')
+    .replace('T', ' ');
 }

@@ -3,17 +3,25 @@ import { pino, type Logger as PinoLogger } from 'pino';
 import { errorWithClass } from '../../base/error-text.ts';
 import type { Logger } from '../../base/logger.ts';
 import { systemTimeUs } from '../../base/runtime.ts';
-import { type LogOptions, parseSyslogAddress } from '../config/index.ts';
-import { LogFile, stderrSink, type LogSink } from './log-file.ts';
-import { EVENT_KEY, LEVEL_KEY, TIME_KEY, type LineFormat } from './log-line.ts';
-import { localSyslog, remoteSyslog } from './syslog.ts';
+import type { LogOptions } from '../config/index.ts';
+import {
+  jsonTime,
+  type LevelName,
+  type LogLine,
+  type LogSink,
+  type SinkFallback,
+  textBody,
+  textPrefix,
+  textTime,
+} from './log-line.ts';
+import { destinationOf, openSink, stderrSink } from './sinks.ts';
 
 type Fields = Record<string, unknown>;
 
 /** Additional log methods for the code that starts the server. */
 export interface ServerLogger extends Logger {
   trace(fields: Fields, event: string): void;
-  /** For the error that ends the process. */
+  /** For the error that ends the process. Returns when this line and all earlier ones are written. */
   fatal(fields: Fields, event: string): void;
   child(fields: Fields): ServerLogger;
 }
@@ -27,82 +35,102 @@ export interface ServerLog {
    * file system
    */
   configure(options: LogOptions): void;
+  /** Returns when the waiting lines are written. */
   close(): void;
 }
 
-/** `program`: the server's name in the lines for syslog. */
-export function createLogger(options: LogOptions, program = 'millrace'): ServerLog {
-  let sink = openSink(options, program);
-  let destination = destinationOf(options);
-  let format = lineFormat(options);
-  const write = (json: string): void => {
-    sink.write(JSON.parse(json) as Fields, format);
+/** Members that every JSON line has. A caller's field of the same name gets an underscore. */
+const OWN_KEYS = new Set(['level', 'time', 'pid', 'event']);
+
+/** `program`: the server's name in the lines for syslog. @throws errors of the file system */
+export function createLogger(initial: LogOptions, program = 'millrace', openStderr = stderrSink): ServerLog {
+  let options = initial;
+  const root = createPino(
+    () => options,
+    (line) => {
+      (sink ?? stderr).write(line);
+    },
+  );
+  const flush = (): void => {
+    sink?.flush();
+    stderr.flush();
   };
-  const root = createPino(options, write);
-  const wanted = { debug: options.debug };
-  const logger = adapt(root, wanted);
+  const logger = adapt({ root, flush, options: () => options });
+  const fallback: SinkFallback = {
+    get stderr() {
+      return stderr;
+    },
+    warn: (fields, event) => {
+      logger.warn(fields, event);
+    },
+  };
+  const stderr: LogSink = openStderr(fallback);
+  let sink = openSink(options, program, fallback);
   return {
     logger,
-    reopen: () => {
-      reopen(sink, logger);
-    },
+    reopen: () => void reopen(sink, logger),
     configure: (changed) => {
-      if (destinationOf(changed) !== destination) {
-        const opened = openSink(changed, program);
-        sink.close();
-        sink = opened;
-        destination = destinationOf(changed);
+      if (destinationOf(changed) !== destinationOf(options)) {
+        const old = sink;
+        sink = openSink(changed, program, fallback);
+        old?.close();
       }
-      format = lineFormat(changed);
-      root.level = levelOf(changed);
-      wanted.debug = changed.debug;
+      options = changed;
     },
     close: () => {
-      sink.close();
+      flush();
+      sink?.close();
     },
   };
 }
 
-function reopen(sink: LogSink, logger: ServerLogger): void {
+async function reopen(sink: LogSink | undefined, logger: ServerLogger): Promise<void> {
+  if (sink?.reopen === undefined) {
+    logger.info({}, 'File log re-open ignored, not a file logger');
+    return;
+  }
   try {
-    if (sink.reopen()) logger.info({}, 'File log re-opened');
-    else logger.info({}, 'File log re-open ignored, not a file logger');
+    await sink.reopen();
+    logger.info({}, 'File log re-opened');
   } catch (error) {
     logger.error({ error }, 'File log re-open failed');
   }
 }
 
-function openSink(options: LogOptions, program: string): LogSink {
-  if (options.file !== undefined) return new LogFile(options.file, options);
-  if (options.remoteSyslog !== undefined) return remoteSyslog(parseSyslogAddress(options.remoteSyslog)!, program);
-  return options.syslog ? localSyslog(program) : stderrSink();
-}
-
-/** Equal for options that lead to the same sink. */
-function destinationOf({ file, remoteSyslog: address, syslog }: LogOptions): string | boolean {
-  return file ?? address ?? syslog;
-}
-
-function lineFormat(options: LogOptions): LineFormat {
-  return { pid: process.pid, time: options.time, timeUtc: options.timeUtc };
-}
-
-function levelOf(options: LogOptions): 'trace' | 'debug' | 'info' {
-  if (options.trace) return 'trace';
-  return options.debug ? 'debug' : 'info';
-}
-
-function createPino(options: LogOptions, write: (json: string) => void): PinoLogger {
+function createPino(options: () => LogOptions, write: (line: LogLine) => void): PinoLogger {
+  // Before each write, pino puts the arguments of the call into a destination that has this symbol.
+  const destination = {
+    [Symbol.for('pino.metadata')]: true,
+    lastLevel: 0,
+    lastMsg: '',
+    lastObj: {},
+    write(json: string): void {
+      const { format, time, timeUtc } = options();
+      const level = pino.levels.labels[this.lastLevel] as LevelName;
+      if (format === 'json') {
+        write({ level, prefix: '', body: json.slice(0, -1) });
+        return;
+      }
+      const prefix = textPrefix(level, process.pid, time ? textTime(systemTimeUs(), timeUtc) : undefined);
+      write({ level, prefix, body: textBody(this.lastMsg, this.lastObj) });
+    },
+  };
   return pino(
     {
-      level: levelOf(options),
-      base: null,
-      messageKey: EVENT_KEY,
-      timestamp: () => `,"${TIME_KEY}":${systemTimeUs()}`,
-      formatters: { level: (label) => ({ [LEVEL_KEY]: label }), log: describeErrors },
+      level: 'trace',
+      base: { pid: process.pid },
+      messageKey: 'event',
+      timestamp: () => (options().time ? `,"time":"${jsonTime(systemTimeUs())}"` : ''),
+      formatters: { level: (level) => ({ level }), log: jsonFields },
     },
-    { write },
+    destination,
   );
+}
+
+/** Puts the facts of a wording beside the other fields. */
+function jsonFields({ told, ...fields }: Fields): Fields {
+  const all = Object.entries({ ...(told as Fields | undefined), ...fields });
+  return Object.fromEntries(all.map(([key, value]) => [OWN_KEYS.has(key) ? `${key}_` : key, value]));
 }
 
 /** Logs an error's message and causes, but no stack. Stacks are only logged for bugs, which end the process. */
@@ -113,18 +141,25 @@ function describeErrors(fields: Fields): Fields {
   return described;
 }
 
+interface Output {
+  readonly root: PinoLogger;
+  readonly options: () => LogOptions;
+  readonly flush: () => void;
+}
+
 /**
- * Adds context fields to log calls. Pino's own child loggers would keep their level after a reload, so only the root
- * logger has a level. `wanted`: tracing the protocol without debug messages is possible, although its level is lower.
+ * Adds context fields to log calls, and filters them. Pino's own levels won't do: its child loggers keep theirs after a
+ * reload, and tracing the protocol is possible without debug messages.
  */
-function adapt(root: PinoLogger, wanted: { readonly debug: boolean }, bindings: Fields = {}): ServerLogger {
-  const bind = (fields: Fields): Fields => ({ ...bindings, ...fields });
+function adapt(output: Output, bindings: Fields = {}): ServerLogger {
+  const { root, options, flush } = output;
+  const bind = (fields: Fields): Fields => describeErrors({ ...bindings, ...fields });
   return {
     trace: (fields, event) => {
-      if (root.isLevelEnabled('trace')) root.trace(bind(fields), event);
+      if (options().trace) root.trace(bind(fields), event);
     },
     debug: (fields, event) => {
-      if (wanted.debug) root.debug(bind(fields), event);
+      if (options().debug) root.debug(bind(fields), event);
     },
     info: (fields, event) => {
       root.info(bind(fields), event);
@@ -137,7 +172,8 @@ function adapt(root: PinoLogger, wanted: { readonly debug: boolean }, bindings: 
     },
     fatal: (fields, event) => {
       root.fatal(bind(fields), event);
+      flush();
     },
-    child: (fields) => adapt(root, wanted, bind(fields)),
+    child: (fields) => adapt(output, bind(fields)),
   };
 }

@@ -1,5 +1,6 @@
 /** Owns logging the protocol: which of its lines the options ask for. */
 import { LimitedLog, type LineCause } from '../../base/limited-log.ts';
+import { worded } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { LogOptions } from '../config/index.ts';
 import type { ServerLogger } from './log.ts';
@@ -17,7 +18,12 @@ export interface ProtocolLog {
   debug(line: string): void;
   trace(line: string): void;
   /** Logs, at a bounded rate, that a client was refused something or was disconnected. */
-  refusal(level: 'warn' | 'error', cause: LineCause, line: () => string): void;
+  refusal(
+    level: 'warn' | 'error',
+    cause: LineCause,
+    event: 'client.refused' | 'client.closed',
+    fields: () => object,
+  ): void;
 }
 
 export const NO_PROTOCOL_LOG: ProtocolLog = {
@@ -51,13 +57,13 @@ export function protocolLog(logger: ServerLogger, runtime: Runtime, options: () 
       return options().maxTracedBytes;
     },
     debug: (line) => {
-      logger.debug({}, line);
+      logger.debug(worded(line), 'protocol.debug');
     },
     trace: (line) => {
-      logger.trace({}, line);
+      logger.trace(worded(line), 'protocol.trace');
     },
-    refusal: (level, cause, line) => {
-      limited.write(level, cause, line);
+    refusal: (level, cause, event, fields) => {
+      limited.write(level, cause, event, fields);
     },
   };
 }

@@ -7,9 +7,9 @@ import { createSocket } from 'node:dgram';
 import { existsSync } from 'node:fs';
 import { connect, isIPv6, Socket } from 'node:net';
 import { hostname } from 'node:os';
+import { worded } from '../../base/logger.ts';
 import type { SyslogAddress } from '../config/index.ts';
-import { type LogSink, stderrSink } from './log-file.ts';
-import { formatText, levelOf, type LevelName, type LineFormat, type LogRecord } from './log-line.ts';
+import type { LevelName, LogLine, LogSink, SinkFallback } from './log-line.ts';
 
 const LOCAL_SOCKETS = ['/dev/log', '/var/run/syslog', '/var/run/log'];
 const DAEMON_FACILITY = 3 << 3;
@@ -20,6 +20,8 @@ const MAX_PENDING_BYTES = 1024 * 1024;
 /** A longer line is cut, so that it fits into a datagram. */
 const MAX_LINE_BYTES = 60_000;
 const RECONNECT_MS = 1_000;
+/** A daemon confirms nothing. A line counts as delivered if the network reports no failure within this time. */
+const DOUBT_MS = 1_000;
 
 /** One connection to the daemon. */
 interface Channel {
@@ -40,9 +42,9 @@ interface Daemon {
 }
 
 /** `tag`: the program's name in each line. */
-export function remoteSyslog(address: SyslogAddress, tag: string): LogSink {
+export function remoteSyslog(address: SyslogAddress, tag: string, fallback: SinkFallback): LogSink {
   const host = hostname();
-  return new Syslog({
+  return new Syslog(fallback, {
     open: (events) => {
       if (address.kind === 'udp') return datagramChannel(address, events);
       return streamChannel(
@@ -63,11 +65,11 @@ export function remoteSyslog(address: SyslogAddress, tag: string): LogSink {
  * pass through util-linux's `logger`, which also delivers the last ones after the server has ended.
  * @throws {Error} if none of `sockets` exists.
  */
-export function localSyslog(tag: string, sockets: readonly string[] = LOCAL_SOCKETS): LogSink {
+export function localSyslog(tag: string, fallback: SinkFallback, sockets: readonly string[] = LOCAL_SOCKETS): LogSink {
   const socket = sockets.find((path) => existsSync(path));
   if (socket === undefined) throw new Error(`error connecting to syslog: there is no socket at ${sockets.join(', ')}`);
   const flags = ['--socket', socket, '--socket-errors=on', '--prio-prefix', '--size', String(MAX_LINE_BYTES)];
-  return new Syslog({
+  return new Syslog(fallback, {
     open: (events) => loggerChannel([...flags, '--tag', `${tag}[${process.pid}]`], events),
     frame: (severity, text) => `<${DAEMON_FACILITY | severity}>${text}\n`,
   });
@@ -75,70 +77,91 @@ export function localSyslog(tag: string, sockets: readonly string[] = LOCAL_SOCK
 
 class Syslog implements LogSink {
   readonly #daemon: Daemon;
-  readonly #stderr = stderrSink();
+  readonly #fallback: SinkFallback;
   /** Undefined after a failure, until the next attempt. */
   #channel: Channel | undefined;
-  /** Lines that wait until the channel is open. Undefined: it is open, or there is none. */
-  #waiting: { readonly line: string; readonly record: LogRecord; readonly format: LineFormat }[] | undefined;
-  #waitingBytes = 0;
+  #isOpen = false;
+  /** Lines that wait until the channel is open, or were sent so recently that they may still fail. Oldest first. */
+  readonly #undelivered: { readonly line: LogLine; sentMs: number }[] = [];
+  #undeliveredBytes = 0;
   #retryAtMs = 0;
-  #hasFailed = false;
-  readonly #spill = (): void => {
-    for (const { record, format } of this.#waiting ?? []) this.#stderr.write(record, format);
-    this.#waiting = undefined;
-  };
+  /** Whether the daemon has failed since the last line that counts as delivered. */
+  #isAway = false;
 
-  constructor(daemon: Daemon) {
+  constructor(fallback: SinkFallback, daemon: Daemon) {
     this.#daemon = daemon;
+    this.#fallback = fallback;
     this.#open();
-    process.on('exit', this.#spill);
   }
 
-  write(record: LogRecord, format: LineFormat): void {
+  write(line: LogLine): void {
     if (this.#channel === undefined && performance.now() >= this.#retryAtMs) this.#open();
-    const pendingBytes = this.#waiting === undefined ? this.#channel?.pendingBytes : this.#waitingBytes;
-    if (pendingBytes === undefined || pendingBytes > MAX_PENDING_BYTES) {
-      this.#stderr.write(record, format);
+    this.#forgetDelivered();
+    const pendingBytes = this.#isOpen ? this.#channel?.pendingBytes : this.#undeliveredBytes;
+    if (this.#channel === undefined || pendingBytes! > MAX_PENDING_BYTES) {
+      this.#fallback.stderr.write(line);
       return;
     }
-    const line = this.#daemon.frame(SEVERITIES[levelOf(record)], oneLine(formatText(record)));
-    if (this.#waiting === undefined) {
-      this.#channel!.write(line);
-    } else {
-      this.#waiting.push({ line, record, format });
-      this.#waitingBytes += line.length;
-    }
+    if (this.#isOpen) this.#send(line);
+    this.#undelivered.push({ line, sentMs: performance.now() });
+    this.#undeliveredBytes += line.body.length;
   }
 
-  reopen(): boolean {
-    return false;
+  flush(): void {
+    this.#forgetDelivered();
+    // The process ends before it could learn that a fatal line has failed.
+    const isFatal = this.#undelivered.at(-1)?.line.level === 'fatal';
+    if (isFatal || !this.#isOpen || this.#isAway) this.#divertUndelivered();
   }
 
   close(): void {
-    process.off('exit', this.#spill);
-    this.#spill();
+    this.flush();
     this.#channel?.close();
     this.#channel = undefined;
     this.#retryAtMs = Infinity;
   }
 
+  #send({ level, body }: LogLine): void {
+    this.#channel?.write(this.#daemon.frame(SEVERITIES[level], oneLine(body)));
+  }
+
+  #forgetDelivered(): void {
+    if (!this.#isOpen) return;
+    const doubtedSinceMs = performance.now() - DOUBT_MS;
+    for (let oldest = this.#undelivered[0]; oldest !== undefined; oldest = this.#undelivered[0]) {
+      if (oldest.sentMs >= doubtedSinceMs && this.#undeliveredBytes <= MAX_PENDING_BYTES) return;
+      this.#undelivered.shift();
+      this.#undeliveredBytes -= oldest.line.body.length;
+      this.#isAway = false;
+    }
+  }
+
+  #divertUndelivered(): void {
+    this.#undeliveredBytes = 0;
+    for (const { line } of this.#undelivered.splice(0)) this.#fallback.stderr.write(line);
+  }
+
   #open(): void {
-    this.#waiting = [];
-    this.#waitingBytes = 0;
     const channel = this.#daemon.open({
       opened: () => {
         if (this.#channel !== channel) return;
-        for (const { line } of this.#waiting ?? []) channel.write(line);
-        this.#waiting = undefined;
+        this.#isOpen = true;
+        for (const waiting of this.#undelivered) {
+          waiting.sentMs = performance.now();
+          this.#send(waiting.line);
+        }
       },
       failed: (reason) => {
         if (this.#channel !== channel) return;
-        if (!this.#hasFailed) process.stderr.write(`syslog: ${reason}; lines go to stderr while it can't be reached\n`);
-        this.#hasFailed = true;
-        this.#spill();
+        this.#forgetDelivered();
         channel.close();
         this.#channel = undefined;
+        this.#isOpen = false;
         this.#retryAtMs = performance.now() + RECONNECT_MS;
+        const text = `syslog: ${reason}; lines go to stderr while it can't be reached`;
+        if (!this.#isAway) this.#fallback.warn(worded(text, { reason }), 'log.syslogAway');
+        this.#isAway = true;
+        this.#divertUndelivered();
       },
     });
     this.#channel = channel;
@@ -158,9 +181,11 @@ function localStamp(now: Date): string {
 
 function datagramChannel({ host, port }: { host: string; port: number }, events: ChannelEvents): Channel {
   const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4').unref();
-  socket.on('error', ({ message }) => {
-    events.failed(message);
-  });
+  // The kernel reports a refused datagram once: to the next send, or else as an event.
+  const report = (error: Error | null): void => {
+    if (error !== null) events.failed(error.message);
+  };
+  socket.on('error', report);
   socket.once('connect', () => {
     events.opened();
   });
@@ -170,7 +195,7 @@ function datagramChannel({ host, port }: { host: string; port: number }, events:
       return socket.getSendQueueSize();
     },
     write: (line) => {
-      socket.send(line);
+      socket.send(line, report);
     },
     close: () => socket.close(),
   };

@@ -55,7 +55,7 @@ export class StoppedStreams {
         if (before.has(group) && isLed) this.#logger.info({ account, stream, leader }, 'stream.resumed');
         if (before.has(group) || !this.#stopped.has(group)) continue;
         const fields = { account, stream, nodesDown: down };
-        this.#warnings.write('warn', { kind: 'stopped', source: group }, () => 'stream.stopped', fields);
+        this.#warnings.write('warn', { kind: 'stopped', source: group }, 'stream.stopped', () => fields);
       }
     }
   }

@@ -2,7 +2,7 @@
  * Owns operator mode: an operator signs the claims of accounts, accounts sign those of users, and the configuration has
  * neither.
  */
-import type { Logger } from '../../base/logger.ts';
+import { type Logger, worded } from '../../base/logger.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import type { AccountRegistry } from '../accounts/index.ts';
@@ -62,7 +62,7 @@ export class OperatorMode {
     else if ((await this.#accounts.lookup(systemAccount)) === undefined) {
       // Other servers may know the account, and will send it.
       if (this.#store.directory === undefined) throw new Error(missing);
-      logger.warn({}, missing);
+      logger.warn(worded(missing), 'account.systemMissing');
     }
   }
 

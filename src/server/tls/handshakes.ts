@@ -88,7 +88,7 @@ export class TlsHandshakes {
       const [oldest] = this.#open.values();
       oldest!.fail('too many handshakes at once');
     }
-    const { remoteAddress: host } = socket;
+    const { remoteAddress: host, allowHalfOpen } = socket;
     const { timeoutMs } = this.#options;
     const finish = (): boolean => {
       timer.cancel();
@@ -114,9 +114,12 @@ export class TlsHandshakes {
       socket,
       fail,
       succeeded: (stream) => {
+        stream.allowHalfOpen = allowHalfOpen;
         if (finish()) succeeded(stream);
       },
     });
+    // A client that ends its side during the handshake has left. Half open, its socket would wait for the timeout.
+    socket.allowHalfOpen = false;
     this.#server.emit('connection', socket);
   }
 

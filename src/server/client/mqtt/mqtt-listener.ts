@@ -1,5 +1,5 @@
 /** Owns the ways in which MQTT clients reach the server: a port with or without TLS, and a path of the WebSocket port. */
-import type { Logger } from '../../../base/logger.ts';
+import { type Logger, worded } from '../../../base/logger.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import type { MqttOptions, ServerOptions } from '../../config/index.ts';
 import type { TlsHandshakes } from '../../tls/index.ts';
@@ -57,7 +57,11 @@ export class MqttListener {
     const { options, logger } = this.#parts;
     await this.#door.listen(options.host, options.port);
     const scheme = options.tls === undefined ? 'mqtt' : 'tls';
-    logger.info({}, `Listening for MQTT clients on ${scheme}://${options.host}:${this.port}`);
+    const told = { listener: 'mqtt', host: options.host, port: this.port };
+    logger.info(
+      worded(`Listening for MQTT clients on ${scheme}://${options.host}:${this.port}`, told),
+      'listener.opened',
+    );
   }
 
   /** Accepts no more connections. Open ones stay. */

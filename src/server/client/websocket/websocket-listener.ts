@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage, type Server, STATUS_CODES } from 'n
 import { isIPv4, isIPv6 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { LimitedLog } from '../../../base/limited-log.ts';
-import type { Logger } from '../../../base/logger.ts';
+import { type Logger, worded } from '../../../base/logger.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { WebSocketOptions } from '../../config/index.ts';
 import { printable } from '../../logging/printable.ts';
@@ -199,7 +199,9 @@ export class WebSocketListener {
   #logRefusal(socket: Duplex, reason: string): void {
     const { host, port } = this.#handshakes.get(socket)?.origin ?? { host: '', port: 0 };
     const cause = { kind: 'handshake', source: host };
-    this.#log.write('warn', cause, () => `${host}:${port} - websocket handshake error: ${printable(reason)}`);
+    this.#log.write('warn', cause, 'websocket.refused', () =>
+      worded(`${host}:${port} - websocket handshake error: ${printable(reason)}`, { host, port, reason }),
+    );
   }
 }
 

@@ -107,7 +107,7 @@ export class Console {
     } catch (error) {
       if (error instanceof ConsoleError && error.status === 403) {
         const fields = { account, user, address: remoteAddress, action: name, reason: error.message };
-        this.#log.write('warn', { kind: 'action', source: remoteAddress }, () => 'console.actionRefused', fields);
+        this.#log.write('warn', { kind: 'action', source: remoteAddress }, 'console.actionRefused', () => fields);
       }
       throw error;
     }
@@ -119,7 +119,7 @@ export class Console {
     const session = await UserSession.open(authorization, address, { ...this.#parts, maxPayloadBytes });
     if (session instanceof UserSession) return session;
     const fields = { address, user: session.user || undefined, reason: session.why };
-    this.#log.write('warn', { kind: 'login', source: address }, () => 'console.loginRefused', fields);
+    this.#log.write('warn', { kind: 'login', source: address }, 'console.loginRefused', () => fields);
     if (authorization === undefined) throw new ConsoleError(401, 'Log in first');
     loginRefused();
     throw new ConsoleError(401, 'User, password or token is wrong');

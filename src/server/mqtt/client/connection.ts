@@ -1,6 +1,7 @@
 /** Owns one MQTT connection as a client of the front end: its login, its time limits, its packets' handlers and its end. */
 import type { Duplex } from 'node:stream';
 import { formatAddress } from '../../../base/address.ts';
+import { worded } from '../../../base/logger.ts';
 import { randomToken } from '../../../base/random-token.ts';
 import { waitAtMost, wallUsAt } from '../../../base/runtime.ts';
 import {
@@ -420,7 +421,9 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
   logRefusal(kind: string, subject: string): void {
     if (kind === 'Publish Violation') this.#context.refusals.publishes.permission++;
     const cause = { kind, source: this.connectionId };
-    this.#context.protocolLog.refusal('error', cause, () => `${this.#label} - ${kind} - ${quoted(subject)}`);
+    this.#context.protocolLog.refusal('error', cause, 'client.refused', () =>
+      this.#worded(`${kind} - ${quoted(subject)}`, { reason: kind, subject }),
+    );
   }
 
   storeFailed(error: StoreError): void {
@@ -440,10 +443,8 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
     const { reason, why } = ending;
     if (why !== undefined || !isOrdinary(reason)) {
       const cause = { kind: reason, source: `${this.#origin.host} ${this.identity?.user ?? this.#refusedUser}` };
-      protocolLog.refusal(
-        why === undefined ? 'warn' : 'error',
-        cause,
-        () => `${this.#label} - ${why ?? `connection closed: ${reason}`}`,
+      protocolLog.refusal(why === undefined ? 'warn' : 'error', cause, 'client.closed', () =>
+        this.#worded(why ?? `connection closed: ${reason}`, { reason }),
       );
     }
     this.#debug(`Client connection closed: ${reason}`);
@@ -475,6 +476,13 @@ export class MqttConnection implements ForeignClient, Device, TransportOwner {
       ? encodeDisconnect(code, properties)
       : encodeConnack(version, { reason: connackReason(code), properties });
     if (packet !== undefined) this.transport.writer.bytes(packet);
+  }
+
+  /** Returns the fields of a log line that says `text` about this client. */
+  #worded(text: string, told: object): object {
+    const { host, port } = this.#origin;
+    const user = (this.identity?.user ?? this.#refusedUser) || undefined;
+    return worded(`${this.#label} - ${text}`, { host, port, cid: this.connectionId, user, ...told });
   }
 
   get #label(): string {

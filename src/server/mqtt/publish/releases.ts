@@ -69,9 +69,9 @@ export class Releases {
 
   #denied({ subject }: HeldMessage, author: Author | undefined): void {
     this.#context.counters.dropped.permission++;
-    this.#context.denials.write('warn', { kind: 'release', source: author?.user ?? '' }, () => 'mqtt.releaseDenied', {
+    this.#context.denials.write('warn', { kind: 'release', source: author?.user ?? '' }, 'mqtt.releaseDenied', () => ({
       user: author?.user,
       subject,
-    });
+    }));
   }
 }

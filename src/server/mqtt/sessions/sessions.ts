@@ -277,7 +277,7 @@ export class Sessions {
     if (author === undefined || message === undefined) {
       const { clientId: client, user } = record;
       counters.dropped.permission++;
-      denials.write('warn', { kind: 'will', source: user }, () => 'mqtt.willDenied', { client, user });
+      denials.write('warn', { kind: 'will', source: user }, 'mqtt.willDenied', () => ({ client, user }));
       record.will = undefined;
       return;
     }

@@ -1,0 +1,12 @@
+/** Owns a sink for the log that keeps its lines, which tests use in the place of stderr. */
+import type { LogLine, LogSink } from '../../src/server/logging/log-line.ts';
+
+export class RecordingSink implements LogSink {
+  text = '';
+  readonly flush = (): void => undefined;
+  readonly close = (): void => undefined;
+
+  write({ prefix, body }: LogLine): void {
+    this.text += `${prefix}${body}\n`;
+  }
+}
