@@ -8,6 +8,7 @@ configMapGenerator:
       - dashboards/cluster.json
       - dashboards/streams.json
       - dashboards/consumers.json
+      - dashboards/mqtt.json
       - dashboards/node.json
     options:
       disableNameSuffixHash: true

@@ -1,16 +1,16 @@
 /** Alerts and dashboards must only use existing metrics and labels, and each alert must explain what to do. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { FAMILIES } from '../../src/server/monitoring/prometheus/index.ts';
 import { ALERTS } from './alert-rules.ts';
+import { DASHBOARDS } from './dashboards.ts';
 import { readExposition } from './exposition-rules.ts';
 import { sources, withMonitoring } from './fixture.ts';
 import { evaluate, parseQuery, usedMetrics } from './promql.ts';
 
 const root = join(import.meta.dirname, '..', '..');
-const dashboards = join(root, 'deploy', 'monitoring', 'dashboards');
 /** Labels that Prometheus adds to every metric. */
 const ADDED = ['instance', 'job', 'namespace'];
 const known = new Map<string, Set<string>>([
@@ -45,22 +45,31 @@ function check(query: string, place: string): void {
 }
 
 test('every query of every dashboard names metrics and labels that there are', () => {
-  const files = readdirSync(dashboards).filter((name) => name.endsWith('.json'));
-  assert.deepEqual(files.sort(), ['cluster.json', 'consumers.json', 'node.json', 'streams.json']);
-  for (const file of files) {
-    const dashboard = JSON.parse(readFileSync(join(dashboards, file), 'utf8')) as {
-      readonly panels: readonly { readonly title: string; readonly targets?: readonly { readonly expr: string }[] }[];
-      readonly templating: { readonly list: readonly { readonly name: string; readonly definition?: string }[] };
-    };
-    const queries = dashboard.panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => ({ title, expr })));
+  assert.deepEqual(
+    DASHBOARDS.map(({ file }) => file),
+    ['cluster.json', 'consumers.json', 'mqtt.json', 'node.json', 'streams.json'],
+  );
+  for (const { file, queries, variables } of DASHBOARDS) {
     assert.ok(queries.length > 5, file);
-    for (const { title, expr } of queries) check(expr, `${file}, ${title}`);
-    for (const { name, definition } of dashboard.templating.list) {
+    for (const { title, expr } of queries) {
+      check(expr, `${file}, ${title}`);
+      assert.doesNotMatch(expr, /millrace_\w+\b(?!\{job=~"\$job", namespace=~"\$namespace")/, 'mixes installations');
+    }
+    for (const { name, definition } of variables) {
       if (definition === undefined) continue;
       const [, selector = '', label = ''] = /^label_values\((.+), (\w+)\)$/.exec(definition) ?? [];
       check(`max by (${label}) (${selector})`, `${file}, variable ${name}`);
     }
   }
+});
+
+test('every metric is on a dashboard or in a rule', () => {
+  const queries = [...ALERTS, ...DASHBOARDS.flatMap((dashboard) => dashboard.queries)];
+  const used = new Set(queries.flatMap(({ expr }) => expr.replaceAll('_bucket', '').match(/\w+/g) ?? []));
+  assert.deepEqual(
+    FAMILIES.map(({ name }) => name).filter((name) => !used.has(name)),
+    [],
+  );
 });
 
 test('every alert names metrics and labels that there are', () => {
