@@ -324,7 +324,7 @@ export class Server {
     const { monitoring } = this.#state.options;
     if (monitoring === undefined) return;
     this.#console.start();
-    const HttpServer = await loadMonitoringServer();
+    const [HttpServer] = await Promise.all([loadMonitoringServer(), endpoints.loadExporter()]);
     const { basePath, secure, host } = monitoring;
     const requestTimeoutMs = LISTENERS.monitoring.terms(this.#state.options)!.loginTimeoutMs;
     const terms = {

@@ -290,7 +290,7 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
     mqtt: () => undefined,
     heldMemory: () => ({ output: 4096, kept: 65_536 }),
     memory: () => ({ used: { process: 90e6, heap: 20e6 }, limits: { process: 2 ** 28, heap: 2 ** 27 } }),
-    certificateExpiries: () => ({ client: NOW_US + 86_400e6 }),
+    certificateSecondsLeft: () => ({ client: 86_400 }),
     accountQuotas: () => [],
     nodes: () => [
       { name: 'n1', version: '0.1.0', isUp: true, jetStream: true },
@@ -331,14 +331,12 @@ export async function withMonitoring(
   basePath = '',
 ): Promise<void> {
   const metrics = new ServerMetrics();
+  const endpoints = new MonitoringEndpoints(from, metrics);
+  await endpoints.loadExporter();
   metrics.wrote(0.003, 4096);
   metrics.committed(20);
   metrics.leaderChanged();
-  const server = new MonitoringServer(
-    new MonitoringEndpoints(from, metrics),
-    { basePath },
-    { runtime: new SystemRuntime(), logger: silentLogger },
-  );
+  const server = new MonitoringServer(endpoints, { basePath }, { runtime: new SystemRuntime(), logger: silentLogger });
   await server.listen({ host: '127.0.0.1', port: -1 });
   try {
     await body(async (path, method = 'GET') => {

@@ -160,7 +160,7 @@ test('a consumer is stuck while messages wait and nothing is delivered or acknow
   const stuckSeconds = async (atSeconds: number, consumer: Parameters<typeof consumerLoad>[1]): Promise<number> => {
     const replica = replicaLoad({ consumers: () => [consumerLoad('C', consumer)] });
     const from = loads({ streams: () => [streamLoad('S', { id: 1, replica })] });
-    return (await surveyor.survey(from, atSeconds * 1000)).consumers[0]!.stuckSeconds;
+    return (await surveyor.survey(from, atSeconds * 1000)).consumers[0]![1].stuckSeconds;
   };
   assert.equal(await stuckSeconds(0, { pending: 5, deliveredSeq: 1, ackPending: 1 }), 0);
   assert.equal(await stuckSeconds(100, { pending: 5, deliveredSeq: 1, ackPending: 1 }), 100);
@@ -191,7 +191,7 @@ test('passing over a message is no progress of a consumer, and delivering it lat
       consumers: () => [consumerLoad('C', { pending: passedOver + 1, deliveredSeq, jobs })],
     });
     const from = loads({ streams: () => [streamLoad('S', { id: 1, replica })] });
-    return (await surveyor.survey(from, atSeconds * 1000)).consumers[0]!.stuckSeconds;
+    return (await surveyor.survey(from, atSeconds * 1000)).consumers[0]![1].stuckSeconds;
   };
   assert.deepEqual(
     [await stuckSeconds(0, 5, 4), await stuckSeconds(10, 6, 5), await stuckSeconds(20, 6, 4)],
@@ -218,9 +218,9 @@ test('10,000 streams make less than 1 MiB, and those in trouble and the busiest 
   const { streams, consumers, totals } = await surveyor.survey(from, 60_000);
   assert.equal(streams.length, 1_000);
   assert.equal(totals.streamsWithoutSeries, 9_000);
-  assert.ok(streams[0]!.labels.includes('"S9999"'), streams[0]!.labels);
-  assert.ok(streams[1]!.labels.includes('"S7777"'), streams[1]!.labels);
-  assert.ok(consumers[0]!.labels.includes('"S8888"'), consumers[0]!.labels);
+  assert.equal(streams[0]![0]['stream'], 'S9999');
+  assert.equal(streams[1]![0]['stream'], 'S7777');
+  assert.equal(consumers[0]![0]['stream'], 'S8888');
   const { text, problems } = await scrape(sources({ loads: from }));
   assert.ok(Buffer.byteLength(text) < 1024 * 1024, `${Buffer.byteLength(text)} bytes`);
   assert.deepEqual(problems, []);

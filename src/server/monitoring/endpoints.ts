@@ -52,13 +52,19 @@ export class MonitoringEndpoints {
   readonly #cpu: CpuMeter;
   readonly #requestCounts: Record<string, number> = {};
   readonly #endpoints: ReadonlyMap<string, Endpoint>;
-  #exporter: PrometheusExporter | undefined;
+  #exporter: Promise<PrometheusExporter> | undefined;
 
   constructor(sources: MonitoringSources, metrics: ServerMetrics) {
     this.#sources = sources;
     this.#metrics = metrics;
     this.#cpu = new CpuMeter();
     this.#endpoints = this.#table();
+  }
+
+  /** The histograms of `/metrics` are empty until this has resolved. */
+  loadExporter(): Promise<PrometheusExporter> {
+    const server = { sources: this.#sources, metrics: this.#metrics };
+    return (this.#exporter ??= import('./prometheus/index.ts').then((loaded) => new loaded.PrometheusExporter(server)));
   }
 
   /** Returns a document. `path` has no base path. Undefined: there is no such document. */
@@ -134,9 +140,8 @@ export class MonitoringEndpoints {
   }
 
   async #prometheus(): Promise<EndpointAnswer> {
-    const { PrometheusExporter: Exporter } = await import('./prometheus/index.ts');
-    this.#exporter ??= new Exporter(this.#sources, this.#metrics);
-    return { status: 200, contentType: this.#exporter.contentType, body: await this.#exporter.text() };
+    const exporter = await this.loadExporter();
+    return { status: 200, contentType: exporter.contentType, body: await exporter.text() };
   }
 }
 

@@ -23,8 +23,8 @@ export interface LoadSources {
   memory(): MemoryLoad | undefined;
   /** The bytes in each share of the memory budget. */
   heldMemory(): Record<string, number>;
-  /** For each listener with TLS, the time in microseconds at which the first of its certificates expires. */
-  certificateExpiries(): Readonly<Record<string, number>>;
+  /** For each listener with TLS, the time until the first of its certificates expires. */
+  certificateSecondsLeft(): Readonly<Record<string, number>>;
   /** Undefined: the server has no MQTT broker. */
   mqtt(): MqttLoad | undefined;
   /** Usage of the accounts that have a storage limit. */
@@ -212,4 +212,10 @@ export interface MqttLoad {
   };
   /** The sessions in the whole cluster, for each account that has had MQTT clients on this server. */
   sessionCounts(): readonly { readonly account: string; readonly connected: number; readonly absent: number }[];
+}
+
+/** Returns how full a stream is, from 0 to 1. Undefined: it never refuses messages because it is full. */
+export function fullness({ refusesWhenFull, maxBytes, maxMessages, bytes, messages }: ReplicaLoad): number | undefined {
+  if (!refusesWhenFull || maxBytes + maxMessages === 0) return undefined;
+  return Math.max(maxBytes > 0 ? bytes / maxBytes : 0, maxMessages > 0 ? messages / maxMessages : 0);
 }

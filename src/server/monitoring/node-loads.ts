@@ -40,6 +40,7 @@ const noConsumers = (): readonly ConsumerLoad[] => [];
 export function createLoadSources(parts: MonitoredParts): LoadSources {
   const { frontEnd } = parts;
   const running = parts.jetStream;
+  const nowUs = (): number => parts.runtime.wallUs();
   return {
     version: parts.version,
     connectionCount: () => frontEnd.connectionCount,
@@ -66,10 +67,10 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       return guard && { used: guard.used(), limits: guard.limits };
     },
     heldMemory: () => parts.frontEnd.memoryBudget.held(),
-    certificateExpiries: () =>
+    certificateSecondsLeft: () =>
       Object.fromEntries(
         configuredListeners(parts.options()).flatMap(({ name, tls }) =>
-          tls === undefined || tls.pairs.length === 0 ? [] : [[name, expiryOf(tls).getTime() * 1000]],
+          tls === undefined || tls.pairs.length === 0 ? [] : [[name, expiryOf(tls).getTime() / 1000 - nowUs() / 1e6]],
         ),
       ),
     mqtt: parts.mqtt,

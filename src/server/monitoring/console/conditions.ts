@@ -3,7 +3,7 @@
  * first view after a start is sorted as well as any later one.
  */
 import { hasDueWork, isRetrying, STUCK_AFTER_S } from '../due-work.ts';
-import type { ConsumerLoad, StreamLoad } from '../loads.ts';
+import { type ConsumerLoad, fullness, type StreamLoad } from '../loads.ts';
 import type { Condition, RowState, Severity } from '../../../console/shapes.ts';
 
 /** Added to the rank of a row, so that trouble comes before the busiest rows. */
@@ -30,12 +30,9 @@ export function streamConditions({ leader, replica }: StreamLoad): Condition[] {
     const label = `${kind} ${name} ${isStopped === true ? 'stopped' : 'fails'}`;
     if (error !== undefined) conditions.push({ severity: 'bad', label, advice: error });
   }
-  if (replica?.refusesWhenFull === true) {
-    const { bytes, maxBytes, messages, maxMessages } = replica;
-    const share = Math.max(maxBytes > 0 ? bytes / maxBytes : 0, maxMessages > 0 ? messages / maxMessages : 0);
-    const advice = 'At its limit the stream refuses new messages.';
-    if (share > NEARLY_FULL) conditions.push({ severity: 'bad', label: `${Math.floor(share * 100)}% full`, advice });
-  }
+  const share = (replica && fullness(replica)) ?? 0;
+  const advice = 'At its limit the stream refuses new messages.';
+  if (share > NEARLY_FULL) conditions.push({ severity: 'bad', label: `${Math.floor(share * 100)}% full`, advice });
   return conditions.length > 0 ? conditions : [{ severity: 'good', label: 'healthy' }];
 }
 

@@ -1,67 +1,53 @@
-/** Owns the description of a metric: name, help, type, labels, and where its values come from. */
+/** Owns the description of a metric: its name, help and labels, and how a scrape yields its samples. */
 import type { ServerMetrics } from '../metrics.ts';
-import type { MonitoringSources } from '../sources.ts';
-import type { Exposition } from './exposition.ts';
-import type { Survey } from './survey.ts';
-
-export type MetricType = 'counter' | 'gauge' | 'histogram' | 'summary';
+import type { MonitoringSources, TrafficTotals } from '../sources.ts';
+import type { Labelled, Survey } from './survey.ts';
 
 /** The data of one scrape. Everything is collected once. */
 export interface Scrape {
   readonly sources: MonitoringSources;
   readonly metrics: ServerMetrics;
-  readonly traffic: ReturnType<MonitoringSources['traffic']>;
+  readonly traffic: TrafficTotals;
   readonly survey: Survey;
 }
+
+/** Undefined: there is no such series now. */
+type Value = number | boolean | undefined;
 
 export interface Family {
   readonly name: string;
   readonly help: string;
-  readonly type: MetricType;
-  /** Names of the labels in its samples. */
+  readonly type: 'counter' | 'gauge' | 'summary';
   readonly labels: readonly string[];
-  readonly write: (scrape: Scrape, samples: Exposition) => void;
+  readonly samples: (scrape: Scrape) => readonly Labelled<Value>[];
 }
 
-/** A metric with one value for the whole server. Undefined: it has no value now. */
-export function single(
-  type: 'counter' | 'gauge',
-  name: string,
-  help: string,
-  value: (scrape: Scrape) => number | undefined,
-): Family {
-  return {
-    name,
-    help,
-    type,
-    labels: [],
-    write: (scrape, samples) => {
-      const now = value(scrape);
-      if (now !== undefined) samples.add('', now);
-    },
-  };
+/** Metrics with one series for each row. `table` is by name, and names that end in `_total` are counters. */
+export function perRow<Row>(
+  labels: readonly string[],
+  rows: (scrape: Scrape) => readonly Labelled<Row>[],
+  table: Readonly<Record<string, readonly [help: string, read: (row: Row) => Value]>>,
+): Family[] {
+  return Object.entries(table).map(([name, [help, read]]) =>
+    family(name, help, labels, (scrape) => rows(scrape).map(([own, row]) => [own, read(row)])),
+  );
 }
 
-/** A metric with one value for each of a few fixed words. */
-export function byWord(
-  type: 'counter' | 'gauge',
-  name: string,
-  options: {
-    readonly help: string;
-    readonly label: string;
-    readonly values: (scrape: Scrape) => Readonly<Record<string, number | undefined>>;
-  },
-): Family {
-  const { help, label, values } = options;
-  return {
-    name,
-    help,
-    type,
-    labels: [label],
-    write: (scrape, samples) => {
-      for (const [word, value] of Object.entries(values(scrape))) {
-        if (value !== undefined) samples.add(samples.labels([[label, word]]), value);
-      }
-    },
-  };
+type Single = readonly [help: string, read: (scrape: Scrape) => Value];
+type ByLabel = readonly [help: string, label: string, read: (scrape: Scrape) => Values | undefined];
+type Values = Readonly<Record<string, Value>> | readonly number[];
+
+/** Like `perRow`, for metrics with one series for the server, or with one for each of a few values of a label. */
+export function perServer(table: Readonly<Record<string, Single | ByLabel>>): Family[] {
+  return Object.entries(table).map(([name, entry]) => {
+    if (entry.length === 2) return family(name, entry[0], [], (scrape) => [[{}, entry[1](scrape)]]);
+    const [help, label, read] = entry;
+    return family(name, help, [label], (scrape) =>
+      Object.entries<Value>(read(scrape) ?? {}).map(([word, value]) => [{ [label]: word }, value]),
+    );
+  });
+}
+
+function family(name: string, help: string, labels: readonly string[], samples: Family['samples']): Family {
+  return { name, help, type: name.endsWith('_total') ? 'counter' : 'gauge', labels, samples };
 }

@@ -1,5 +1,3 @@
-/**
- * Public interface of prometheus/: `/metrics`. The first scrape loads it, because its library would delay every start.
- */
+/** Public interface of prometheus/: `/metrics`. Only a server with a monitoring port loads it. */
 export { OwnMetrics, PrometheusExporter } from './exporter.ts';
 export { FAMILIES } from './families.ts';

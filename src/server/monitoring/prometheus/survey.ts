@@ -6,9 +6,9 @@ import type { Runtime } from '../../../base/runtime.ts';
 import { WITHHELD } from '../../../base/withheld.ts';
 import { STUCK_AFTER_S } from '../due-work.ts';
 import type { ConsumerLoad, LoadSources, OriginLoad, ReplicaLoad, ReplicaRole, StreamLoad } from '../loads.ts';
+import { fullness } from '../loads.ts';
 import { Slice } from '../slice.ts';
 import { Watch, type Track } from '../watch.ts';
-import { labelText } from './exposition.ts';
 
 const MAX_STREAMS = 1_000;
 const MAX_CONSUMERS = 1_000;
@@ -41,22 +41,14 @@ const LOYALTY = 2;
 /** Added to the weight of those with problems, so that they come before the busiest. */
 const TROUBLE = 1e12;
 
-export interface SurveyedStream {
-  readonly labels: string;
-  readonly replica: ReplicaLoad;
-}
-
-export interface SurveyedConsumer {
-  readonly labels: string;
-  readonly load: ConsumerLoad;
-  readonly stuckSeconds: number;
-}
+type Labels = Readonly<Record<string, string>>;
+export type Labelled<Row> = readonly [labels: Labels, row: Row];
 
 export interface Survey {
-  readonly streams: readonly SurveyedStream[];
-  readonly consumers: readonly SurveyedConsumer[];
+  readonly streams: readonly Labelled<ReplicaLoad>[];
+  readonly consumers: readonly Labelled<ConsumerItem>[];
   /** Labels of the streams without a leader. */
-  readonly leaderless: readonly string[];
+  readonly leaderless: readonly Labels[];
   readonly totals: Totals;
 }
 
@@ -108,7 +100,7 @@ export class Surveyor {
     // Only the chosen ones are described again: to keep all descriptions until then would make the collector copy them.
     const streams: Candidate<number>[] = [];
     const consumers: Candidate<ConsumerItem>[] = [];
-    const leaderless: string[] = [];
+    const leaderless: Labels[] = [];
     const slice = new Slice(this.#runtime);
     this.#watch.begin(nowMs);
     for (const stream of loads.streams()) {
@@ -135,13 +127,12 @@ export class Surveyor {
       const stream = loads.stream(item);
       if (stream?.replica === undefined) return undefined;
       const labels = streamLabels(stream);
-      return { row: { labels, replica: stream.replica }, bytes: streamBytes(labels, stream.replica) };
+      return { row: [labels, stream.replica] as const, bytes: streamBytes(labels, stream.replica) };
     });
     await slice.next();
     const shownConsumers = choose(consumers, MAX_CONSUMERS, MAX_CONSUMER_BYTES, ({ item }) => {
-      const { stream, load, stuckSeconds } = item;
-      const labels = `${streamLabels(stream)},${labelText([['consumer', load.name]])}`;
-      return { row: { labels, load, stuckSeconds }, bytes: consumerBytes(labels, load) };
+      const labels = { ...streamLabels(item.stream), consumer: item.load.name };
+      return { row: [labels, item] as const, bytes: consumerBytes(labels, item.load) };
     });
     totals.streamsWithoutSeries = streams.length - shownStreams.length;
     totals.consumersWithoutSeries = consumers.length - shownConsumers.length;
@@ -176,12 +167,6 @@ export class Surveyor {
 
 function weightOf({ rate, isShown }: Track, isInTrouble: boolean): number {
   return (isShown ? rate * LOYALTY : rate) + (isInTrouble ? TROUBLE : 0);
-}
-
-/** Returns how full a stream is, from 0 to 1. Undefined: it never refuses messages because it is full. */
-export function fullness({ refusesWhenFull, maxBytes, maxMessages, bytes, messages }: ReplicaLoad): number | undefined {
-  if (!refusesWhenFull || maxBytes + maxMessages === 0) return undefined;
-  return Math.max(maxBytes > 0 ? bytes / maxBytes : 0, maxMessages > 0 ? messages / maxMessages : 0);
 }
 
 /**
@@ -237,27 +222,25 @@ function noTotals(): Totals {
   };
 }
 
-function streamLabels({ account, name }: StreamLoad): string {
-  return labelText([
-    ['account', account],
-    ['stream', name],
-  ]);
+function streamLabels({ account, name }: StreamLoad): Labels {
+  return { account, stream: name };
 }
 
-function seriesBytes(labels: string, count: number): number {
-  return (Buffer.byteLength(labels) + SERIES_BYTES) * count;
+function seriesBytes(labels: Labels, count: number): number {
+  // JSON escapes at least as much as Prometheus does. It adds braces, and quotes around each name.
+  const jsonOnly = 2 + 2 * Object.keys(labels).length;
+  return (Buffer.byteLength(JSON.stringify(labels)) - jsonOnly + SERIES_BYTES) * count;
 }
 
-function consumerBytes(labels: string, { jobs }: ConsumerLoad): number {
+function consumerBytes(labels: Labels, { jobs }: ConsumerLoad): number {
   if (jobs === undefined) return seriesBytes(labels, SERIES_PER_CONSUMER);
   const { order, deadLetters } = jobs;
   const ofJobs = 1 + (order ? SERIES_FOR_ORDER : 0) + (deadLetters ? SERIES_FOR_DEAD_LETTERS : 0);
-  const ofKey =
-    order?.fullestKeyMessages !== undefined ? seriesBytes(`${labels},${labelText([['key', WITHHELD]])}`, 1) : 0;
+  const ofKey = order?.fullestKeyMessages !== undefined ? seriesBytes({ ...labels, key: WITHHELD }, 1) : 0;
   return seriesBytes(labels, SERIES_PER_CONSUMER + ofJobs) + ofKey;
 }
 
-function streamBytes(labels: string, replica: ReplicaLoad): number {
+function streamBytes(labels: Labels, replica: ReplicaLoad): number {
   const { maxBytes, maxMessages, refusesWhenFull, followers, origins } = replica;
   const limits = Math.sign(maxBytes) + Math.sign(maxMessages) + Number(refusesWhenFull);
   const troubled = followers.filter(isTroubled).length;
@@ -268,8 +251,10 @@ function streamBytes(labels: string, replica: ReplicaLoad): number {
   );
 }
 
-/** Returns all candidates in their order if there is room for them, otherwise those with the highest weight. */
-/** `rowOf` returns undefined if there is nothing to show any more. */
+/**
+ * Returns all candidates in their order if there is room for them, otherwise those with the highest weight.
+ * `rowOf` returns undefined if there is nothing to show any more.
+ */
 function choose<T, Row>(
   candidates: readonly Candidate<T>[],
   maxRows: number,
@@ -328,7 +313,7 @@ function partition<T>(
   return { above, tied };
 }
 
-function withinBytes(labels: readonly string[], maxBytes: number): readonly string[] {
+function withinBytes(labels: readonly Labels[], maxBytes: number): readonly Labels[] {
   let left = maxBytes;
   return labels.filter((label) => (left -= seriesBytes(label, 1)) >= 0);
 }
