@@ -167,7 +167,7 @@ export class Server {
       sources: this.#sources,
       authenticator: this.#logins.doors.door('console'),
       refusals: this.#frontEnd.refusals,
-      jetStream: () => this.#node,
+      cluster: () => this.#cluster,
     });
     this.#header = new ServerHeader(this.#sources);
     this.#events = new SystemEvents({

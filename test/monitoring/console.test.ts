@@ -11,7 +11,6 @@ import { ACTIONS } from '../../src/server/monitoring/console/actions/index.ts';
 import type { ConsolePeers } from '../../src/server/monitoring/console/gathering.ts';
 import type { MessagePage } from '../../src/console/shapes.ts';
 import { MonitoringServer } from '../../src/server/monitoring/http.ts';
-import type { LedStreams } from '../../src/server/monitoring/led-streams.ts';
 import { ServerMetrics } from '../../src/server/monitoring/metrics.ts';
 import { mayPublish } from '../../src/server/router/index.ts';
 import type { ReceivedMessage, Router } from '../../src/server/router/types.ts';
@@ -20,7 +19,6 @@ import { consumerLoad, loads, replicaLoad, sources, streamLoad } from './fixture
 type Rows = readonly Readonly<Record<string, unknown>>[];
 
 const ALONE: ConsolePeers = { nodes: () => [], ask: () => Promise.reject(new Error('nobody')) };
-const NOTHING_LED: LedStreams = { all: () => [], find: () => undefined };
 const OPS: Identity = {
   account: 'A',
   isSystemAccount: false,
@@ -94,7 +92,6 @@ async function withConsole(setup: Setup, body: (page: Page) => Promise<void>, ba
   const entry = new ConsoleEntry({
     sources: from,
     options: () => ({ enabled: true, messages: false, actions: false, ...options }),
-    led: NOTHING_LED,
     peers,
     router,
     authenticator,

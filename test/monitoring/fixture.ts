@@ -13,7 +13,6 @@ import {
   type JetStreamFacts,
   type MonitoringSources,
   type Readiness,
-  type StreamFacts,
 } from '../../src/server/monitoring/index.ts';
 
 export const START_US = Date.UTC(2026, 0, 2, 3, 4, 5) * 1000 + 120_000;
@@ -48,47 +47,11 @@ export function connection(cid: number, more: Partial<ConnectionFacts> = {}): Co
   };
 }
 
-export function stream(name: string, more: Partial<StreamFacts> = {}): StreamFacts {
-  return {
-    account: '$G',
-    name,
-    groupName: `S-R3F-${name}`,
-    storage: 'file',
-    activeUs: 0,
-    replicated: true,
-    leads: true,
-    messages: 5,
-    bytes: 500,
-    firstSeq: 1,
-    lastSeq: 5,
-    consumerCount: 1,
-    maxBytes: 0,
-    info: () => ({
-      created: '2026-01-01T00:00:00Z',
-      config: { name, max_bytes: -1 },
-      state: { messages: 5, bytes: 500 },
-      cluster: { leader: 'n1' },
-    }),
-    consumerGroups: () => [{ name: 'C', groupName: `C-R3F-${name}` }],
-    consumers: () => [{ stream_name: name, name: 'C', config: { durable_name: 'C' }, num_pending: 2 }],
-    ...more,
-  };
-}
-
 export function jetStream(more: Partial<JetStreamFacts> = {}): JetStreamFacts {
   return {
     storeDir: '/data/jetstream',
     maxMemoryBytes: 100,
     maxFileBytes: 1000,
-    usedMemoryBytes: 0,
-    usedFileBytes: 1000,
-    reservedMemoryBytes: 0,
-    reservedFileBytes: 0,
-    apiLevel: 5,
-    apiTotal: 7,
-    apiErrors: 1,
-    apiInflight: 0,
-    apiOf: (account) => (account === 'A' ? { total: 4, errors: 1 } : { total: 0, errors: 0 }),
     meta: {
       clusterName: 'c1',
       leader: 'n1',
@@ -100,7 +63,6 @@ export function jetStream(more: Partial<JetStreamFacts> = {}): JetStreamFacts {
         { name: 'n3', peer: 'peer0003', current: false, offline: true, activeUs: 5e6, lag: 9 },
       ],
     },
-    streams: () => [stream('ORDERS'), stream('EVENTS', { leads: false, replicated: false })],
     ...more,
   };
 }
@@ -212,8 +174,17 @@ export function sources(more: Partial<MonitoringSources> = {}): MonitoringSource
 }
 
 export function replicaLoad(more: Partial<ReplicaLoad> = {}): ReplicaLoad {
+  const { name = 'S', role = 'leader' } = more;
+  const consumer = { stream_name: name, name: 'C', config: { durable_name: 'C' }, num_pending: 2 };
   return {
-    role: 'leader',
+    account: '$G',
+    name,
+    groupName: `S-R3F-${name}`,
+    storage: 'file',
+    activeUs: 0,
+    isReplicated: true,
+    leads: role === 'leader',
+    role,
     problem: undefined,
     messages: 5,
     bytes: 500,
@@ -226,6 +197,15 @@ export function replicaLoad(more: Partial<ReplicaLoad> = {}): ReplicaLoad {
     followers: [],
     origins: [],
     consumers: () => [],
+    progress: () => [],
+    inspect: () => undefined,
+    info: () => ({
+      created: '2026-01-01T00:00:00Z',
+      config: { name, max_bytes: -1 },
+      state: { messages: 5, bytes: 500 },
+      cluster: { leader: 'n1' },
+    }),
+    consumerDocuments: () => [{ name: 'C', groupName: `C-R3F-${name}`, info: () => consumer }],
     ...more,
   };
 }
@@ -271,6 +251,8 @@ export function consumerLoad(name: string, more: Partial<ConsumerLoad> = {}): Co
   };
 }
 
+const API_CALLS: Readonly<Record<string, object>> = { all: { total: 7, errors: 1 }, A: { total: 4, errors: 1 } };
+
 export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): LoadSources {
   const { logins, publishes } = new RefusalCounts();
   const shown = new Map<number, StreamLoad>();
@@ -299,7 +281,7 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
     ],
     metaLeader: () => ({ name: 'n1' }),
     metaRole: () => 'leader',
-    apiCalls: () => ({ total: 7, errors: 1 }),
+    apiCalls: (account = 'all') => ({ total: 0, errors: 0, inflight: 0, ...API_CALLS[account] }),
     linearizableGets: () => ({ confirmed: 5, refused: 1, questions: 2 }),
     *streams() {
       for (const stream of given?.() ?? twoStreams()) {
@@ -308,6 +290,11 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
       }
     },
     stream: (id) => shown.get(id),
+    replicas: () => [
+      replicaLoad({ name: 'ORDERS' }),
+      replicaLoad({ name: 'EVENTS', role: 'follower', isReplicated: false }),
+    ],
+    ledReplica: () => undefined,
     ...more,
   };
 }

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { History, INTERVAL_MS } from '../../src/server/monitoring/history/index.ts';
-import type { LedStream } from '../../src/server/monitoring/led-streams.ts';
+import type { ReplicaLoad } from '../../src/server/monitoring/loads.ts';
+import { replicaLoad } from './fixture.ts';
 
 const START_US = 1e15;
 
@@ -14,29 +15,28 @@ function simulatedNode(streams: number) {
   let due: { readonly atMs: number; readonly task: () => void } | undefined;
   let scheduled = (): void => undefined;
   const wallUs = (): TimestampUs => (START_US + node.nowMs * 1000) as TimestampUs;
-  const streamAt = (i: number): LedStream | undefined => {
+  const streamAt = (i: number): ReplicaLoad => {
     const [lastSeq, activeUs] = i === streams - 1 ? [node.nowMs / 100, wallUs()] : [0, 0 as TimestampUs];
     node.reads++;
-    if (!node.leads) return undefined;
-    return {
-      ...{ account: 'A', name: `S${i}`, lastSeq, messages: 7, activeUs, info: () => ({}), inspect: () => undefined },
+    return replicaLoad({
+      ...{ account: 'A', name: `S${i}`, lastSeq, messages: 7, activeUs, leads: node.leads },
       *progress(only) {
         for (const name of only === undefined ? '0123456789'.split('') : [only]) {
           node.reads++;
           yield { name, deliveries: lastSeq, numPending: 2, numAckPending: 1, activeUs };
         }
       },
-    };
+    });
   };
   const history = new History({
     logger: silentLogger,
     isWanted: () => true,
     traffic: () => ({ inClientMsgs: node.nowMs, outClientMsgs: 0 }),
-    led: {
-      *all() {
+    loads: {
+      *replicas() {
         for (let i = 0; i < streams; i++) yield streamAt(i);
       },
-      find: (_, name) => streamAt(Number(name.slice(1))),
+      ledReplica: (_, name) => (node.leads ? streamAt(Number(name.slice(1))) : undefined),
     },
     runtime: {
       wallUs,

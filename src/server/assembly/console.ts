@@ -7,7 +7,7 @@ import type { ClusterNode } from '../../cluster/index.ts';
 import type { Authenticator } from '../client/rights/connection-auth.ts';
 import type { RefusalCounts } from '../client/refusal-counts.ts';
 import type { ServerLogger } from '../logging/log.ts';
-import { ConsoleEntry, createLedStreams, type MonitoringSources, type RunningJetStream } from '../monitoring/index.ts';
+import { ConsoleEntry, type MonitoringSources } from '../monitoring/index.ts';
 import type { SubjectRouter } from '../router/index.ts';
 import type { ServerState } from './server-state.ts';
 
@@ -25,20 +25,18 @@ export function createConsole(
     readonly authenticator: Authenticator;
     readonly refusals: RefusalCounts;
     /** Undefined until the node has started. */
-    readonly jetStream: () => RunningJetStream | undefined;
+    readonly cluster: () => ClusterNode | undefined;
   },
 ): ConsoleEntry {
-  const { sources, refusals, jetStream } = parts;
+  const { sources, refusals, cluster } = parts;
   return new ConsoleEntry({
     ...parts,
-    led: createLedStreams(jetStream),
     options: () => state.options.monitoring?.console ?? SWITCHED_OFF,
     loginRefused: () => refusals.logins.credentials++,
     peers: {
       nodes: () => sources.loads.nodes(),
       ask: (node, body) =>
-        jetStream()?.cluster.request(node as NodeId, SERVICE, body, TIMEOUT_MS) ??
-        Promise.reject(new Error('no cluster')),
+        cluster()?.request(node as NodeId, SERVICE, body, TIMEOUT_MS) ?? Promise.reject(new Error('no cluster')),
     },
   });
 }

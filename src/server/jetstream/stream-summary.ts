@@ -1,15 +1,12 @@
 /** Owns the summary of a replica on this node, from which monitoring, usage and free space take their figures. */
 import type { LocalStream } from './local-streams.ts';
 
-export interface StreamCounts {
+export interface StreamSummary {
   readonly messages: number;
   readonly bytes: number;
   readonly firstSeq: number;
   readonly lastSeq: number;
   readonly consumerCount: number;
-}
-
-export interface StreamSummary extends StreamCounts {
   readonly account: string;
   readonly name: string;
   readonly storage: 'file' | 'memory';

@@ -13,6 +13,7 @@ export class ConsoleEntry {
     this.#parts = parts;
     this.#history = new History({
       ...parts,
+      loads: sources.loads,
       traffic: () => sources.traffic(),
       isWanted: () => options().enabled || this.#console !== undefined,
     });

@@ -2,14 +2,12 @@
 import type { MonitoringServer } from './http.ts';
 
 export { ConsoleEntry } from './console-entry.ts';
-export { createLedStreams } from './node-led-streams.ts';
 export { MonitoringEndpoints } from './endpoints.ts';
 export type { ConnectionFacts, SubscriptionFacts } from './connection-facts.ts';
 export { accountTitle } from './documents/account-titles.ts';
 export { accountStatistics } from './documents/accounts.ts';
 export { formatTime, formatUptime, unlessEmpty } from './format.ts';
 export { BadParameter } from './query.ts';
-export type { RunningJetStream } from './node-parts.ts';
 export type { MonitoringServer } from './http.ts';
 
 /** Loads the HTTP server. Servers without monitoring over HTTP do not need it. */
@@ -26,7 +24,6 @@ export type {
   Readiness,
   ReplicaFacts,
   RouteFacts,
-  StreamFacts,
 } from './sources.ts';
 export { CpuMeter, jetStreamFields } from './documents/varz.ts';
 export { documentText, TOO_LONG } from './document-text.ts';

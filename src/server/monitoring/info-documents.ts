@@ -4,8 +4,8 @@ import { WITHHELD } from '../../base/withheld.ts';
 import { jobSettingsOf, type ConsumerInfo } from '../../consumer/index.ts';
 import { consumerClusterJson, consumerInfoJson, dynamicMetadata, streamInfoJson } from '../../api/index.ts';
 import type { LocalStream } from '../jetstream/local-streams.ts';
+import type { WireObject } from './loads.ts';
 import type { RunningJetStream } from './node-parts.ts';
-import type { WireObject } from './sources.ts';
 
 /** Returns `{ name, created, config, state, cluster, mirror?, sources? }` as in `STREAM.INFO`. */
 export function streamDocument({ service }: RunningJetStream, local: LocalStream): WireObject {

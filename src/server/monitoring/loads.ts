@@ -1,11 +1,12 @@
 /**
- * Owns the interface for figures about streams, consumers and storage, which metrics and the console show. Unlike the
- * documents of the reference server it can be read often: each part is cheap, and the caller may yield to other work
- * between two streams.
+ * Owns the one view of a node's streams, consumers and storage, from which the documents, the metrics and the console
+ * read. It can be read often: each part is cheap, and the caller may yield to other work between two streams.
  */
+import type { Termination } from '../../console/shapes.ts';
+import type { ConsumerInspection, ConsumerProgress } from '../../consumer/index.ts';
 import type { StoreUsage } from '../../raft/index.ts';
 import type { LoginRefusal, PublishRefusal } from '../client/refusal-counts.ts';
-import type { StreamCounts } from '../jetstream/stream-summary.ts';
+import type { StreamSummary } from '../jetstream/stream-summary.ts';
 import type { ConnectionFacts } from './connection-facts.ts';
 
 export interface LoadSources {
@@ -33,7 +34,8 @@ export interface LoadSources {
   nodes(): readonly NodeLoad[];
   /** Leader of the meta group. Undefined on a standalone server. */
   metaLeader(): { readonly name: string | undefined } | undefined;
-  apiCalls(): { readonly total: number; readonly errors: number };
+  /** Calls since the start, of one account or of all. */
+  apiCalls(account?: string): { readonly total: number; readonly errors: number; readonly inflight: number };
   /** Counts since the start: direct gets that waited for the leader's index, and the questions for it. */
   linearizableGets(): { readonly confirmed: number; readonly refused: number; readonly questions: number };
   /** This server's role in the meta group. */
@@ -42,7 +44,14 @@ export interface LoadSources {
   streams(): Iterable<StreamLoad>;
   /** The stream with this `id`. Undefined: it was deleted. */
   stream(id: number): StreamLoad | undefined;
+  /** The replicas on this server, in any order. */
+  replicas(): Iterable<ReplicaLoad>;
+  /** Undefined: there is no such stream, or this server does not lead it. */
+  ledReplica(account: string, name: string): ReplicaLoad | undefined;
 }
+
+/** Data in the JSON form of the protocol, which is shown unchanged. */
+export type WireObject = Readonly<Record<string, unknown>>;
 
 export type ReplicaRole = 'leader' | 'follower' | 'candidate';
 
@@ -92,13 +101,14 @@ export interface StreamLoad {
   readonly replica: ReplicaLoad | undefined;
 }
 
-export interface ReplicaLoad extends StreamCounts {
+export interface ReplicaLoad extends StreamSummary {
+  readonly groupName: string;
+  readonly isReplicated: boolean;
   readonly role: ReplicaRole;
   /** Why the replica is not healthy. Undefined: it is. */
   readonly problem: string | undefined;
   /** 0: no limit. */
   readonly maxMessages: number;
-  readonly maxBytes: number;
   /** Whether a full stream refuses messages instead of removing old ones. */
   readonly refusesWhenFull: boolean;
   /** The other replicas. Only the leader knows them; empty on other servers. */
@@ -107,6 +117,20 @@ export interface ReplicaLoad extends StreamCounts {
   readonly origins: readonly OriginLoad[];
   /** Consumers in any order. Only the leader knows them; empty on other servers. */
   consumers(): Iterable<ConsumerLoad>;
+  /** Like `consumers`, but only the few figures for charts, of all consumers or of the one named. */
+  progress(consumer?: string): Iterable<ConsumerProgress>;
+  /** Returns a consumer with lists of at most `limit` elements. Undefined: this server leads no such consumer. */
+  inspect(consumer: string, limit: number): InspectedConsumer | undefined;
+  /** Returns `{ created, config, state, cluster, mirror?, sources? }` as in `STREAM.INFO`. */
+  info(): WireObject;
+  /** The consumers with data on this replica, each with the name under which it appears as a Raft group. */
+  consumerDocuments(): Iterable<{ readonly name: string; readonly groupName: string; info(): WireObject }>;
+}
+
+export interface InspectedConsumer extends ConsumerInspection {
+  /** As in `CONSUMER.INFO`. */
+  readonly info: WireObject;
+  readonly termination: Termination;
 }
 
 export interface FollowerLoad {

@@ -1,6 +1,5 @@
-/**
- * Owns collecting the figures for metrics and the console from the front end, the cluster and JetStream of this node.
- */
+/** Owns building the view of loads.ts from the front end, the cluster and JetStream of this node. */
+import { consumerGroupName } from '../../api/index.ts';
 import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import type { ConsumerInfo } from '../../consumer/index.ts';
 import type { GroupId, GroupStatus, Role } from '../../raft/index.ts';
@@ -10,10 +9,12 @@ import type { LocalStream } from '../jetstream/local-streams.ts';
 import { summaryOf } from '../jetstream/stream-summary.ts';
 import { expiryOf } from '../tls/index.ts';
 import { contactProblem, replicaProblem } from './group-contact.ts';
+import { consumerDocument, streamDocument } from './info-documents.ts';
 import { jobLoad } from './job-load.ts';
 import type {
   ConsumerLoad,
   FollowerLoad,
+  InspectedConsumer,
   LoadSources,
   OriginLoad,
   ReplicaLoad,
@@ -34,8 +35,6 @@ const ROLES: Readonly<Record<Role, ReplicaRole>> = {
 const MQTT_STREAM_PREFIX = '$MQTT_';
 const NO_ORIGINS: readonly OriginLoad[] = [];
 const NO_FOLLOWERS: readonly FollowerLoad[] = [];
-/** Most streams have no consumers, and there may be thousands of them. */
-const noConsumers = (): readonly ConsumerLoad[] => [];
 
 export function createLoadSources(parts: MonitoredParts): LoadSources {
   const { frontEnd } = parts;
@@ -95,20 +94,31 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       const role = running()?.cluster.metaStatus()?.role;
       return role && ROLES[role];
     },
-    apiCalls: () => running()?.service.requests.api.totals() ?? { total: 0, errors: 0 },
+    apiCalls: (account) => running()?.service.requests.api.totals(account) ?? { total: 0, errors: 0, inflight: 0 },
     linearizableGets: () =>
       running()?.service.requests.backend.replicas.confirmations.counts ?? { confirmed: 0, refused: 0, questions: 0 },
-    streams: () => streamLoads(running(), () => parts.runtime.wallUs()),
+    *streams() {
+      const node = running();
+      if (node === undefined) return;
+      const { catalogue } = node.cluster;
+      for (const account of catalogue.accounts()) {
+        for (const assignment of catalogue.streams(account)) yield streamLoad(node, assignment);
+      }
+    },
     stream: (id) => {
-      const jetStream = running();
-      const assignment = jetStream?.cluster.catalogue.streamOfGroup(id as GroupId);
-      if (jetStream === undefined || assignment === undefined) return undefined;
-      const { cluster, service } = jetStream;
-      return streamLoad(
-        { cluster, nowUs: () => parts.runtime.wallUs() },
-        assignment,
-        service.streams.get(id as GroupId),
-      );
+      const node = running();
+      const assignment = node?.cluster.catalogue.streamOfGroup(id as GroupId);
+      return node && assignment && streamLoad(node, assignment);
+    },
+    *replicas() {
+      const node = running();
+      if (node === undefined) return;
+      for (const local of node.service.streams.all()) yield replicaLoad(node, local);
+    },
+    ledReplica: (account, name) => {
+      const node = running();
+      const local = node?.service.streams.find(account, name);
+      return node && local?.instance.status.role === 'leader' ? replicaLoad(node, local) : undefined;
     },
   };
 }
@@ -125,28 +135,9 @@ function metaLeader(cluster: ClusterNode | undefined): string | undefined {
   return contactProblem(cluster, status) === undefined ? status.leader : undefined;
 }
 
-function* streamLoads(running: RunningJetStream | undefined, nowUs: () => number): Iterable<StreamLoad> {
-  if (running === undefined) return;
-  const { cluster, service } = running;
-  for (const account of cluster.catalogue.accounts()) {
-    for (const assignment of cluster.catalogue.streams(account)) {
-      const local = service.streams.get(assignment.group);
-      yield streamLoad({ cluster, nowUs }, assignment, local);
-    }
-  }
-}
-
-interface Dependencies {
-  readonly cluster: ClusterNode;
-  readonly nowUs: () => number;
-}
-
-function streamLoad(
-  dependencies: Dependencies,
-  { account, name, storage, members, group }: StreamAssignment,
-  local: LocalStream | undefined,
-): StreamLoad {
-  const { cluster } = dependencies;
+function streamLoad(node: RunningJetStream, { account, name, storage, members, group }: StreamAssignment): StreamLoad {
+  const { cluster, service } = node;
+  const local = service.streams.get(group);
   const status = local?.instance.status;
   const leader = status?.leader ?? cluster.leaderOf(group);
   const hasLeader =
@@ -160,34 +151,61 @@ function streamLoad(
     members,
     leader: hasLeader ? leader : undefined,
     isHere: members.includes(cluster.node),
-    replica: local && status && replicaLoad(dependencies, local, status),
+    replica: local && replicaLoad(node, local),
   };
 }
 
-function replicaLoad({ cluster, nowUs }: Dependencies, local: LocalStream, status: GroupStatus): ReplicaLoad {
-  const { instance } = local;
-  const { leads, messages, bytes, firstSeq, lastSeq, consumerCount, maxBytes } = summaryOf(local);
-  const { maxMsgs, discard } = instance.config;
-  return {
+function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
+  const { cluster } = node;
+  const { assignment, instance, consumers } = local;
+  const { status, config } = instance;
+  const leads = status.role === 'leader';
+  // Spreading the summary would take longer than everything else here.
+  return Object.assign(summaryOf(local), {
+    groupName: assignment.groupName,
+    isReplicated: assignment.members.length > 1,
     role: ROLES[status.role],
     problem: replicaProblem(cluster, status),
-    messages,
-    bytes,
-    firstSeq,
-    lastSeq,
-    consumerCount,
-    maxMessages: Math.max(0, maxMsgs),
-    maxBytes,
-    refusesWhenFull: discard === 'new',
+    maxMessages: Math.max(0, config.maxMsgs),
+    refusesWhenFull: config.discard === 'new',
     followers: leads && status.peers.length > 0 ? followerLoads(cluster, status) : NO_FOLLOWERS,
     origins: leads ? originLoads(local) : NO_ORIGINS,
-    consumers: consumerCount === 0 ? noConsumers : () => consumerLoads(local, nowUs()),
-  };
+    consumers: () => consumerLoads(node, local),
+    progress: (consumer?: string) => consumers.progress(consumer),
+    inspect: (consumer: string, limit: number) => inspected(node, local, consumer, limit),
+    info: () => streamDocument(node, local),
+    consumerDocuments: () => consumerDocuments(node, local),
+  });
 }
 
-function* consumerLoads({ assignment, consumers }: LocalStream, nowUs: number): Iterable<ConsumerLoad> {
+function* consumerLoads({ service }: RunningJetStream, { assignment, consumers }: LocalStream): Iterable<ConsumerLoad> {
   const isOfBroker = assignment.name.startsWith(MQTT_STREAM_PREFIX);
-  for (const info of consumers.led()) yield consumerLoad(info, isOfBroker, nowUs);
+  const { runtime } = service.requests.backend;
+  for (const info of consumers.led()) yield consumerLoad(info, isOfBroker, runtime.wallUs());
+}
+
+function* consumerDocuments(node: RunningJetStream, local: LocalStream): ReturnType<ReplicaLoad['consumerDocuments']> {
+  for (const name of local.consumers.names()) {
+    const info = local.consumers.info(name);
+    if (info === undefined) continue;
+    yield {
+      name,
+      groupName: consumerGroupName(local.assignment, info),
+      info: () => consumerDocument(node, local, info),
+    };
+  }
+}
+
+function inspected(
+  node: RunningJetStream,
+  local: LocalStream,
+  name: string,
+  limit: number,
+): InspectedConsumer | undefined {
+  const [info, inspection] = [local.consumers.info(name), local.consumers.inspect(name, limit)];
+  if (info === undefined || inspection === undefined) return undefined;
+  const termination = info.config.jobs?.deadLetter?.onTerm === true ? 'deadLetter' : local.instance.config.retention;
+  return { ...inspection, termination, info: consumerDocument(node, local, info) };
 }
 
 function followerLoads(cluster: ClusterNode, { peers }: GroupStatus): FollowerLoad[] {

@@ -1,16 +1,13 @@
 /**
  * Owns collecting the facts about this node for monitoring, on request, from the front end, the cluster and JetStream.
  */
-import { API_LEVEL } from '../../base/api-level.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP, type GroupStatus } from '../../raft/index.ts';
-import { consumerGroupName, peerId } from '../../api/index.ts';
+import { peerId } from '../../api/index.ts';
 import { type ClusterOptions, type ServerOptions, configuredListeners } from '../config/index.ts';
 import { noTotals } from '../client/account-traffic.ts';
 import { addTraffic } from '../client/connection-report.ts';
 import type { FrontEnd } from '../client/front-end.ts';
-import type { LocalStream } from '../jetstream/local-streams.ts';
-import { summaryOf, sumByStorage } from '../jetstream/stream-summary.ts';
 import {
   connectionFacts,
   connectionSubscriptions,
@@ -20,7 +17,6 @@ import {
   subscriptionFacts,
 } from './connection-facts.ts';
 import { contactProblem, HEALTHY_LAG, replicaProblem, withAdvice } from './group-contact.ts';
-import { consumerDocument, streamDocument } from './info-documents.ts';
 import { createLoadSources } from './node-loads.ts';
 import type { MonitoredParts, RunningJetStream } from './node-parts.ts';
 import type { RouteWatch } from './route-watch.ts';
@@ -35,13 +31,11 @@ import type {
   Readiness,
   ReplicaFacts,
   RouteFacts,
-  StreamFacts,
   SubscriptionFacts,
 } from './index.ts';
 
 /** A replica that keeps up counts as current if it was in contact within this time. */
 const CURRENT_WITHIN_MS = 10_000;
-const NO_CALLS = { total: 0, errors: 0, inflight: 0 };
 
 export function createMonitoringSources(parts: MonitoredParts): MonitoringSources {
   const { frontEnd, runtime } = parts;
@@ -237,35 +231,12 @@ function countByAccount(items: Iterable<{ readonly account: string | undefined }
   return counts;
 }
 
-function jetStreamFacts(parts: MonitoredParts): JetStreamFacts | undefined {
-  const running = parts.jetStream();
-  const { jetStream: configured, cluster: clusterOptions } = parts.options();
-  const { budget } = parts;
+function jetStreamFacts({ options, budget, jetStream }: MonitoredParts): JetStreamFacts | undefined {
+  const { jetStream: configured, cluster } = options();
   if (budget === undefined || configured === undefined) return undefined;
-  const streams = Array.from(running?.service.streams.all() ?? [], summaryOf);
-  const used = sumByStorage(streams, ({ bytes }) => bytes);
-  const reserved = sumByStorage(streams, ({ maxBytes }) => maxBytes);
-  const { total, errors, inflight } = running?.service.requests.api.totals() ?? NO_CALLS;
-  return {
-    storeDir: configured.storeDir,
-    maxMemoryBytes: budget.maxMemoryBytes,
-    maxFileBytes: budget.maxFileBytes,
-    usedMemoryBytes: used.memory,
-    usedFileBytes: used.file,
-    reservedMemoryBytes: reserved.memory,
-    reservedFileBytes: reserved.file,
-    apiLevel: API_LEVEL,
-    apiTotal: total,
-    apiErrors: errors,
-    apiInflight: inflight,
-    meta: clusterOptions && metaFacts(running?.cluster, clusterOptions),
-    apiOf: (account) => {
-      const own = running?.service.requests.api.totals(account) ?? NO_CALLS;
-      return { total: own.total, errors: own.errors };
-    },
-    streams: () =>
-      running === undefined ? [] : Array.from(running.service.streams.all(), (local) => streamFacts(running, local)),
-  };
+  const { maxMemoryBytes, maxFileBytes } = budget;
+  const meta = cluster && metaFacts(jetStream()?.cluster, cluster);
+  return { storeDir: configured.storeDir, maxMemoryBytes, maxFileBytes, meta };
 }
 
 function metaFacts(cluster: ClusterNode | undefined, options: ClusterOptions): MetaFacts {
@@ -323,28 +294,6 @@ function replicaFacts(cluster: ClusterNode, status: GroupStatus, node: string): 
     offline: !up,
     activeUs: (heardMs ?? 0) * 1000,
     lag: peer?.lag ?? 0,
-  };
-}
-
-function streamFacts(running: RunningJetStream, local: LocalStream): StreamFacts {
-  const { assignment, consumers } = local;
-  return {
-    ...summaryOf(local),
-    groupName: assignment.groupName,
-    replicated: assignment.members.length > 1,
-    info: () => streamDocument(running, local),
-    *consumers() {
-      for (const name of consumers.names()) {
-        const info = consumers.info(name);
-        if (info !== undefined) yield consumerDocument(running, local, info);
-      }
-    },
-    *consumerGroups() {
-      for (const name of consumers.names()) {
-        const info = consumers.info(name);
-        if (info !== undefined) yield { name, groupName: consumerGroupName(assignment, info) };
-      }
-    },
   };
 }
 

@@ -7,12 +7,8 @@ import type { AccountOptions, ServerOptions, ListenerName } from '../config/inde
 import type { Logger } from '../../base/logger.ts';
 import type { Rescue } from '../../cluster/index.ts';
 import type { MemoryPressure } from '../../base/memory-pressure.ts';
-import type { StreamSummary } from '../jetstream/stream-summary.ts';
 import type { ConnectionFacts, SubscriptionFacts } from './connection-facts.ts';
 import type { LoadSources } from './loads.ts';
-
-/** Data in the JSON form of the protocol, which is shown unchanged. */
-export type WireObject = Readonly<Record<string, unknown>>;
 
 export interface MonitoringSources {
   readonly logger: Logger;
@@ -163,21 +159,8 @@ export interface JetStreamFacts {
   readonly storeDir: string;
   readonly maxMemoryBytes: number;
   readonly maxFileBytes: number;
-  readonly usedMemoryBytes: number;
-  readonly usedFileBytes: number;
-  /** Sums of `max_bytes` of all streams. */
-  readonly reservedMemoryBytes: number;
-  readonly reservedFileBytes: number;
-  readonly apiLevel: number;
-  readonly apiTotal: number;
-  readonly apiErrors: number;
-  readonly apiInflight: number;
   /** Undefined on a standalone server. */
   readonly meta: MetaFacts | undefined;
-  /** Returns an account's API calls since the start. */
-  apiOf(account: string): { readonly total: number; readonly errors: number };
-  /** Returns the streams with a replica on this server, in any order. */
-  streams(): readonly StreamFacts[];
 }
 
 export interface MetaFacts {
@@ -202,19 +185,6 @@ export interface ReplicaFacts {
   readonly activeUs: number;
   /** Number of entries that the replica lacks. */
   readonly lag: number;
-}
-
-export interface StreamFacts extends StreamSummary {
-  readonly groupName: string;
-  readonly replicated: boolean;
-  /** Returns `{ created, config, state, cluster, mirror?, sources? }` as in `STREAM.INFO`. */
-  info(): WireObject;
-  /**
-   * Returns the consumers as in `CONSUMER.INFO`. Of consumers without data on this replica only the names are known.
-   */
-  consumers(): Iterable<WireObject>;
-  /** Returns the names under which consumers appear as Raft groups. */
-  consumerGroups(): Iterable<{ readonly name: string; readonly groupName: string }>;
 }
 
 export interface RaftGroupFacts {

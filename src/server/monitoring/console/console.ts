@@ -6,7 +6,6 @@ import type { Logger } from '../../../base/logger.ts';
 import type { ConsoleOptions } from '../../config/index.ts';
 import type { EndpointAnswer } from '../endpoints.ts';
 import type { History } from '../history/index.ts';
-import type { LedStreams } from '../led-streams.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { ACTIONS, withoutContent, type ActionInput } from './actions/index.ts';
 import { findAsset, PAGE_HEADERS } from './assets.ts';
@@ -33,7 +32,6 @@ export interface ConsoleRequest {
 
 export interface ConsoleParts extends Omit<SessionParts, 'maxPayloadBytes'> {
   readonly sources: MonitoringSources;
-  readonly led: LedStreams;
   readonly peers: ConsolePeers;
   readonly logger: Logger;
   readonly options: () => ConsoleOptions;
@@ -49,8 +47,8 @@ export class Console {
   constructor(parts: ConsoleParts, history: History) {
     this.#parts = parts;
     this.#log = new LimitedLog(parts.runtime, parts.logger);
-    const { sources, led, peers } = parts;
-    const views = new Views({ sources, led, history });
+    const { sources, peers } = parts;
+    const views = new Views({ sources, history });
     this.#gathering = new Gathering({ self: sources.identity.serverName, views, peers });
   }
 

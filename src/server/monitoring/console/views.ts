@@ -2,7 +2,6 @@
 import { isSubjectSubset } from '../../../base/subjects.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import { INTERVAL_MS, type History } from '../history/index.ts';
-import type { LedStreams } from '../led-streams.ts';
 import { Slice } from '../slice.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { Watch } from '../watch.ts';
@@ -22,14 +21,12 @@ type Covered = ReadonlySet<string>;
 
 export class Views {
   readonly #sources: MonitoringSources;
-  readonly #led: LedStreams;
   readonly #history: History;
   /** Rates, by which the lists of all streams and consumers are sorted. */
   readonly #watches = { streams: new Watch(), consumers: new Watch() } as const;
 
-  constructor(parts: { readonly sources: MonitoringSources; readonly led: LedStreams; readonly history: History }) {
+  constructor(parts: { readonly sources: MonitoringSources; readonly history: History }) {
     this.#sources = parts.sources;
-    this.#led = parts.led;
     this.#history = parts.history;
   }
 
@@ -117,7 +114,7 @@ export class Views {
   }
 
   #stream({ account, stream }: ViewRequest): Row[] {
-    const info = this.#led.find(account, stream)?.info();
+    const info = this.#sources.loads.ledReplica(account, stream)?.info();
     return info === undefined ? [] : [{ info }];
   }
 
@@ -133,7 +130,7 @@ export class Views {
   }
 
   #inspect({ account, stream, consumer }: ViewRequest) {
-    return this.#led.find(account, stream)?.inspect(consumer, INSPECTED);
+    return this.#sources.loads.ledReplica(account, stream)?.inspect(consumer, INSPECTED);
   }
 
   /** Also finds a connection that was closed a short while ago, to show the reason. */

@@ -1,5 +1,7 @@
 /** Owns JetStream objects that several documents contain: configuration, usage, limits, and the meta group. */
+import { API_LEVEL } from '../../../base/api-level.ts';
 import type { ServerOptions } from '../../config/index.ts';
+import { sumByStorage } from '../../jetstream/stream-summary.ts';
 import { unlessEmpty, ZERO_TIME } from '../format.ts';
 import type { JetStreamFacts, MetaFacts, MonitoringSources } from '../sources.ts';
 
@@ -22,21 +24,22 @@ export function jetStreamConfig(facts: JetStreamFacts, options: ServerOptions) {
 }
 
 /** `ha_assets` includes the meta group, because it is a replicated group like others. */
-export function jetStreamUsage(facts: JetStreamFacts, accounts: number) {
-  const replicated = facts.streams().filter((stream) => stream.replicated).length;
+export function jetStreamUsage(
+  sources: MonitoringSources,
+  facts: JetStreamFacts,
+  replicas = [...sources.loads.replicas()],
+) {
+  const used = sumByStorage(replicas, ({ bytes }) => bytes);
+  const reserved = sumByStorage(replicas, ({ maxBytes }) => maxBytes);
+  const { total, errors, inflight } = sources.loads.apiCalls();
   return {
-    memory: facts.usedMemoryBytes,
-    storage: facts.usedFileBytes,
-    reserved_memory: facts.reservedMemoryBytes,
-    reserved_storage: facts.reservedFileBytes,
-    accounts,
-    ha_assets: replicated + (facts.meta === undefined ? 0 : 1),
-    api: {
-      level: facts.apiLevel,
-      total: facts.apiTotal,
-      errors: facts.apiErrors,
-      ...unlessEmpty('inflight', facts.apiInflight),
-    },
+    memory: used.memory,
+    storage: used.file,
+    reserved_memory: reserved.memory,
+    reserved_storage: reserved.file,
+    accounts: jetStreamAccounts(sources).length,
+    ha_assets: replicas.filter(({ isReplicated }) => isReplicated).length + (facts.meta === undefined ? 0 : 1),
+    api: { level: API_LEVEL, total, errors, ...unlessEmpty('inflight', inflight) },
   };
 }
 

@@ -5,7 +5,8 @@ import { LazyList } from '../document-text.ts';
 import { formatTime } from '../format.ts';
 import { jetStreamAccounts, jetStreamConfig, jetStreamLimits, jetStreamUsage, metaCluster } from './jetstream-facts.ts';
 import { BadParameter, cut, type Query } from '../query.ts';
-import type { JetStreamFacts, MonitoringSources, StreamFacts, WireObject } from '../sources.ts';
+import type { LoadSources, ReplicaLoad, WireObject } from '../loads.ts';
+import type { JetStreamFacts, MonitoringSources } from '../sources.ts';
 
 /** How much an account may store of each kind; -1 means unlimited. */
 interface AccountBounds {
@@ -38,7 +39,7 @@ export function jsz(sources: MonitoringSources, query: Query) {
   const base = { server_id: sources.identity.serverId, now: formatTime(sources.nowUs()) };
   if (facts === undefined) return { ...disabledUsage(), ...base, ...disabled() };
 
-  const all = facts.streams();
+  const all = [...sources.loads.replicas()];
   const streams = all.filter((stream) => !detail.ledOnly || stream.leads);
   const accounts = jetStreamAccounts(sources);
   const shown = detail.account === '' ? accounts : accounts.filter((name) => name === detail.account);
@@ -46,7 +47,7 @@ export function jsz(sources: MonitoringSources, query: Query) {
   const boundsOf = (account: string): AccountBounds =>
     known.find(({ name }) => name === account)?.jetStream ?? UNBOUNDED;
   return {
-    ...jetStreamUsage(facts, accounts.length),
+    ...jetStreamUsage(sources, facts, all),
     ...base,
     config: jetStreamConfig(facts, sources.options()),
     limits: jetStreamLimits(sources.options()),
@@ -56,7 +57,7 @@ export function jsz(sources: MonitoringSources, query: Query) {
     ...(detail.accounts
       ? {
           account_details: LazyList.of(cut(shown, page), (name) =>
-            accountDetail({ name, title: accountTitle(sources, name) }, boundsOf(name), facts, streams, detail),
+            accountDetail({ name, title: accountTitle(sources, name) }, boundsOf(name), sources.loads, streams, detail),
           ),
         }
       : {}),
@@ -85,7 +86,7 @@ function isLeader(facts: JetStreamFacts | undefined, serverName: string): boolea
 }
 
 /** The reference server has no such field. */
-function storeUsage({ loads }: MonitoringSources, streams: readonly StreamFacts[]) {
+function storeUsage({ loads }: MonitoringSources, streams: readonly ReplicaLoad[]) {
   const usage = loads.storage()?.usage();
   if (usage === undefined) return undefined;
   return {
@@ -122,8 +123,8 @@ function disabled() {
   };
 }
 
-function totals(streams: readonly StreamFacts[], detail: Detail) {
-  const sum = (of: readonly StreamFacts[], value: (stream: StreamFacts) => number): number =>
+function totals(streams: readonly ReplicaLoad[], detail: Detail) {
+  const sum = (of: readonly ReplicaLoad[], value: (stream: ReplicaLoad) => number): number =>
     of.reduce((total, stream) => total + value(stream), 0);
   const led = streams.filter((stream) => stream.leads);
   return {
@@ -139,12 +140,13 @@ function totals(streams: readonly StreamFacts[], detail: Detail) {
 function accountDetail(
   { name, title }: { readonly name: string; readonly title: string },
   bounds: AccountBounds,
-  facts: JetStreamFacts,
-  streams: readonly StreamFacts[],
+  loads: LoadSources,
+  streams: readonly ReplicaLoad[],
   detail: Detail,
 ) {
   const own = streams.filter((stream) => stream.account === name).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const stored = sumByStorage(own, ({ bytes }) => bytes);
+  const { total, errors } = loads.apiCalls(name);
   return {
     name: title,
     id: name,
@@ -156,14 +158,14 @@ function accountDetail(
     reserved_storage: Math.max(0, bounds.maxStorageBytes),
     accounts: 0,
     ha_assets: 0,
-    api: { level: 0, ...facts.apiOf(name) },
+    api: { level: 0, total, errors },
     ...(detail.streams && own.length > 0
       ? { stream_detail: LazyList.of(own, (stream) => streamDetail(stream, detail)) }
       : {}),
   };
 }
 
-function streamDetail(stream: StreamFacts, detail: Detail) {
+function streamDetail(stream: ReplicaLoad, detail: Detail) {
   const { config, ...info } = stream.info();
   const listsConsumers = detail.consumers && stream.consumerCount > 0;
   return {
@@ -171,20 +173,24 @@ function streamDetail(stream: StreamFacts, detail: Detail) {
     ...info,
     ...(detail.config ? { config } : {}),
     ...(listsConsumers
-      ? { consumer_detail: LazyList.of(stream.consumers(), (consumer) => consumerDetail(consumer, stream, detail)) }
+      ? {
+          consumer_detail: LazyList.of(stream.consumerDocuments(), (each) =>
+            consumerDetail(each.info(), stream, detail),
+          ),
+        }
       : {}),
     ...(detail.raft && detail.isClustered ? raftGroups(stream, listsConsumers) : {}),
   };
 }
 
-function consumerDetail(consumer: WireObject, { leads }: StreamFacts, detail: Detail): WireObject {
+function consumerDetail(consumer: WireObject, { leads }: ReplicaLoad, detail: Detail): WireObject {
   const { config, ...state } = consumer;
   // Dashboards and autoscalers add up the backlog of all servers, so only the leader reports it.
   return { ...state, ...(detail.config && { config }), ...(!leads && { num_pending: 0 }) };
 }
 
-function raftGroups(stream: StreamFacts, listsConsumers: boolean) {
-  const groups = LazyList.of(stream.consumerGroups(), ({ name, groupName }) => ({ name, raft_group: groupName }));
+function raftGroups(stream: ReplicaLoad, listsConsumers: boolean) {
+  const groups = LazyList.of(stream.consumerDocuments(), ({ name, groupName }) => ({ name, raft_group: groupName }));
   return {
     stream_raft_group: stream.groupName,
     ...(listsConsumers ? { consumer_raft_groups: groups } : {}),

@@ -12,7 +12,7 @@ import {
 } from '../../config/index.ts';
 import { expiryOf } from '../../tls/index.ts';
 import { formatTime, formatUptime, unlessEmpty } from '../format.ts';
-import { jetStreamAccounts, jetStreamConfig, jetStreamLimits, jetStreamUsage, metaCluster } from './jetstream-facts.ts';
+import { jetStreamConfig, jetStreamLimits, jetStreamUsage, metaCluster } from './jetstream-facts.ts';
 import type { Listeners, MonitoringSources } from '../sources.ts';
 
 /** The time that clients have for their login, in seconds. */
@@ -209,7 +209,7 @@ export function jetStreamFields(sources: MonitoringSources, options: ServerOptio
   if (facts === undefined) return {};
   return {
     config: jetStreamConfig(facts, options),
-    stats: jetStreamUsage(facts, jetStreamAccounts(sources).length),
+    stats: jetStreamUsage(sources, facts),
     ...(facts.meta === undefined ? {} : { meta: metaCluster(facts.meta) }),
     limits: jetStreamLimits(options),
   };

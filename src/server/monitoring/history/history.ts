@@ -5,7 +5,7 @@
 import type { Logger } from '../../../base/logger.ts';
 import type { Runtime, Timer } from '../../../base/runtime.ts';
 import type { ConsumerProgress } from '../../../consumer/index.ts';
-import type { LedStream, LedStreams } from '../led-streams.ts';
+import type { LoadSources, ReplicaLoad } from '../loads.ts';
 import { Slice } from '../slice.ts';
 import type { TrafficTotals } from '../sources.ts';
 import { SeriesTable, type Charted, type SeriesPlace } from './series-table.ts';
@@ -22,7 +22,7 @@ const MAX_PAUSE_MS = 30_000;
 export interface HistoryParts {
   readonly runtime: Pick<Runtime, 'after' | 'monotonicMs' | 'wallUs'>;
   readonly logger: Logger;
-  readonly led: LedStreams;
+  readonly loads: Pick<LoadSources, 'replicas' | 'ledReplica'>;
   readonly traffic: () => Pick<TrafficTotals, 'inClientMsgs' | 'outClientMsgs'>;
   /** False while the console is switched off. */
   readonly isWanted: () => boolean;
@@ -122,8 +122,8 @@ export class History {
   /** Offers a series to each stream and consumer, and adds up the backlog. Yields after each of them. */
   *#sweepAll(): Generator<void> {
     let [unprocessed, outstanding] = [0, 0];
-    for (const stream of this.#parts.led.all()) {
-      if (stream !== undefined) {
+    for (const stream of this.#parts.loads.replicas()) {
+      if (stream.leads) {
         const { account, name } = stream;
         this.#offer(this.#streams, { account, stream: name, consumer: '' }, streamSample(stream));
         for (const progress of stream.progress()) {
@@ -144,7 +144,7 @@ export class History {
 
   /** Undefined: the stream or consumer was deleted, or another node leads it. */
   #read({ account, stream, consumer }: Charted): ActiveSample | undefined {
-    const led = this.#parts.led.find(account, stream);
+    const led = this.#parts.loads.ledReplica(account, stream);
     if (led === undefined || consumer === '') return led && streamSample(led);
     const [progress] = led.progress(consumer);
     return progress && consumerSample(progress);
@@ -165,7 +165,7 @@ interface ActiveSample extends Sample {
   readonly activeUs: number;
 }
 
-function streamSample({ lastSeq, messages, activeUs }: LedStream): ActiveSample {
+function streamSample({ lastSeq, messages, activeUs }: ReplicaLoad): ActiveSample {
   return { counters: [lastSeq], gauges: [messages], activeUs };
 }
 
