@@ -1,16 +1,19 @@
 /**
  * Plays each incident on simulated servers, and lets promtool evaluate the real rules on what was scraped. Exactly the
  * expected alerts must fire, with the labels of their installation, and all must end. `INCIDENT=text` plays only those
- * whose title contains the text.
+ * whose title contains the text. The same series show that the metrics move, and that the panels have data.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test as plainTest } from 'node:test';
+import { FAMILIES } from '../../src/server/monitoring/prometheus/index.ts';
 import { test } from '../harness/computing-test.ts';
 import { assertNoViolation } from '../sim/whole/scenario.ts';
 import { Stage } from '../sim/whole/stage.ts';
 import { World } from '../sim/whole/world.ts';
 import { ALERTS } from './alert-rules.ts';
+import { BUSY_DAY } from './busy-day.ts';
+import { DASHBOARDS } from './dashboards.ts';
 import { type Incident, INCIDENTS, Scene } from './incidents.ts';
 import { needsPromtool, testRules, testRulesIn } from './promtool.ts';
 import { INSTALLATION, labelText, Recording, SCRAPE_INTERVAL_S } from './recording.ts';
@@ -18,8 +21,14 @@ import { INSTALLATION, labelText, Recording, SCRAPE_INTERVAL_S } from './recordi
 const DEPLOYED = join(import.meta.dirname, '..', '..', 'deploy', 'monitoring');
 const MAX_RUN_MS = 3 * 3_600_000;
 const FIRING = 'ALERTS{alertstate="firing"}';
+/** They describe the machine or the configuration, or need more than a simulated server: see metrics.test.ts. */
+const CONSTANT_HERE =
+  /_(build_info|(connections|memory)_limit(_bytes)?|disk_size_bytes|without_series|event_loop_lag_seconds)$/;
+const ONLY = process.env['INCIDENT'];
 
-async function record({ world: options, play }: Incident): Promise<Recording> {
+const changedMetrics = new Set<string>();
+
+async function record({ world: options, play }: typeof BUSY_DAY): Promise<Recording> {
   const world = new World({ nodes: 1, ...options, seed: Number(process.env['SIM_SEED'] ?? 1) });
   const recording = new Recording(world);
   await world.run(async () => {
@@ -31,6 +40,7 @@ async function record({ world: options, play }: Incident): Promise<Recording> {
     await recording.minutes(1);
   }, MAX_RUN_MS);
   assertNoViolation(world.history);
+  for (const name of recording.changedMetrics()) changedMetrics.add(name.replace(/_bucket$/, ''));
   return recording;
 }
 
@@ -54,6 +64,21 @@ function judge(recording: Recording, { fires }: Incident): void {
   });
 }
 
+/** Panels of the process are left out, because a simulated server has none. */
+function judgePanels(recording: Recording): void {
+  const queries = DASHBOARDS.flatMap((dashboard) => dashboard.queries)
+    .map(({ expr }) => expr.replaceAll('$__rate_interval', '2m').replace(/"\$\w+"/g, '".*"'))
+    .filter((expr) => expr.includes('millrace_'));
+  const promql_expr_test = queries.map((expr) => ({
+    // The comparison drops NaN.
+    expr: `group(count_over_time(((${expr}) >= 0)[1h:${SCRAPE_INTERVAL_S}s]))`,
+    eval_time: `${recording.endS}s`,
+    exp_samples: [{ labels: '{}', value: 1 }],
+  }));
+  const input_series = recording.seriesFor(queries.join(' '));
+  testRules({ tests: [{ interval: `${SCRAPE_INTERVAL_S}s`, input_series, promql_expr_test }] });
+}
+
 test('every alert has an incident', () => {
   const caused = new Set(INCIDENTS.flatMap(({ fires }) => fires.map((name) => `Millrace${name}`)));
   assert.deepEqual([...caused].sort(), ALERTS.map(({ name }) => name).sort());
@@ -63,9 +88,21 @@ if (needsPromtool === false) {
   test('the summaries of the alerts read as intended', () => {
     testRulesIn(join(DEPLOYED, 'alerts.test.yml'));
   });
-  for (const incident of INCIDENTS.filter(({ title }) => title.includes(process.env['INCIDENT'] ?? ''))) {
+  for (const incident of INCIDENTS.filter(({ title }) => title.includes(ONLY ?? ''))) {
     test(`${incident.title}: ${incident.fires.join(', ') || 'no alert'}`, async () => {
       judge(await record(incident), incident);
+    });
+  }
+  test('on a busy day, every query of every panel has a result', async () => {
+    judgePanels(await record(BUSY_DAY));
+  });
+  if (ONLY === undefined) {
+    test('every metric has moved', () => {
+      const unmoved = FAMILIES.filter(({ name }) => !changedMetrics.has(name) && !CONSTANT_HERE.test(name));
+      assert.deepEqual(
+        unmoved.map(({ name }) => name),
+        [],
+      );
     });
   }
 } else {

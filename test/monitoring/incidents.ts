@@ -8,10 +8,10 @@ import { Authority } from '../harness/certificates.ts';
 import { faulty, withFaulty } from '../sim/bug-search.ts';
 import type { Client } from '../sim/whole/clients/client.ts';
 import { Device } from '../sim/whole/clients/device.ts';
-import { api, type Delivery, fetch, settledMembers } from '../sim/whole/clients/jetstream.ts';
+import { api, type Delivery, fetch, settledMembers, streamInfo } from '../sim/whole/clients/jetstream.ts';
 import { DutyOperator } from '../sim/whole/disasters/duty-operator.ts';
 import { Directory, type File } from '../sim/whole/machine/volume.ts';
-import { createStream } from '../sim/whole/scenario.ts';
+import { createStream, restartLeader } from '../sim/whole/scenario.ts';
 import type { ServerNode } from '../sim/whole/server-node.ts';
 import type { Stage } from '../sim/whole/stage.ts';
 import type { World, WorldOptions } from '../sim/whole/world.ts';
@@ -55,6 +55,10 @@ export class Scene {
 
   async call(request: string, body?: object): Promise<void> {
     await this.stage.eventually(request, () => api(this.client, request, body));
+  }
+
+  async configOf(stream: string): Promise<object> {
+    return (await this.stage.eventually(stream, () => streamInfo(this.client, stream))).config;
   }
 
   /** The stream may refuse the messages. */
@@ -115,6 +119,22 @@ const OF_WORKERS: readonly Incident[] = [
       await scene.minutes(1, () => scene.work('+ACK'));
     },
   })),
+  {
+    title: 'the subscriber of a push consumer dies with all jobs, and then the leader fails',
+    fires: ['ConsumerStuck'],
+    world: CLUSTER,
+    async play(scene) {
+      const die = scene.client.subscribe('pushed', () => undefined);
+      await scene.queue(50, {}, { deliver_subject: 'pushed' });
+      await scene.world.sleep(1000);
+      die();
+      await restartLeader(scene.stage, 'Q');
+      await scene.minutes(7);
+      scene.client.subscribe('pushed', ({ reply }) => {
+        scene.client.publish(reply, '+ACK');
+      });
+    },
+  },
   {
     title: 'a worker hangs, but its library keeps fetching',
     fires: ['ConsumerStuck', 'ConsumerRedelivers'],
@@ -352,7 +372,7 @@ const OF_NODES: readonly Incident[] = [
 
 const OF_COPIES: readonly Incident[] = [
   {
-    title: 'the origin of a mirror is deleted, and later created again',
+    title: 'the origin of a mirror is missing, and later is deleted and created again',
     fires: ['MirrorFailing', 'MirrorStopped'],
     async play(scene) {
       await scene.stream('COPY', { mirror: { name: 'UP' } });
