@@ -159,9 +159,10 @@ export class Kubernetes {
     await sh(`${inOld} statefulset --all --cascade=orphan; ${inOld} pods --all --grace-period 1`);
     await sh(`kubectl delete namespace ${this.#namespace} --ignore-not-found`);
     if (this.#namespace === OWN) await sh(`kubectl create namespace ${OWN}`);
-    await sh(
-      'kubectl delete validatingadmissionpolicy,validatingadmissionpolicybinding millrace-shrink-guard --ignore-not-found',
-    );
+    const deleteGuards = 'kubectl delete validatingadmissionpolicy,validatingadmissionpolicybinding';
+    await sh(`${deleteGuards} -l app.kubernetes.io/component=shrink-guard`);
+    // The policy of 0.2.0 has no label.
+    await sh(`${deleteGuards} millrace-shrink-guard --ignore-not-found`);
   }
 
   async describe(): Promise<string> {

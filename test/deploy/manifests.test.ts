@@ -31,6 +31,28 @@ test('the Prometheus operator gets the alerts that Prometheus has: run "npm run 
   assert.deepEqual(schemaProblems(rule), []);
 });
 
+test('an installation with a namespace of its own has an admission policy of its own', () => {
+  const expected = new Map([
+    ['k8s-base', 'millrace-shrink-guard'],
+    ['k8s-small', 'millrace-shrink-guard'],
+    ['k8s-production', 'millrace-shrink-guard.millrace'],
+    ['k8s-monitoring', 'millrace-shrink-guard.millrace'],
+    ['helm-production', 'millrace-shrink-guard.queues.millrace'],
+  ]);
+  for (const rendered of allRendered()) {
+    const bindings = rendered.ofKind('ValidatingAdmissionPolicyBinding');
+    const name = expected.get(rendered.name);
+    assert.deepEqual(
+      [
+        ...rendered.names('ValidatingAdmissionPolicy'),
+        ...bindings.flatMap(({ metadata, spec }) => [metadata.name, spec!['policyName']]),
+      ],
+      name === undefined ? [] : [name, name, name],
+      rendered.name,
+    );
+  }
+});
+
 for (const rendered of allRendered()) {
   describe(rendered.name, () => {
     test('every resource fits the schema of its kind', () => {
@@ -125,6 +147,7 @@ for (const rendered of allRendered()) {
       assert.ok(
         rendered.servers.template.spec.terminationGracePeriodSeconds! * 1000 > 10_000 + options.lameDuckDurationMs,
       );
+      assert.equal(options.log.format, rendered.name === 'helm-single' ? 'json' : 'text');
       assert.equal(port('monitor'), options.monitoring?.port);
       if (options.cluster !== undefined) assert.equal(port('cluster'), options.cluster.port);
       assert.equal(port('client') ?? port('nats'), options.port);

@@ -123,6 +123,7 @@ config:
   profiling: { enabled: false }
 
   serverNamePrefix: ''
+  logFormat: text # or json
   merge: {}
   patch: []
 
@@ -224,5 +225,9 @@ test:
 
 # Allows config.cluster.replicas to fall by one: name the last pod, once `millrace server peer-remove` has emptied it.
 removedPod: ''
+
+# An admission policy that refuses to stop nodes of a cluster with more than three, also for `helm rollback` and Argo CD.
+# Creating it takes a cluster administrator.
+shrinkGuard: { enabled: true }
 
 extraResources: []

@@ -1,9 +1,11 @@
 # Refuses manifests that have fewer nodes than are running. Applying them would stop the surplus nodes at once, with the
 # streams that they hold. `kubectl scale` is still allowed, for a node that `millrace server peer-remove` has emptied.
+# It covers all namespaces, so an installation stays guarded as long as any such policy exists. See also ../own-guard.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: millrace-shrink-guard
+  labels: { app.kubernetes.io/component: shrink-guard }
 spec:
   matchConstraints:
     objectSelector: { matchLabels: { app: millrace } }
@@ -19,6 +21,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: millrace-shrink-guard
+  labels: { app.kubernetes.io/component: shrink-guard }
 spec:
   policyName: millrace-shrink-guard
   validationActions: [Deny]

@@ -12,6 +12,7 @@ configMapGenerator:
   - name: millrace
     behavior: merge
     files: [clients.conf, peers.conf]
+transformers: [../own-guard]
 patches:
   - path: stateful-set.yaml
 # The base's tag does not reach the containers that are added here.

@@ -744,6 +744,53 @@ spec:
       app.kubernetes.io/component: nats
       app.kubernetes.io/instance: millrace
       app.kubernetes.io/name: millrace
+
+---
+# Source: millrace/templates/shrink-guard.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: millrace-shrink-guard.queues.millrace
+  labels:
+    app.kubernetes.io/name: millrace
+    app.kubernetes.io/instance: millrace
+    app.kubernetes.io/component: shrink-guard
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: millrace-0.3.0
+spec:
+  matchConstraints:
+    namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: "queues" } }
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [statefulsets]
+        resourceNames: [millrace]
+  validations:
+    - expression: >-
+        object.spec.replicas >= oldObject.spec.replicas ||
+        object.spec.replicas == oldObject.spec.replicas - 1 &&
+        has(object.metadata.annotations) && 'millrace/removed-pod' in object.metadata.annotations
+      messageExpression: >-
+        'the cluster has ' + string(oldObject.spec.replicas) + ' nodes, and this revision would stop all but ' +
+        string(object.spec.replicas) + ': raise config.cluster.replicas, or remove nodes as docs/kubernetes.md says'
+---
+# Source: millrace/templates/shrink-guard.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: millrace-shrink-guard.queues.millrace
+  labels:
+    app.kubernetes.io/name: millrace
+    app.kubernetes.io/instance: millrace
+    app.kubernetes.io/component: shrink-guard
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: millrace-0.3.0
+spec:
+  policyName: millrace-shrink-guard.queues.millrace
+  validationActions: [Deny]
 ---
 # Source: millrace/templates/test.yaml
 apiVersion: v1

@@ -37,6 +37,7 @@ data:
       },
       "lame_duck_duration": "30s",
       "lame_duck_grace_period": "10s",
+      "log_format": "json",
       "pid_file": "/var/run/nats/nats.pid",
       "port": 4222,
       "resolver": {
@@ -135,7 +136,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: d648b00589f01de288d5a8f91a972c3810ef7afdab082c41a509702190b4760a
+        checksum/config: 370cabb6a0e12ebef8a811d78137d3e00176d0ca2f9f6448d25fe28ba5b1620c
         prometheus.io/port: "9222"
         prometheus.io/scrape: "true"
       labels:

@@ -232,6 +232,8 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  labels:
+    app.kubernetes.io/component: shrink-guard
   name: millrace-shrink-guard
 spec:
   matchConstraints:
@@ -256,6 +258,8 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
+  labels:
+    app.kubernetes.io/component: shrink-guard
   name: millrace-shrink-guard
 spec:
   policyName: millrace-shrink-guard

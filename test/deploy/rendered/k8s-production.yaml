@@ -417,7 +417,9 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: millrace-shrink-guard
+  labels:
+    app.kubernetes.io/component: shrink-guard
+  name: millrace-shrink-guard.millrace
   namespace: millrace
 spec:
   matchConstraints:
@@ -442,10 +444,12 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: millrace-shrink-guard
+  labels:
+    app.kubernetes.io/component: shrink-guard
+  name: millrace-shrink-guard.millrace
   namespace: millrace
 spec:
-  policyName: millrace-shrink-guard
+  policyName: millrace-shrink-guard.millrace
   validationActions:
   - Deny
 ---

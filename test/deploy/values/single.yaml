@@ -1,6 +1,7 @@
 config:
   cluster: { enabled: false }
   jetstream: { fileStore: { pvc: { enabled: false } }, memoryStore: { enabled: false } }
+  logFormat: json
   monitor: { port: 9222 }
   resolver: { enabled: true, merge: { type: full } }
 fullnameOverride: queue

@@ -3,6 +3,7 @@
 {{- if .Values.config.gateway.enabled }}{{ fail "config.gateway: this server has none; docs/kubernetes.md says what to do instead" }}{{ end }}
 {{- if and .Values.config.mqtt.enabled (not (or .Values.config.jetstream.enabled .Values.config.leafnodes.enabled)) }}{{ fail "config.mqtt: sessions are stored in streams, so set config.jetstream.enabled" }}{{ end }}
 {{- if contains "$tplYaml" (toJson .Values) }}{{ fail "values with $tplYaml are not supported: write out what they stand for" }}{{ end }}
+{{- if not (has (default "text" .Values.config.logFormat) (list "text" "json")) }}{{ fail "config.logFormat: expected text or json" }}{{ end }}
 {{- include "millrace.checkShrinking" . }}
 {{- with .Values.config }}
 {{- if and .cluster.enabled .jetstream.enabled (lt (int .cluster.replicas) 2) }}{{ fail "config.cluster.replicas: a cluster needs two nodes at least, and three to survive the loss of one; for a single node set config.cluster.enabled to false" }}{{ end }}

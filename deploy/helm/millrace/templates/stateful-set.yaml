@@ -89,6 +89,10 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "millrace.metadata" (dict "root" . "name" (include "millrace.statefulSetName" .)) | nindent 2 }}
+  {{- if eq (default "" .Values.removedPod) (printf "%s-%d" (include "millrace.statefulSetName" .) (int $config.cluster.replicas)) }}
+  # For the admission policy. A name that was kept from before the cluster grew again does not count.
+  annotations: { millrace/removed-pod: {{ .Values.removedPod }} }
+  {{- end }}
 spec:
   serviceName: {{ include "millrace.headlessName" . }}
   replicas: {{ ternary $config.cluster.replicas 1 $config.cluster.enabled }}
