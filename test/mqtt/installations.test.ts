@@ -114,7 +114,10 @@ for (const [limit, terms] of Object.entries({
       }
       const { got: wills } = await listen(stage, 'state.*');
       const polite = await connect(stage, 'polite', { ...LASTING, will: willOf('polite') });
-      const lost = await connect(stage, 'lost', { ...LASTING, will: { ...willOf('lost'), payload: Buffer.alloc(8 * KIB) } });
+      const lost = await connect(stage, 'lost', {
+        ...LASTING,
+        will: { ...willOf('lost'), payload: Buffer.alloc(8 * KIB) },
+      });
       const sensor = await connect(stage, 'sensor', { version: 5 });
       await sensor.publish('kept', 'x', { qos: 1, retain: true });
       const messageId = sensor.send('data', 'held'.padEnd(KIB), { qos: 2 });
