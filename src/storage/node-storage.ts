@@ -42,7 +42,7 @@ export type Durability = 'forced' | 'configured' | 'lagging' | 'private';
 
 const LAGGING_SYNC_MS = 1_000;
 /** Counters of peers get a batch of their own when there was no other for this long. */
-const PEER_COUNTERS_MS = 500;
+const PEER_COUNTERS_MS = 200;
 /** Keys deleted per batch when a group is deleted. */
 const DESTROY_SLICE = 512;
 /** Reading this many keys takes about as long as opening another iterator. */

@@ -6,7 +6,7 @@
  * higher than the counter on the receiver's disk at start, the receiver has lost promises. Only the first answer of
  * each peer counts, because later ones include promises of the current process; for the same reason, no promise is sent
  * to a peer before it has answered. Counters are sent together with promises, and with beats to all other peers,
- * because the receiver of a promise may lose its memory as well. Counters of peers are written within a second. So
+ * because the receiver of a promise may lose its memory as well. Counters of peers are written within half a second. So
  * a disk that loses synced data is detected, unless all peers lose power at the same moment. A leader sends its counter
  * with its next message, a heartbeat after a commit at the latest.
  */

@@ -115,7 +115,7 @@ export const PLANTED_BUGS = {
       }),
     ],
     symptom: /got message \d+ of \S+ after|messages of data/,
-    seed: 1,
+    seed: 2,
     needs: 'devices',
   },
   repeatedRelease: {
