@@ -227,7 +227,7 @@ test:
 removedPod: ''
 
 # An admission policy that refuses to stop nodes of a cluster with more than three, also for `helm rollback` and Argo CD.
-# Creating it takes a cluster administrator.
-shrinkGuard: { enabled: true }
+# Enable it if you can: creating it takes a cluster administrator, which nothing else in this chart does.
+shrinkGuard: { enabled: false }
 
 extraResources: []

@@ -6,3 +6,4 @@ promExporter: { podMonitor: { enabled: true } }
 config:
   cluster: { replicas: 5 }
   jetstream: { fileStore: { pvc: { size: 100Gi, storageClassName: fast } } }
+shrinkGuard: { enabled: true }

@@ -1,11 +1,11 @@
 {{- /*
 `helm rollback` applies stored manifests and Argo CD renders without a cluster, so the check in _checks.tpl sees neither.
-Up to three nodes there is no policy, so that these install without rights beyond their namespace.
+Up to three nodes there is no policy: a cluster that grows gets it with its fourth node.
 */}}
 {{- $config := .Values.config }}
 {{- $isLarge := and $config.jetstream.enabled $config.cluster.enabled (gt (int $config.cluster.replicas) 3) }}
 {{- $hasPolicies := semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version }}
-{{- if and $isLarge $hasPolicies (dig "shrinkGuard" "enabled" true .Values.AsMap) }}
+{{- if and $isLarge $hasPolicies (dig "shrinkGuard" "enabled" false .Values.AsMap) }}
 {{- $namespace := default .Release.Namespace .Values.namespaceOverride }}
 {{- $servers := include "millrace.statefulSetName" . }}
 {{- $name := printf "millrace-shrink-guard.%s.%s" $namespace $servers }}
