@@ -108,6 +108,8 @@ class Disaster {
   readonly #forgetful = new Set<ServerNode>();
   #isBusy = true;
   #hasCrashed = false;
+  /** True from the choice of a crash until its node runs again. The round must not end meanwhile. */
+  #isCrashing = false;
 
   constructor(cast: Cast, round: Round, isRelaxed: boolean) {
     this.#cast = cast;
@@ -133,7 +135,7 @@ class Disaster {
       () => `all nodes are healthy (${operator.problem})`,
       async () => {
         await world.sleep(2000 * stage.random.next());
-        return (await operator.attend()) && this.#allServe(before, held);
+        return (await operator.attend()) && (await this.#allServe(before, held)) && !this.#isCrashing;
       },
     );
     for (const node of world.nodes) node.onLog = undefined;
@@ -238,7 +240,8 @@ class Disaster {
       node.onLog = (event, { stream }) => {
         if (event === 'node.amnesia') this.#forgetful.add(node);
         if (event === 'group.appointed') this.#rescued.add(stream);
-        if (event === 'rescue.begun' && this.#round.crashesInRescue && !this.#hasCrashed) void this.#crash();
+        if (event === 'rescue.begun' && this.#round.crashesInRescue && !this.#hasCrashed)
+          void this.#crash().then(() => (this.#isCrashing = false));
         // With relaxed syncs, what a late node has of the lost end may be given up without an operator.
         if (event === 'group.discarded' && this.#isRelaxed && this.#isLate(node)) operator.givenUp.add(node);
       };
@@ -258,6 +261,7 @@ class Disaster {
     const { stage, operator } = this.#cast;
     const { world, random } = stage;
     this.#hasCrashed = true;
+    this.#isCrashing = true;
     await world.sleep(random.pick([10, 100, 1000]) * random.next());
     const node = random.pick(operator.present);
     const { isRunning: wasRunning } = node;
