@@ -3,6 +3,7 @@
 /**
  * Folders whose files run in one process. They test the same code, which is then loaded and optimised once. Their tests
  * must leave the process as they found it. An uncaught error fails the folder; run one file to see which test caused it.
+ * A file belongs to the first folder that has it.
  */
 const SHARED_FOLDERS = [
   'api',
@@ -16,12 +17,13 @@ const SHARED_FOLDERS = [
   'mqtt',
   'protocol',
   'raft',
+  'sim/whole/scenarios',
   'sim',
   'storage',
   'stream',
 ];
 
-/** Files of those folders that keep a process of their own: they start others, measure memory, or use computing-test.ts. */
+/** Files of those folders that keep a process of their own: they start others, measure memory, or compute for long. */
 const ALONE = [
   'jetstream/advisories',
   'leafnode/cluster-processes',
@@ -35,6 +37,7 @@ const ALONE = [
   'monitoring/console-browser',
   'monitoring/exporter',
   'mqtt/clients',
+  'sim/whole/simulation',
   'storage/denied-access',
   'storage/disk-full',
   'storage/flips',

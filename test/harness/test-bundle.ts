@@ -59,7 +59,7 @@ export async function bundleTests(directory: string, sources: readonly string[])
 export function programOf(directory: string, { name, files }: TestProcess): string {
   const bundled = files.map((file) => file.replace(/ts$/, 'mjs'));
   if (bundled.length === 1) return join(directory, bundled[0]!);
-  const program = join(directory, `${name}.mjs`);
+  const program = join(directory, `${name.replaceAll('/', '-')}.mjs`);
   writeFileSync(program, [`${UNTRACKED_PROMISES}.mjs`, ...bundled].map((file) => `import './${file}';\n`).join(''));
   return program;
 }
