@@ -12,7 +12,7 @@ const MIN_PLACES = 8;
 
 export interface StrangerBounds {
   readonly most: number;
-  /** They may use at most this share of the files that the process may open. */
+  /** They may use at most this share of the open files that are not kept back for storage. */
   readonly shareOfFiles: number;
   /** Undefined: the listener limits the time of each step of a login itself. */
   readonly limitMs?: number | undefined;
@@ -64,7 +64,7 @@ export class Strangers {
     this.#runtime = parts.runtime;
     this.#log = new LimitedLog(parts.runtime, parts.logger);
     this.#listener = listener;
-    this.#most = Math.min(most, Math.max(MIN_PLACES, Math.floor(openFileShares().limit * shareOfFiles)));
+    this.#most = Math.min(most, Math.max(MIN_PLACES, Math.floor(openFileShares().clientsEnd * shareOfFiles)));
     this.#limitMs = limitMs;
   }
 
