@@ -8,7 +8,7 @@ import { devicesPlanOf, planOf, simulateServers } from './simulation.ts';
 
 const SEEDS = [1, 2];
 /** Seeds that once revealed a defect. A change of the product changes their timing, so each defect has its own test too. */
-const REGRESSIONS = [10, 79, 85, 116, 169, 337, 50, 176, 2558, 2924, 3092, 3362, 4436];
+const REGRESSIONS = [10, 79, 85, 116, 169, 337, 50, 176, 2558, 2924, 3092, 3362, 4436, 5022];
 const DISASTER_SEEDS = [1, 2, 3, 4, 13, 17, 250];
 /** Most seeds that may pass before one must reveal a planted bug. */
 const LUCKY_SEEDS = 150;

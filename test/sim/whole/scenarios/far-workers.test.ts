@@ -245,6 +245,8 @@ scenario('requests made with +NXT or with long headers go on at the next leader'
   const headers = { Baggage: 'x'.repeat(2_000) };
   client.publish(NEXT, JSON.stringify(LONG_PULL) + ' '.repeat(2_000), { reply: inbox, headers });
   await jobs.allDrills(node, ['stepDown', 'kill']);
+  // The last jobs of the drill may still be on their way.
+  await stage.world.sleep(100);
 
   // From the last message of that request on, the worker always has one request for one message open.
   for (let left = LONG_PULL.batch - got.length; left > 1; left--) await stage.operator.admin.request('job', 'x');

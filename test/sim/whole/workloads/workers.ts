@@ -67,14 +67,10 @@ export class Worker {
     const stage = this.#stage;
     const { reads, config = {} } = this.#kind;
     const consumer = `${stream}.${client.name}`;
-    const note = ({ seq }: Delivery): void => void this.got.add(seq);
     if (reads === 'ordered push') {
-      new OrderedConsumer(stage.world, client, stream, note);
+      new OrderedConsumer(stage.world, client, stream, ({ seq }) => void this.got.add(seq));
     } else if (reads === 'ordered pull') {
-      const ephemeral = { name: client.name, ...ORDERED };
-      const body = { stream_name: stream, config: ephemeral };
-      await stage.eventually(`${consumer} is created`, () => api(client, `CONSUMER.CREATE.${consumer}`, body));
-      new DefaultConsume(stage.world, client, consumer, note);
+      await this.#pullInOrder(stream, client.name);
     } else if (reads === 'push') {
       const inbox = client.newInbox();
       const queue = config['deliver_group'] as string | undefined;
@@ -85,6 +81,20 @@ export class Worker {
       if (reads === 'consume') new DefaultConsume(stage.world, client, consumer, (job) => void this.#work(job));
       else void this.#fetch(consumer);
     }
+  }
+
+  /** A client replaces its consumer after any gap. The server may leave one only before the first message. */
+  async #pullInOrder(stream: string, name: string): Promise<void> {
+    const { client } = this;
+    const consumer = `${stream}.${name}`;
+    const body = { stream_name: stream, config: { name, ...ORDERED } };
+    await this.#stage.eventually(`${consumer} is created`, () => api(client, `CONSUMER.CREATE.${consumer}`, body));
+    let firstConsumerSeq: number | undefined;
+    new DefaultConsume(this.#stage.world, client, consumer, ({ seq, consumerSeq }) => {
+      if (firstConsumerSeq === undefined && consumerSeq > 1) void this.#pullInOrder(stream, `${name}_`);
+      firstConsumerSeq ??= consumerSeq;
+      if (firstConsumerSeq === 1) this.got.add(seq);
+    });
   }
 
   async #fetch(consumer: string): Promise<never> {
