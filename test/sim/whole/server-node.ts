@@ -39,7 +39,7 @@ export class ServerNode {
   shortageMiB = 880;
   /** True if the script has damaged the node's data, so that the log may say so. */
   isDamaged = false;
-  /** The events that its processes have logged. */
+  /** The events that its processes have logged, and the wordings of those that have one. */
   readonly logged = new Set<string>();
   /** Called with each line of the log. */
   onLog: ((event: string, fields: Readonly<Record<string, unknown>>) => void) | undefined;
@@ -194,6 +194,7 @@ export class ServerNode {
       const write = (fields: object, event: string): void => {
         if (!process.isAlive) return;
         this.logged.add(event);
+        if ('msg' in fields) this.logged.add(String(fields.msg));
         history.note(this.name, event, { ...bound, ...fields });
         for (const bug of exceptionsInFields(fields)) history.violation(`${this.name} logged ${event}: ${bug}`);
         // A replica that has given up its history finds its log without a beginning.
