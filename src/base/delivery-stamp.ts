@@ -25,7 +25,7 @@ export function isOneWitness(list: string): boolean {
   return list !== NO_WITNESSES && !list.includes(WITNESS_SEPARATOR);
 }
 
-/** What a consumer wants to learn about the arrival of a message. */
+/** A consumer's request to learn about the arrival of a message. */
 export interface DeliveryTracking {
   /** True if an ack that names the worker must follow (worker-receipt.ts). */
   wantsReceipt: boolean;

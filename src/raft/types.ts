@@ -301,7 +301,7 @@ export interface Fork {
   readonly hasWrites: boolean;
 }
 
-/** What a rescue needs to know about a replica. Plain data, which travels between nodes. */
+/** The facts by which a rescue judges a replica. Nodes send them to each other, so they are plain data. */
 export interface Standing {
   /** `behind`: it has lost promises, but its checkpoint and log are sound. `damaged`: a part of them is not. */
   readonly condition: 'whole' | 'behind' | 'damaged';

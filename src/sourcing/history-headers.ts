@@ -11,7 +11,7 @@ const MIRROR_END = 'Millrace-Mirror-End';
 /** In the answer of an origin that has checked the mirror's end. */
 const STORAGE = 'Millrace-Origin-Storage';
 
-/** What a mirror or source has copied so far. */
+/** The history that a mirror or source has copied so far. */
 export interface Copied {
   /** Identity of the stream that the messages come from; empty if unknown. */
   readonly identity: string;

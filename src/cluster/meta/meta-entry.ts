@@ -229,7 +229,7 @@ export class MetaEntry {
     if (this.firstGroup === ALL_GROUPS) void this.#keeper!.update({ firstGroup }).catch(() => undefined);
   }
 
-  /** What this node waits for before it founds a cluster: routes and names. Undefined: it is not about to found one. */
+  /** Returns the routes and nodes that this node awaits to found a cluster. Undefined: it is not about to found one. */
   awaitedFounders(): readonly string[] | undefined {
     const participants = this.#formation?.participants();
     if (participants === undefined) return undefined;

@@ -95,7 +95,7 @@ async function askLeaders(
   return (await Promise.all(Array.from(new Set(leaders), ask))).flat();
 }
 
-/** Of several entries for one group, the last one counts. */
+/** Keeps the last entry of each group. */
 function byGroup(streams: readonly DiagnosedStream[]): ReadonlyMap<GroupId, DiagnosedStream> {
   return new Map(streams.map((stream) => [stream.group, stream]));
 }

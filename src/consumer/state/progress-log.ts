@@ -44,7 +44,7 @@ const STEP = {
   handOut: 20,
   giveBack: 21,
   explain: 22,
-  // The same for apply level 6.
+  // A leader takes these steps only when all nodes know apply level 6.
   witnesses: 23,
   resend: 24,
   redirect: 25,

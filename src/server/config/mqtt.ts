@@ -61,7 +61,7 @@ export const MQTT = {
 
   /** Most messages that wait for an absent session or a shared subscription. The oldest are dropped. */
   maxQueuedMessages: option('max_queued_messages', count, 100_000, LIMIT),
-  /** The same in bytes, also while the client is connected. Undefined: it follows the storage limit. */
+  /** Limits a session's queue in bytes, also while its client is connected. Undefined: follows the storage limit. */
   maxQueuedBytes: optional('max_queued_bytes', storageSize({ min: -1 }), {
     settle: (given) => (given === undefined ? given : orInfinity(given)),
     show: (value) => (value === Infinity ? 0 : value),

@@ -25,7 +25,7 @@ export interface LogSink {
   close(): void;
 }
 
-/** What a sink uses when its destination fails. */
+/** A sink writes and warns through these when its destination fails. */
 export interface SinkFallback {
   readonly stderr: LogSink;
   /** Logs a warning about the log itself. */

@@ -75,7 +75,7 @@ export interface TrafficTotals {
   readonly totalConnections: number;
   readonly slowConsumers: number;
   readonly staleConnections: number;
-  /** The same two counts for leaf links. */
+  /** The numbers of leaf links that the server has closed as slow, and as stale. */
   readonly slowLeafLinks: number;
   readonly staleLeafLinks: number;
   readonly stalledClients: number;

@@ -19,7 +19,7 @@ const CONGESTED_BYTES = 4 * 1024 * 1024;
 /** Part of the memory limit for each open target. A waiting pull request takes about 1 KiB of the heap. */
 const LIMIT_BYTES_PER_TARGET = 8 * 1024;
 
-/** What all outlets of a node share. */
+/** The state that all outlets of a node share. */
 export interface OutletShare {
   /** The number of open targets. One frame can bring 100,000 pull requests, too fast for any measuring. */
   targets: number;

@@ -51,7 +51,7 @@ export class ClusterUsage {
     return sumOfUsage(usages);
   }
 
-  /** What the account's streams with `tier` replicas would use if all that have `max_bytes` were full. */
+  /** Returns the usage of the account's streams with `tier` replicas, counting those with `max_bytes` as full. */
   whenFull(account: string, storage: Storage, tier: number): number {
     const told = this.#unlimited.get(account);
     let sum = 0;

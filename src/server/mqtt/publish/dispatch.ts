@@ -25,7 +25,7 @@ const MESSAGE_ID = 'Nats-Msg-Id';
 /** Gathers the answers of the streams to one message. The first failure counts. */
 export class Receipts implements Awaiting {
   failure: StoreError | undefined;
-  /** What `$MQTT_msgs` has answered to a message with an id. */
+  /** The answer of `$MQTT_msgs` to a message with an id. */
   outcome: 'stored' | 'duplicate' | StoreError | undefined;
   #open = 1;
   readonly #settled: (receipts: Receipts) => void;

@@ -43,7 +43,7 @@ export function mayTakeOver({ filters, will }: SessionRecord, users: Handover): 
   );
 }
 
-/** The same for a message that the session has yet to publish. */
+/** True if the new user may take over a message that the session has yet to publish. */
 export function mayTakeOverMessage({ subject }: { readonly subject: string }, { from, to }: Handover): boolean {
   const bytes = Buffer.from(subject);
   return !mayPublish(from, bytes) || mayPublish(to, bytes);

@@ -10,7 +10,7 @@ import { Share, type ShareMember } from './share.ts';
 export class Shares {
   readonly #context: BrokerContext;
   readonly #stores: Records & { readonly consumers: Consumers };
-  /** Those with members on this node, by key. */
+  /** The shared subscriptions that have members on this node, by key. */
   readonly #here = new Map<string, Share>();
 
   constructor(context: BrokerContext, stores: Records & { readonly consumers: Consumers }) {
