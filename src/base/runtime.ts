@@ -136,3 +136,7 @@ export class SystemRuntime implements Runtime {
     return Math.random();
   }
 }
+
+export function pause(runtime: Pick<Runtime, 'after'>, delayMs: number): Promise<void> {
+  return new Promise((resolve) => runtime.after(delayMs, resolve));
+}

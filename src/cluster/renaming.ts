@@ -3,7 +3,7 @@
  * as `UNNAMED_NODE`. That node is this one, so each group may continue alone under the new name, and the catalogue
  * treats it as a move of each stream. Every step is derived from what is stored, and is repeated after a crash.
  */
-import type { Runtime } from '../base/runtime.ts';
+import { pause, type Runtime } from '../base/runtime.ts';
 import { META_GROUP, type GroupId, type GroupStatus, type RaftHost } from '../raft/index.ts';
 import type { MetaMember } from './meta/meta-member.ts';
 import { type StreamAssignment, UNNAMED_NODE } from './types.ts';
@@ -33,7 +33,7 @@ export class Renaming {
     const hasOthers = [...voters, ...learners].some((node) => node !== host.node && node !== UNNAMED_NODE);
     if (hasOthers || catalogue.wasRemoved(UNNAMED_NODE)) return;
     if (!voters.includes(host.node)) host.care(META_GROUP)?.continueAlone();
-    while (meta.status?.ready !== true) await new Promise<void>((resolve) => runtime.after(POLL_MS, resolve));
+    while (meta.status?.ready !== true) await pause(runtime, POLL_MS);
     await writer.changeNode('admit', host.node);
     const streams = catalogue.accounts().flatMap((account) => catalogue.streams(account));
     await Promise.all(streams.map((stream) => this.#move(stream)));

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import type { FileSystem, VolumeSpace } from '../base/file-system.ts';
 import type { Logger } from '../base/logger.ts';
-import type { Runtime, Timer } from '../base/runtime.ts';
+import { pause, type Runtime, type Timer } from '../base/runtime.ts';
 
 const RESERVE_FILE = 'reserve';
 const MIB = 1024 * 1024;
@@ -93,7 +93,7 @@ export class DiskSpace {
       () => false,
     );
     if (hadReserve) await this.#giveUpReserve();
-    else await new Promise<void>((resolve) => this.#runtime.after(RETRY_MS, resolve));
+    else await pause(this.#runtime, RETRY_MS);
     await this.#look();
   }
 

@@ -2,6 +2,7 @@
  * Owns changing which nodes hold a stream: choosing the nodes, and the change of the catalogue that starts the move.
  * All calls that scale or move streams use it.
  */
+import { pause } from '../../base/runtime.ts';
 import {
   JETSTREAM_UNAVAILABLE,
   noSuitablePeers,
@@ -56,7 +57,7 @@ export async function lastingReconfiguration(
   const untilMs = runtime.monotonicMs() + SCALE_DOWN_WAIT_MS;
   let latest = assignment;
   while (isScalingDown(latest) && runtime.monotonicMs() < untilMs) {
-    await new Promise<void>((resolve) => runtime.after(SCALE_DOWN_CHECK_MS, resolve));
+    await pause(runtime, SCALE_DOWN_CHECK_MS);
     latest = catalogue.streamOfGroup(assignment.group) ?? latest;
   }
   return reconfigurationOf(latest);

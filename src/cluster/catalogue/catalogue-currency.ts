@@ -8,7 +8,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { pause, type Runtime } from '../../base/runtime.ts';
 import type { GroupId, GroupStatus } from '../../raft/index.ts';
 import type { Requests } from '../requests.ts';
 
@@ -71,7 +71,7 @@ export class CatalogueCurrency {
         newGroupsBeginAt(nextGroup());
         return;
       }
-      await new Promise<void>((resolve) => this.#options.runtime.after(RETRY_MS, resolve));
+      await pause(this.#options.runtime, RETRY_MS);
     }
     await new Promise<never>(() => undefined);
   }

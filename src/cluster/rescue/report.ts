@@ -1,6 +1,6 @@
 /** Owns the report of a rescue: the plan before it, and afterwards what has really become of each stream. */
 import type { NodeId } from '../../base/brand.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { pause, type Runtime } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { RescuedStream, RescueReport } from '../types.ts';
 import { nodesThatAre } from './diagnosis.ts';
@@ -76,7 +76,7 @@ async function awaitOutcomes(
       ({ group }) => outcomes.get(group)!.state !== 'serves' && nowMs - (ledMs.get(group) ?? startMs) < STOPPED_MS,
     );
     if (awaited.length === 0 || nowMs - startMs > COPYING_MS) return outcomes;
-    await new Promise<void>((resolve) => runtime.after(POLL_MS, resolve));
+    await pause(runtime, POLL_MS);
   }
 }
 

@@ -10,7 +10,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { pause, type Runtime } from '../../base/runtime.ts';
 import { type GroupId, META_GROUP, type Term } from '../../raft/index.ts';
 import { MAX_META_VOTERS } from '../meta/formation-protocol.ts';
 import { diagnose, type Diagnosis, needsNoOperator } from './diagnosis.ts';
@@ -102,7 +102,7 @@ export class RescueRun {
           !isAutomatic || (stream.storage === 'file' && needsNoOperator(stream));
         return stopped.filter((stream) => isWithinReach(stream, surveys) && isAllowed(stream));
       }
-      await this.#pause();
+      await pause(runtime, POLL_MS);
     }
   }
 
@@ -162,7 +162,7 @@ export class RescueRun {
         if (!(error instanceof UnavailableError) || runtime.monotonicMs() > endMs) throw error;
         this.#metaLeader = undefined;
       }
-      await this.#pause();
+      await pause(runtime, POLL_MS);
     }
   }
 
@@ -176,9 +176,5 @@ export class RescueRun {
 
   #ask<S extends Step>(node: NodeId, step: S, question: Omit<Question<S>, 'id'>): Promise<Answer<S>> {
     return this.#options.steps.ask(node, step, { ...question, id: this.#options.id });
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => this.#options.runtime.after(POLL_MS, resolve));
   }
 }

@@ -5,6 +5,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { Logger } from '../../base/logger.ts';
 import { randomToken } from '../../base/random-token.ts';
+import { pause } from '../../base/runtime.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { KnownNodes } from '../known-nodes.ts';
 import type { Rescue, RescueListener, RescueReport } from '../types.ts';
@@ -103,7 +104,7 @@ export class ClusterRescue implements Rescue {
       } catch (error) {
         if ((error as Error).message !== CLAIMED || runtime.monotonicMs() > endMs) throw error;
       }
-      await new Promise<void>((resolve) => runtime.after(POLL_MS, resolve));
+      await pause(runtime, POLL_MS);
     }
   }
 

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { pause, type Runtime } from '../../base/runtime.ts';
 import { type Appointment, type GroupCare, type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import type { MetaEntry } from '../meta/meta-entry.ts';
 import type { MetaKeeper } from '../meta/meta-keeper.ts';
@@ -114,7 +114,7 @@ export class RescueSteps {
         const isSilent = error instanceof UnavailableError && SILENCES.includes(error.reason);
         if (!isSilent || runtime.monotonicMs() >= endMs) throw error;
       }
-      await new Promise<void>((resolve) => runtime.after(RETRY_MS, resolve));
+      await pause(runtime, RETRY_MS);
     }
   }
 

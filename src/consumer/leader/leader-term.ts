@@ -7,7 +7,7 @@ import type { Seq } from '../../base/brand.ts';
 import { emptyStamp } from '../../base/delivery-stamp.ts';
 import { ignoreLostLeadership } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
-import { waitAtMost, type Runtime } from '../../base/runtime.ts';
+import { pause, waitAtMost, type Runtime } from '../../base/runtime.ts';
 import { runInSlices, type Sliced } from '../../base/slices.ts';
 import type { Term } from '../../raft/index.ts';
 import { type ConsumerHost, emptyStoredMessage, LEVEL_OF } from '../../stream/index.ts';
@@ -436,7 +436,7 @@ export class LeaderTerm {
   async #finishDeliveries(): Promise<void> {
     await this.recorder.allRecorded();
     while (this.#leaving && [...this.#consumers.values()].some((each) => each.hasUnsent)) {
-      await new Promise<void>((resolve) => this.#services.runtime.after(UNSENT_CHECK_MS, resolve));
+      await pause(this.#services.runtime, UNSENT_CHECK_MS);
     }
     await this.recorder.allRecorded();
   }

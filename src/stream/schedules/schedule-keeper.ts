@@ -5,7 +5,7 @@
  */
 import type { Logger } from '../../base/logger.ts';
 import { ClockWatch } from '../../base/time/clock-watch.ts';
-import type { Runtime } from '../../base/runtime.ts';
+import { pause, type Runtime } from '../../base/runtime.ts';
 import { DeadlineHeap } from '../expiry/deadline-heap.ts';
 import type { MessageReader } from '../records/message-reader.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
@@ -140,7 +140,7 @@ export class ScheduleKeeper {
       if (batch.length > 0) await this.#produce(batch);
     } catch {
       // The term is over, or too many operations wait.
-      await new Promise<void>((resolve) => this.#runtime.after(RETRY_MS, resolve));
+      await pause(this.#runtime, RETRY_MS);
     }
     for (const seq of fired) if (!this.#isOver) await this.#planOne(seq);
   }

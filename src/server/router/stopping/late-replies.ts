@@ -2,7 +2,7 @@
  * Owns answers for clients whose connections were closed because this node is stopping. A client reconnects to another
  * node and subscribes again, and then gets its answers there.
  */
-import type { Runtime, Timer } from '../../../base/runtime.ts';
+import { pause, type Runtime, type Timer } from '../../../base/runtime.ts';
 import type { Message } from '../../../protocol/index.ts';
 import type { AccountSubjects } from '../account-subjects.ts';
 import { StandIn, type AbsentClient } from './stand-in.ts';
@@ -87,7 +87,7 @@ export class LateReplies {
     for (;;) {
       this.#expire();
       if (this.#kept.length === 0 && ![...this.#standIns.keys()].some(({ isAwaiting }) => isAwaiting)) return;
-      await new Promise<void>((resolve) => this.#runtime.after(POLL_MS, resolve));
+      await pause(this.#runtime, POLL_MS);
     }
   }
 
